@@ -131,7 +131,7 @@ public struct HTTPFront: Service {
     }
 
     private var server: HTTPServerBuilder {
-        guard let certificate else { return .http1(configuration: FrontChannel.http1) }
+        guard let certificate else { return HTTPServerBuilder { PlaintextChannel(http1: $0) } }
         return HTTPServerBuilder { [responder, configuration, budget, responses, logger] http1 in
             FrontChannel(
                 certificate: certificate, responder: responder, bodyLimit: configuration.bodyLimit, budget: budget,

@@ -20,6 +20,16 @@ enum Loopback {
         }
     }
 
+    /// A server that stops drops the sockets that it has accepted and not yet handled, and SwiftNIO ends the process
+    /// if one is released while it is open. So each is kept until it is closed, at the latest with its listener.
+    private static func accepted(_ channel: any Channel) -> EventLoopFuture<Socket> {
+        socket(channel).map { socket in
+            channel.closeFuture.whenComplete { _ in withExtendedLifetime(socket) {} }
+            channel.parent?.closeFuture.whenComplete { _ in channel.close(promise: nil) }
+            return socket
+        }
+    }
+
     /// Runs a server while `body` runs.
     static func serve(
         port: Int = 0, _ handle: @escaping @Sendable (Socket) async throws -> Void,
@@ -29,7 +39,7 @@ enum Loopback {
             .serverChannelOption(.backlog, value: 1024)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .childChannelOption(.allowRemoteHalfClosure, value: true)
-            .bind(host: "127.0.0.1", port: port, childChannelInitializer: socket)
+            .bind(host: "127.0.0.1", port: port, childChannelInitializer: accepted)
         let endpoint = SocketEndpoint(host: "127.0.0.1", port: server.channel.localAddress?.port ?? 0)
         try await server.executeThenClose { sockets in
             try await withThrowingTaskGroup(of: Void.self) { group in

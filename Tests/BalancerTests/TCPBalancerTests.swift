@@ -271,6 +271,22 @@ struct TCPBalancerTests {
         }
     }
 
+    @Test("A balancer and its backend can stop while clients connect")
+    func cancellationWhileAccepting() async throws {
+        for _ in 0..<100 {
+            var attempts: [EventLoopFuture<any Channel>] = []
+            try await Loopback.serve("A") { backend in
+                try await balance({ [backend] }) { balancer in
+                    let bootstrap = ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
+                    for _ in 0..<8 { attempts += [balancer, backend].map(bootstrap.connect(to:)) }
+                    _ = try await attempts[0].get()
+                }
+            }
+            // Clients that came too late were refused.
+            for attempt in attempts { try? await attempt.get().close() }
+        }
+    }
+
     @Test("A port in use is busy, and the address of another machine is invalid")
     func refusals() async throws {
         func code(_ endpoint: SocketEndpoint) async -> EffectError.Code? {

@@ -58,7 +58,12 @@ struct ProxyTests {
     }
 
     private static func socket(_ channel: any Channel) -> EventLoopFuture<Socket> {
-        channel.eventLoop.makeCompletedFuture { try Socket(wrappingChannelSynchronously: channel) }
+        channel.eventLoop.makeCompletedFuture {
+            let socket = try Socket(wrappingChannelSynchronously: channel)
+            // A proxy that stops drops the clients it has not handled. Releasing an open socket ends the process.
+            channel.closeFuture.whenComplete { _ in withExtendedLifetime(socket) {} }
+            return socket
+        }
     }
 
     /// Answers the client's `CONNECT`, and then relays bytes in both directions.
