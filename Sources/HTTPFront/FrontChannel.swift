@@ -91,7 +91,13 @@ struct FrontChannel: ServerChildChannel {
 
     func handle(value: Value, logger: Logger) async {
         do {
-            switch try await value.version.get() {
+            // Waiting for a future ignores cancellation, so a client that stays silent would delay a shutdown.
+            let version = try await withTaskCancellationHandler {
+                try await value.version.get()
+            } onCancel: {
+                value.channel.close(promise: nil)
+            }
+            switch version {
             case .http1(let connection): await http1.handle(value: connection, logger: logger)
             case .http2(let connection): await connection.run(responder)
             }

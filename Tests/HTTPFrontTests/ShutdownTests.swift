@@ -1,6 +1,8 @@
 import APIServer
 import Effects
 import EffectsLinux
+import NIOCore
+import NIOPosix
 import Synchronization
 import Testing
 
@@ -46,5 +48,23 @@ struct ShutdownTests {
             #expect(time < .seconds(45))
             group.cancelAll()
         }
+    }
+
+    @Test("A client that never begins its handshake does not delay the shutdown")
+    func silentClient() async throws {
+        let clock = ContinuousClock()
+        let begin = Mutex(clock.now)
+        let silent = Mutex<(any Channel)?>(nil)
+        try await RunningFront.with { front in
+            let client = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
+                .connect(host: "127.0.0.1", port: front.port).get()
+            silent.withLock { $0 = client }
+            // Connections are accepted in order, so the front has the silent one once it has answered another.
+            _ = try await front.curl("/version", [])
+            begin.withLock { $0 = clock.now }
+        }
+        // A handshake may take a minute.
+        #expect(begin.withLock { clock.now - $0 } < .seconds(45))
+        try await silent.withLock(\.self)?.closeFuture.get()
     }
 }
