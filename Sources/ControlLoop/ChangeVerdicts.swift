@@ -1,10 +1,10 @@
 import CorbelAPI
 
-/// Decides for each watcher of a kind whether a change matches its predicate. Watchers that ignore the same fields
-/// share a verdict, and the objects are compared only once for all of them.
+/// Decides for each watcher of a kind whether a change matches its predicate. Most watchers ignore the same fields,
+/// and those that follow each other share a verdict.
 struct ChangeVerdicts {
     private let change: CacheChange
-    private var verdicts: [(unread: [String], matches: Bool)] = []
+    private var latest: (unread: [String], matches: Bool)?
     private lazy var intentDiffers = change.differsOutsideStatus
 
     init(_ change: CacheChange) { self.change = change }
@@ -17,9 +17,9 @@ struct ChangeVerdicts {
             guard let old = change.old, let new = change.new, !intentDiffers else { return true }
             return read(old) != read(new)
         case .ignoring(let unread):
-            if let known = verdicts.first(where: { $0.unread == unread }) { return known.matches }
+            if let latest, latest.unread == unread { return latest.matches }
             let verdict = intentDiffers || change.statusDiffers(except: unread)
-            verdicts.append((unread, verdict))
+            latest = (unread, verdict)
             return verdict
         }
     }
@@ -38,10 +38,6 @@ extension CacheChange {
 
     private static func differ(_ old: JSONValue?, _ new: JSONValue?, except unread: [String]) -> Bool {
         guard let old = old?.objectValue, let new = new?.objectValue else { return old != new }
-        if old == new { return false }
-        let (before, after) = (
-            old.lazy.filter { !unread.contains($0.key) }, new.lazy.filter { !unread.contains($0.key) }
-        )
-        return !before.elementsEqual(after) { $0.key == $1.key && $0.value == $1.value }
+        return !old.equals(new, except: unread)
     }
 }

@@ -99,9 +99,9 @@ extension ControllerStateMachine {
     /// Ends the rest of every key whose writes the cache has seen. A key is reconciled again if a change has woken it
     /// meanwhile. Its own writes do so if they match its predicate.
     mutating func wakeRested(now: Timestamp) {
-        for (workKey, rest) in resting.sorted(by: { $0.key < $1.key }) {
-            let open = rest.expectations.filter { !cache.fulfils($0) }
-            guard open.isEmpty else { continue }
+        if resting.isEmpty { return }
+        let rested = resting.lazy.filter { [cache] in $0.value.expectations.allSatisfy(cache.fulfils) }
+        for (workKey, rest) in rested.sorted(by: { $0.key < $1.key }) {
             resting[workKey] = nil
             if rest.wasWoken, let index = index(of: workKey) { wake(workKey.key, of: index, now: now) }
         }

@@ -50,7 +50,9 @@ public struct WorkQueue: Sendable {
 
     /// Returns the next key to process. The caller calls `done` when it has finished.
     public mutating func next(now: Timestamp) -> ObjectKey? {
-        for key in delayed.takeDue(now: now) { add(key) }
+        if let due = nextDue, due <= now {
+            for key in delayed.takeDue(now: now) { add(key) }
+        }
         guard let key = waiting.removeFirst() else { return nil }
         processing[key] = false
         return key

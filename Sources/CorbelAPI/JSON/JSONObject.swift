@@ -30,6 +30,8 @@ public struct JSONObject: Sendable, Hashable {
             return isASCII && key.utf8.count == other.utf8.count || key.utf8.elementsEqual(other.utf8)
         }
 
+        func isNamed(anyOf keys: [String]) -> Bool { keys.contains { isNamed($0, length: Self.length(of: $0)) } }
+
         static func == (left: Field, right: Field) -> Bool {
             left.isNamed(right.key, length: right.length) && left.value == right.value
         }
@@ -48,7 +50,7 @@ public struct JSONObject: Sendable, Hashable {
     public init(_ elements: [(String, JSONValue)], uniquingKeysWith combine: (JSONValue, JSONValue) -> JSONValue) {
         fields = elements.map { Field(key: $0.0, value: $0.1) }
         Self.sort(&fields)
-        let isUnique = zip(fields, fields.dropFirst()).allSatisfy { !$0.key.hasSameBytes(as: $1.key) }
+        let isUnique = fields.indices.dropFirst().allSatisfy { !fields[$0].key.hasSameBytes(as: fields[$0 - 1].key) }
         if isUnique { return }
         let sorted = fields
         fields = []
@@ -134,14 +136,30 @@ public struct JSONObject: Sendable, Hashable {
             return fields[index].value
         }
         set {
-            let (index, found) = position(of: key)
-            switch (found, newValue) {
-            case (true, let value?): fields[index].value = value
-            case (true, nil): fields.remove(at: index)
-            case (false, let value?): fields.insert(Field(key: key, value: value), at: index)
-            case (false, nil): break
+            switch (index(of: key), newValue) {
+            case (let index?, let value?): fields[index].value = value
+            case (let index?, nil): fields.remove(at: index)
+            case (nil, let value?): fields.insert(Field(key: key, value: value), at: position(of: key).index)
+            case (nil, nil): break
             }
         }
+    }
+
+    /// Whether both objects have the same fields with the same values, apart from the fields with these keys.
+    public func equals(_ other: JSONObject, except ignored: [String]) -> Bool {
+        var (own, others) = (0, 0)
+        while own < count || others < other.count {
+            if own < count, others < other.count, fields[own] == other.fields[others] {
+                (own, others) = (own + 1, others + 1)
+            } else if own < count, fields[own].isNamed(anyOf: ignored) {
+                own += 1
+            } else if others < other.count, other.fields[others].isNamed(anyOf: ignored) {
+                others += 1
+            } else {
+                return false
+            }
+        }
+        return true
     }
 
     /// Returns the field `second` of the object in the field `first`.
@@ -210,7 +228,7 @@ public struct JSONObject: Sendable, Hashable {
 
     /// The number of fields below which a linear search is faster than a binary one: testing two keys for equality is
     /// faster than ordering them.
-    private static let searchThreshold = 16
+    private static let searchThreshold = 32
 
     private func index(of key: String) -> Int? {
         guard fields.count < Self.searchThreshold else {

@@ -43,7 +43,9 @@ extension JSONValue: Hashable {
 }
 
 extension JSONValue {
-    public var isNull: Bool { self == .null }
+    public var isNull: Bool {
+        if case .null = self { true } else { false }
+    }
 
     public var boolValue: Bool? {
         if case .bool(let value) = self { value } else { nil }
@@ -123,20 +125,27 @@ extension JSONValue {
         set { write(newValue, at: path[...]) }
     }
 
-    // Most fields that are read are two or three levels deep, so these overloads avoid an array of keys.
+    // Most fields are two or three levels deep, so these overloads avoid an array of keys. Most writes repeat the value
+    // that is there: a tree that is left alone still shares its storage with the original, and compares in one step.
 
     public subscript(_ first: String, _ second: String) -> JSONValue? {
         get {
             if case .object(let object) = self { object.value(at: first, second) } else { nil }
         }
-        set { modifyField(first, makesObject: newValue != nil) { $0[second] = newValue } }
+        set {
+            if self[first, second] == newValue { return }
+            modifyField(first, makesObject: newValue != nil) { $0[second] = newValue }
+        }
     }
 
     public subscript(_ first: String, _ second: String, _ third: String) -> JSONValue? {
         get {
             if case .object(let object) = self { object.value(at: first, second, third) } else { nil }
         }
-        set { modifyField(first, makesObject: newValue != nil) { $0[second, third] = newValue } }
+        set {
+            if self[first, second, third] == newValue { return }
+            modifyField(first, makesObject: newValue != nil) { $0[second, third] = newValue }
+        }
     }
 
     public subscript(

@@ -16,8 +16,11 @@ public enum APIGroup {
     public static let authorization = "authorization.k8s.io"
     public static let authentication = "authentication.k8s.io"
 
-    /// The groups whose names are too long for a String's inline storage, most frequent first.
-    static let longNames = [infrastructure, cluster, controlPlane, coordination, bootstrap, accessControl, extensions]
+    /// The API versions of most objects that reconcilers handle, most frequent first.
+    static let frequentVersions: [(apiVersion: String, group: String)] = [
+        (corbel, "v1alpha1"), (cluster, "v1beta2"), (infrastructure, "v1beta1"), (coordination, "v1"), (core, "v1"),
+        (controlPlane, "v1beta1"), (bootstrap, "v1beta1"), (apps, "v1"),
+    ].map { (GroupVersion($0, $1).description, $0) }
 }
 
 /// Labels and annotations that more than one module reads.

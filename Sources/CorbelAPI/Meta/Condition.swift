@@ -77,16 +77,21 @@ extension JSONValue {
     }
 
     @usableFromInline func isTrue(_ type: String) -> Bool {
-        conditionTree(type)?["status"]?.stringValue == Condition.Status.isTrue.rawValue
+        conditionTree(type)?["status"] == .string(Condition.Status.isTrue.rawValue)
     }
 
     private func conditionTree(_ type: String) -> JSONValue? {
-        self["status", "conditions"]?.arrayValue?.first { $0["type"]?.stringValue == type }
+        guard case .array(let list) = self["status", "conditions"] else { return nil }
+        return Self.index(ofCondition: type, in: list).map { list[$0] }
+    }
+
+    private static func index(ofCondition type: String, in list: [JSONValue]) -> Int? {
+        list.indices.first { list[$0]["type"] == .string(type) }
     }
 
     @usableFromInline mutating func set(_ condition: Condition, now: Timestamp) {
         var list = self["status", "conditions"]?.arrayValue ?? []
-        let index = list.firstIndex { $0["type"]?.stringValue == condition.type }
+        let index = Self.index(ofCondition: condition.type, in: list)
         let previous = index.map { list[$0] }
         var updated = condition
         let before = previous.flatMap(Condition.init(json:))

@@ -2,15 +2,16 @@
 /// reference (`registry.example/edge:2.1.0@sha256:…`; the OCI image specification's descriptor digest).
 public enum ImageDigest {
     public static func isValid(_ text: String) -> Bool {
-        let digits = text.utf8.dropFirst(7)
-        return text.hasPrefix("sha256:") && digits.count == 64
-            && digits.allSatisfy { $0.isDigit || (UInt8(ascii: "a")...UInt8(ascii: "f")).contains($0) }
+        text.utf8.count == 7 + 64 && text.hasPrefix("sha256:")
+            && Array(text.utf8).dropFirst(7).allSatisfy {
+                $0.isDigit || (UInt8(ascii: "a")...UInt8(ascii: "f")).contains($0)
+            }
     }
 
     /// Returns the digest at the end of a reference; `nil` if there is none.
     public static func of(reference: String) -> String? {
-        guard let at = reference.lastIndex(of: "@") else { return nil }
-        let digest = String(reference[reference.index(after: at)...])
+        guard let at = reference.utf8.lastIndex(of: UInt8(ascii: "@")) else { return nil }
+        let digest = String(reference[reference.utf8.index(after: at)...])
         return isValid(digest) ? digest : nil
     }
 }

@@ -11,6 +11,10 @@ public struct GroupKind: Sendable, Hashable, Comparable, CustomStringConvertible
     /// Hashes only the kind, for speed: tables are looked up by it constantly, and few groups share the name of a kind.
     public func hash(into hasher: inout Hasher) { hasher.combine(kind) }
 
+    public static func == (left: GroupKind, right: GroupKind) -> Bool {
+        left.kind.hasSameBytes(as: right.kind) && left.group.hasSameBytes(as: right.group)
+    }
+
     public var description: String { group.isEmpty ? kind : "\(kind).\(group)" }
 
     public static func < (left: GroupKind, right: GroupKind) -> Bool {
@@ -59,13 +63,9 @@ public struct GroupVersion: Sendable, Hashable, Comparable, CustomStringConverti
 
     /// Returns the group of an API version such as `apps/v1`; empty for the core group and for an invalid API version.
     public static func group(ofAPIVersion text: String) -> String {
-        // Every access to an object's key needs its group, so start at the end: versions are short.
-        guard let slash = text.utf8.lastIndex(of: UInt8(ascii: "/")), text.utf8.index(after: slash) < text.endIndex
-        else { return "" }
-        let group = text[..<slash]
-        // A string constant needs no allocation, and comparing it with itself is fast.
-        if let known = APIGroup.longNames.first(where: { $0 == group }) { return known }
-        return group.utf8.contains(UInt8(ascii: "/")) ? "" : String(group)
+        // Every access to an object's key needs its group. A constant needs no allocation, and equals itself at once.
+        for known in APIGroup.frequentVersions where known.apiVersion.hasSameBytes(as: text) { return known.group }
+        return GroupVersion(apiVersion: text)?.group ?? ""
     }
 
     public var description: String { group.isEmpty ? version : "\(group)/\(version)" }

@@ -40,7 +40,7 @@ public struct Unstructured: Resource {
 // Views are read constantly, and most callers know the concrete type, so an inlinable accessor becomes a direct
 // access to the tree.
 extension Resource {
-    public init(_ other: some Resource) { self.init(json: other.json) }
+    @inlinable public init(_ other: some Resource) { self.init(json: other.json) }
 
     @inlinable public var apiVersion: String { json["apiVersion"]?.stringValue ?? "" }
     @inlinable public var kind: String { json["kind"]?.stringValue ?? "" }
@@ -207,10 +207,8 @@ public struct OwnerReference: Sendable, Hashable {
 extension JSONValue {
     /// The string fields of an object; fields of other types are omitted.
     public var stringMap: [String: String]? {
-        objectValue.map { object in
-            Dictionary(
-                object.compactMap { field in field.value.stringValue.map { (field.key, $0) } }, uniquingKeysWith: { $1 }
-            )
+        objectValue?.reduce(into: [:]) { map, field in
+            if let text = field.value.stringValue { map[field.key] = text }
         }
     }
 

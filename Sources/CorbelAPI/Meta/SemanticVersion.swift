@@ -9,11 +9,11 @@ public struct SemanticVersion: Sendable, Hashable, CustomStringConvertible {
     /// Parses versions such as `1.33.6` and `1.2.3-rc.1+build.5`, and with `allowingV` also `v1.33.6`. Returns `nil`
     /// for anything else.
     public init?(_ text: String, allowingV: Bool = false) {
-        var rest = Substring(text)
-        if allowingV, rest.first == "v" { rest = rest.dropFirst() }
+        var rest = Array(text.utf8)[...]
+        if allowingV, rest.first == UInt8(ascii: "v") { rest = rest.dropFirst() }
         let (versionAndPrerelease, build) = rest.split(atFirst: "+")
         let (core, prerelease) = versionAndPrerelease.split(atFirst: "-")
-        let numbers = core.split(separator: ".", omittingEmptySubsequences: false).map(Self.number)
+        let numbers = core.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false).map(Self.number)
         guard numbers.count == 3, let major = numbers[0], let minor = numbers[1], let patch = numbers[2],
             let prereleaseParts = Self.identifiers(prerelease, numbersMayStartWithZero: false),
             let buildParts = Self.identifiers(build, numbersMayStartWithZero: true)
@@ -30,20 +30,20 @@ public struct SemanticVersion: Sendable, Hashable, CustomStringConvertible {
         return "\(major).\(minor).\(patch)" + tail + (build.isEmpty ? "" : "+" + build.joined(separator: "."))
     }
 
-    private static func number(_ text: Substring) -> Int? {
-        guard !text.isEmpty, text.utf8.allSatisfy(\.isDigit), text == "0" || text.first != "0" else { return nil }
-        return Int(text)
+    private static func number(_ text: ArraySlice<UInt8>) -> Int? {
+        guard text.allSatisfy(\.isDigit), !text.hasLeadingZero else { return nil }
+        return Int(String(decoding: text, as: UTF8.self))
     }
 
-    private static func identifiers(_ text: Substring?, numbersMayStartWithZero: Bool) -> [String]? {
+    private static func identifiers(_ text: ArraySlice<UInt8>?, numbersMayStartWithZero: Bool) -> [String]? {
         guard let text else { return [] }
-        let parts = text.split(separator: ".", omittingEmptySubsequences: false)
+        let parts = text.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
         let allValid = parts.allSatisfy { part in
-            let isNumber = part.utf8.allSatisfy(\.isDigit)
-            let hasValidZero = numbersMayStartWithZero || !isNumber || part == "0" || part.first != "0"
-            return !part.isEmpty && part.utf8.allSatisfy(\.isIdentifierByte) && hasValidZero
+            let isNumber = part.allSatisfy(\.isDigit)
+            let hasValidZero = numbersMayStartWithZero || !isNumber || !part.hasLeadingZero
+            return !part.isEmpty && part.allSatisfy(\.isIdentifierByte) && hasValidZero
         }
-        return allValid ? parts.map(String.init) : nil
+        return allValid ? parts.map { String(decoding: $0, as: UTF8.self) } : nil
     }
 }
 
@@ -71,10 +71,12 @@ extension SemanticVersion: Comparable {
     private var core: [Int] { [major, minor, patch] }
 }
 
-extension Substring {
+extension ArraySlice<UInt8> {
+    fileprivate var hasLeadingZero: Bool { count > 1 && first == UInt8(ascii: "0") }
+
     /// Returns the text before and after the first `separator`; the second part is `nil` if there is no separator.
-    fileprivate func split(atFirst separator: Character) -> (Substring, Substring?) {
-        guard let index = firstIndex(of: separator) else { return (self, nil) }
+    fileprivate func split(atFirst separator: Unicode.Scalar) -> (Self, Self?) {
+        guard let index = firstIndex(of: UInt8(ascii: separator)) else { return (self, nil) }
         return (self[..<index], self[self.index(after: index)...])
     }
 }

@@ -126,16 +126,19 @@ struct CivilDate {
 }
 
 private struct DigitScanner {
-    private let bytes: [UInt8]
-    private var offset = 0
+    private var rest: String.UTF8View.Iterator
+    private var next: UInt8?
 
-    init(_ text: String) { bytes = Array(text.utf8) }
+    init(_ text: String) {
+        rest = text.utf8.makeIterator()
+        next = rest.next()
+    }
 
-    var isAtEnd: Bool { offset == bytes.count }
+    var isAtEnd: Bool { next == nil }
 
     mutating func step(_ character: Unicode.Scalar) -> Bool {
-        guard offset < bytes.count, bytes[offset] == UInt8(ascii: character) else { return false }
-        offset += 1
+        guard next == UInt8(ascii: character) else { return false }
+        next = rest.next()
         return true
     }
 
@@ -149,9 +152,9 @@ private struct DigitScanner {
     }
 
     private mutating func digit() -> Int64? {
-        guard offset < bytes.count, bytes[offset].isDigit else { return nil }
-        defer { offset += 1 }
-        return Int64(bytes[offset] - UInt8(ascii: "0"))
+        guard let byte = next, byte.isDigit else { return nil }
+        next = rest.next()
+        return Int64(byte - UInt8(ascii: "0"))
     }
 
     /// Reads the decimals after the point, truncated to microseconds.

@@ -14,7 +14,8 @@ struct Decision {
 
     /// Evictions come last: they may fail for hours, which must not hold up anything else.
     var outcome: Outcome {
-        let ordered = intents.filter { !$0.isEviction } + intents.filter(\.isEviction)
+        let evictions = intents.filter(\.isEviction)
+        let ordered = evictions.isEmpty ? intents : intents.filter { !$0.isEviction } + evictions
         return Outcome(ordered, waits: waits, requeueAfter: requeueAfter, relists: relists)
     }
     var isEmpty: Bool { intents.isEmpty }

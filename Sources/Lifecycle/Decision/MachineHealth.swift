@@ -184,8 +184,7 @@ extension HostMachine {
 
     /// Returns the status of `task`, or `nil` if the agent reports on another task.
     func status(of task: HostTask) -> HostTaskStatus? {
-        guard let taskStatus, taskStatus.id == task.id else { return nil }
-        return taskStatus
+        json["status", "task", "id"]?.stringValue == task.id ? taskStatus : nil
     }
 
     /// The wait for the host to finish joining the cluster, whichever plane runs it.
@@ -212,18 +211,26 @@ extension HostMachine {
     var mayProceed: Bool { task?.gate == .proceed || currentTaskStatus?.phase.isPastGate == true }
 
     /// Whether an update may give the host a task: it is idle, or its task waits at the gate.
-    var canTakeUpdateTask: Bool { isIdle || task?.gate == .prepare && currentTaskStatus?.phase.isPastGate != true }
+    var canTakeUpdateTask: Bool {
+        guard let task else { return true }
+        let phase = status(of: task)?.phase
+        return phase?.isFinal == true || task.gate == .prepare && phase?.isPastGate != true
+    }
 
     /// Whether the host has become a member of the cluster: it runs a Kubernetes version.
-    var hasBootstrapped: Bool { !(running?.kubernetesVersion ?? "").isEmpty }
+    var hasBootstrapped: Bool { json["status", "running", "kubernetesVersion"]?.stringValue?.isEmpty == false }
 
     /// Whether the host has finished joining. A host that reboots into its new slot while it joins reports from then
     /// on that it runs its target.
-    var hasJoined: Bool { hasBootstrapped && !isJoiningUnasked && (task?.type != .bootstrap || isIdle) }
+    var hasJoined: Bool {
+        guard hasBootstrapped else { return false }
+        guard let task else { return !isJoiningUnasked }
+        return task.type != .bootstrap || status(of: task)?.phase.isFinal == true
+    }
 
-    /// Whether the host carries out a task to join that its machine does not have, because the centre was restored.
+    /// Whether a host without a task carries out one to join all the same, because the centre was restored.
     private var isJoiningUnasked: Bool {
-        guard task == nil, let status = taskStatus else { return false }
+        guard let status = taskStatus else { return false }
         return status.id.hasPrefix("bootstrap-") && !status.phase.isFinal
     }
 

@@ -64,8 +64,9 @@ extension Resource {
 extension Array where Element == JSONValue {
     /// Returns the waits without duplicates: two reconcilers may wait for the same thing.
     fileprivate func deduplicated() -> [JSONValue] {
-        // A site may report a large number of waits.
+        // Comparing is faster than hashing, unless a site reports a large number of waits.
+        if count < 16 { return indices.filter { !self[..<$0].contains(self[$0]) }.map { self[$0] } }
         var seen: Set<JSONValue> = []
-        return count < 2 ? self : filter { seen.insert($0).inserted }
+        return filter { seen.insert($0).inserted }
     }
 }

@@ -62,9 +62,10 @@ enum Watching {
     private static func clusterMates(
         of object: Unstructured, among primary: GroupKind, in snapshot: Snapshot
     ) -> [ObjectKey] {
-        let (cluster, namespace) = (clusterName(of: object), object.namespace)
+        let (cluster, namespace) = (clusterName(of: object, ofKind: object.groupKind), object.namespace)
         return snapshot.list(primary, namespace: namespace).compactMap { mate in
-            clusterName(of: mate) == cluster ? ObjectKey(primary, namespace: namespace, name: mate.name) : nil
+            guard clusterName(of: mate, ofKind: primary) == cluster else { return nil }
+            return ObjectKey(primary, namespace: namespace, name: mate.name)
         }
     }
 
@@ -103,8 +104,8 @@ enum Watching {
             kind, predicate: predicate ?? .ignoring(status: (displayFields[kind] ?? []) + ["waits"]), affects: affects)
     }
 
-    private static func clusterName(of object: Unstructured) -> String {
-        if object.hasKind(Cluster.groupKind) || object.hasKind(EdgeCluster.groupKind) { return object.name }
+    private static func clusterName(of object: Unstructured, ofKind kind: GroupKind) -> String {
+        if kind == Cluster.groupKind || kind == EdgeCluster.groupKind { return object.name }
         return object.label(WellKnown.clusterName) ?? object.json["spec", "clusterName"]?.stringValue ?? ""
     }
 }

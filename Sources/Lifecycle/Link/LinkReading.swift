@@ -38,11 +38,15 @@ public struct LinkReading: Sendable {
     public init(site: Snapshot) { self.site = site }
 
     /// The next object to read; `nil` once the exchange can be decided.
-    public var next: Question? {
+    public var next: Question? { open.first }
+
+    /// The questions that can be asked now. An answer may raise further ones, but makes none needless.
+    fileprivate var open: [Question] {
         for held in site.list(EdgeCluster.self) {
-            if let question = questions(about: held).first(where: { !answered.contains($0) }) { return question }
+            let open = questions(about: held).filter { !answered.contains($0) }
+            if !open.isEmpty { return open }
         }
-        return site.missingCopies.map { Question(plane: .centre, key: $0) }.first { !answered.contains($0) }
+        return site.missingCopies.map { Question(plane: .centre, key: $0) }.filter { !answered.contains($0) }
     }
 
     /// Records the answer to a question: `nil` if there is no such object.
@@ -113,9 +117,10 @@ extension LinkExchange {
     public init(between centre: Snapshot, and site: Snapshot) {
         let held = LinkReading.heldKinds.flatMap { site.list($0) }
         var reading = LinkReading(site: Snapshot(held))
-        while let question = reading.next {
-            let plane = question.plane == .centre ? centre : site
-            reading.take(plane[question.key], to: question)
+        while case let open = reading.open, !open.isEmpty {
+            for question in open {
+                reading.take((question.plane == .centre ? centre : site)[question.key], to: question)
+            }
         }
         self = reading.exchange
     }

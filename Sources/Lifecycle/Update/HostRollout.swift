@@ -25,6 +25,7 @@ struct HostRollout {
     }
 
     let machine: HostMachine
+    let host: String
     let node: Node?
     let impact: Impact
     let author: String
@@ -39,23 +40,28 @@ struct HostRollout {
     /// The wait for the end of the host's maintenance, or `nil` if it is not in maintenance.
     let maintenance: Wait?
     let stage: Stage
+    /// Whether the host can be left as it is: it has been told nothing that may take it down.
+    let canBeLeftAlone: Bool
     /// How much longer a silent host may take to come back before it counts as dead, or `nil` if the host answers.
     let patience: Duration?
 
     init(_ machine: HostMachine, impact: Impact, rollout: RolloutContext) {
         self.machine = machine
         self.impact = impact
-        node = rollout.scope.node(ofHost: machine.hostName)
+        host = machine.hostName
+        node = rollout.scope.node(ofHost: host)
         author = rollout.update.name
         isCordoned = node?.annotation(Annotation.cordonedBy) == author
-        let drain = node.map { NodeDrain(of: $0, in: rollout.scope.snapshot, author: rollout.update.name) }
-        isDrained = isCordoned && drain?.remainingPods.isEmpty == true
+        let drain = (isCordoned ? node : nil).map {
+            NodeDrain(of: $0, in: rollout.scope.snapshot, author: rollout.update.name)
+        }
+        isDrained = drain?.remainingPods.isEmpty == true
         maintenance = rollout.scope.maintenance(of: machine)
-        let task = machine.task.flatMap { $0.id == rollout.taskID ? $0 : nil }
+        let (anyTask, canTakeTask) = (machine.task, machine.canTakeUpdateTask)
+        let task = anyTask.flatMap { $0.id == rollout.taskID ? $0 : nil }
         hasTask = task != nil
         taskStatus = task.flatMap(machine.status(of:))
-        finishesEarlierTask =
-            task == nil && !machine.canTakeUpdateTask && machine.task?.target != nil && machine.task?.type != .bootstrap
+        finishesEarlierTask = task == nil && !canTakeTask && anyTask?.target != nil && anyTask?.type != .bootstrap
         let settled = node?.isReady == true && !isCordoned ? Stage.done : .settling
         let hasTargetSystem = !rollout.lacksTargetSystem(machine)
         stage =
@@ -69,16 +75,15 @@ struct HostRollout {
             case (let task?, .prepared) where task.gate == .prepare: .prepared
             case (let task?, _): task.gate == .proceed ? .applying : .preparing
             }
-        let owner: Machine? = rollout.scope.find(machine.name)
-        let mayRestart = stage == .applying || !machine.canTakeUpdateTask
-        let limit = mayRestart ? rollout.scope.returnLimit : HealthThresholds.unreachableAfter
-        patience = owner.flatMap { owner in
-            guard Self.isSilent(machine, rollout.scope.node(ofHost: machine.hostName)) else { return nil }
+        let mayRestart = stage == .applying || !canTakeTask
+        canBeLeftAlone =
+            (stage == .pending || stage == .preparing || stage == .prepared) && (canTakeTask || anyTask?.target == nil)
+        let silent: Machine? = Self.isSilent(machine, node) ? rollout.scope.find(machine.name) : nil
+        patience = silent.map { owner in
+            let limit = mayRestart ? rollout.scope.returnLimit : HealthThresholds.unreachableAfter
             return MachineView(owner, in: rollout.scope).timeToReturn(within: limit, now: rollout.now)
         }
     }
-
-    var host: String { machine.hostName }
 
     /// Whether a user has uncordoned a host that was already drained. The next cordon is not this update's.
     var wasUncordonedByUser: Bool { isCordoned && node?.isUnschedulable == false && stage != .prepared }
@@ -115,14 +120,6 @@ struct HostRollout {
     /// Whether the host has been told to proceed, and has done nothing since, because etcd cannot spare it.
     var awaitsEtcd: Bool {
         machine.task?.gate == .proceed && stage == .applying && taskStatus?.reason == HostTaskStatus.waitingForEtcd
-    }
-
-    /// Whether the host can be left as it is: it has been told nothing that may take it down.
-    var canBeLeftAlone: Bool {
-        switch stage {
-        case .pending, .preparing, .prepared: machine.canTakeUpdateTask || machine.task?.target == nil
-        case .applying, .settling, .done, .failed: false
-        }
     }
 
     /// Whether the host has begun the part of its task that affects its neighbours.
@@ -169,9 +166,21 @@ struct RolloutContext {
     let target: ClusterRevision
     let term: LeadershipTerm
     let now: Timestamp
+    let taskID: String
+    /// What hosts run after the update.
+    let targetState: HostState
+
+    init(update: ClusterUpdate, scope: ClusterScope, target: ClusterRevision, term: LeadershipTerm, now: Timestamp) {
+        self.update = update
+        self.scope = scope
+        self.target = target
+        self.term = term
+        self.now = now
+        taskID = update.taskID
+        targetState = target.hostState
+    }
 
     var attempt: Int { update.attempt }
-    var taskID: String { update.taskID }
 
     /// Whether the host runs the update's target, under this revision's name or that of another with the same content.
     func isAtTarget(_ machine: HostMachine) -> Bool {
@@ -238,7 +247,7 @@ struct RolloutContext {
     /// Whether a host runs another system than the update's target has. It may have fallen back from one that it had
     /// kept.
     func lacksTargetSystem(_ machine: HostMachine) -> Bool {
-        machine.running.map { $0.osDigest != target.hostState.osDigest } ?? true
+        machine.running.map { $0.osDigest != targetState.osDigest } ?? true
     }
 
     /// Returns the impact of the update on a host that is not in the plan and runs the given revision.

@@ -118,7 +118,7 @@ struct Rollout {
     private func task(for host: HostRollout) -> HostTask {
         let retries = context.attempt > 1 && isRetried(on: host)
         return HostTask(
-            id: context.taskID, type: host.taskType, target: context.target.hostState, gate: .prepare,
+            id: context.taskID, type: host.taskType, target: context.targetState, gate: .prepare,
             epoch: scope.epoch,
             leaseTransitions: context.term.transitions,
             validateTimeout: scope.updateLimit("validateTimeout", default: .seconds(600)),
@@ -129,7 +129,7 @@ struct Rollout {
     /// Whether a user wants the image to be tried again that failed on a host: another attempt was requested after the
     /// host had failed in this update or refused to try it.
     private func isRetried(on host: HostRollout) -> Bool {
-        host.machine.failedImages.contains(context.target.hostState.osDigest)
+        host.machine.failedImages.contains(context.targetState.osDigest)
             && entry(of: host).map(UpdateStatus.hasFailed) == true
     }
 
@@ -254,7 +254,7 @@ struct Rollout {
 
     /// Opens the gate of the host's task.
     private func open(_ host: HostRollout, _ decision: inout Decision) {
-        setGate(.proceed, of: host, desired: context.target.hostState, &decision)
+        setGate(.proceed, of: host, desired: context.targetState, &decision)
         decision.announce(
             EventIntent(
                 about: context.update, reason: "HostProceeds",

@@ -10,12 +10,15 @@ public enum ContentDigest {
         for start in stride(from: 0, to: padded.count, by: 64) {
             compress(padded[start..<start + 64], into: &state)
         }
-        let digits = state.inOrder.map { word in
-            let text = String(word, radix: 16)
-            return String(repeating: "0", count: 8 - text.count) + text
+        var text = Array("sha256:".utf8)
+        text.reserveCapacity(text.count + 64)
+        for word in state.inOrder {
+            for shift in stride(from: 28, through: 0, by: -4) { text.append(hexadecimal[Int(word >> shift & 15)]) }
         }
-        return "sha256:" + digits.joined()
+        return String(decoding: text, as: UTF8.self)
     }
+
+    private static let hexadecimal = Array("0123456789abcdef".utf8)
 
     private static let roundConstants: InlineArray<64, UInt32> = [
         0x428a_2f98, 0x7137_4491, 0xb5c0_fbcf, 0xe9b5_dba5, 0x3956_c25b, 0x59f1_11f1, 0x923f_82a4, 0xab1c_5ed5,
@@ -31,8 +34,14 @@ public enum ContentDigest {
     private static func padding(_ bytes: [UInt8]) -> [UInt8] {
         let bitCount = UInt64(bytes.count) * 8
         let zeros = (119 - bytes.count % 64) % 64
-        let length = (0..<8).map { UInt8(truncatingIfNeeded: bitCount >> (56 - 8 * UInt64($0))) }
-        return bytes + [0x80] + [UInt8](repeating: 0, count: zeros) + length
+        var padded = bytes
+        padded.reserveCapacity(bytes.count + 1 + zeros + 8)
+        padded.append(0x80)
+        padded += repeatElement(0, count: zeros)
+        for shift in stride(from: 56, through: 0, by: -8) {
+            padded.append(UInt8(truncatingIfNeeded: bitCount >> shift))
+        }
+        return padded
     }
 
     private static func compress(_ block: ArraySlice<UInt8>, into state: inout Words) {

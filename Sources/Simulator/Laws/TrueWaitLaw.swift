@@ -93,10 +93,12 @@ struct ShownWait {
 
     /// The object that it names.
     var key: ObjectKey? {
-        let words = on.split(separator: " ").map(String.init)
+        let words = Array(on.utf8).split(separator: UInt8(ascii: " "))
         guard words.count == 2 else { return nil }
-        let kind = words[0].split(separator: ".", maxSplits: 1).map(String.init)
-        let place = words[1].split(separator: "/").map(String.init)
+        let kind = words[0].split(separator: UInt8(ascii: "."), maxSplits: 1).map {
+            String(decoding: $0, as: UTF8.self)
+        }
+        let place = words[1].split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self) }
         return ObjectKey(
             GroupKind(kind.count > 1 ? kind[1] : "", kind[0]), namespace: place.count > 1 ? place[0] : "",
             name: place.last ?? "")

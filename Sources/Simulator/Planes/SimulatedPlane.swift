@@ -107,8 +107,11 @@ struct SimulatedPlane {
         revision += 1
         stored.resourceVersion = String(revision)
         let key = stored.key
-        for owner in snapshot[key]?.ownerReferences ?? [] { dependents[owner.uid]?.remove(key) }
-        for owner in stored.ownerReferences { dependents[owner.uid, default: []].insert(key) }
+        let before = snapshot[key]
+        if before?.json["metadata", "ownerReferences"] != stored.json["metadata", "ownerReferences"] {
+            for owner in before?.ownerReferences ?? [] { dependents[owner.uid]?.remove(key) }
+            for owner in stored.ownerReferences { dependents[owner.uid, default: []].insert(key) }
+        }
         snapshot.insert(stored, at: key)
         append(key.kind, .stored(stored))
         return stored

@@ -52,8 +52,9 @@ extension SimulatedWorld {
     }
 
     func pods(of owner: some Resource, at site: Int) -> [Pod] {
-        sites[site].plane.snapshot.list(Pod.self, namespace: owner.namespace).filter {
-            $0.controllerReference?.uid == owner.uid
+        let uid = owner.uid
+        return sites[site].plane.snapshot.list(Pod.self, namespace: owner.namespace).filter {
+            $0.controllerReference?.uid == uid
         }
     }
 
@@ -129,13 +130,13 @@ extension SimulatedWorld {
     private mutating func step(_ deployment: Deployment, at site: Int) {
         let own = pods(of: deployment, at: site)
         let template = Self.hash(ofTemplate: deployment)
-        let rollout = DeploymentRollout(of: deployment, pods: own) { $0.labels[Self.templateLabel] == template }
+        let rollout = DeploymentRollout(of: deployment, pods: own) { $0.label(Self.templateLabel) == template }
         for name in freeNames(rollout.missing, of: deployment, template, besides: own) {
             create(name, template, of: deployment, at: site)
         }
         for pod in rollout.surplus { sites[site].plane.end(pod.key, now: now) }
         let active = own.filter { !$0.isDeleting }
-        let current = active.count { $0.labels[Self.templateLabel] == template }
+        let current = active.count { $0.label(Self.templateLabel) == template }
         report(deployment, active: active, current: current, at: site)
     }
 
