@@ -9,7 +9,7 @@ public struct ClusterStatusReconciler: Reconciler {
 
     public let name = "cluster-status"
     public var primary: GroupKind { EdgeCluster.groupKind }
-    /// Ignores the fields that this reconciler writes and does not read.
+    /// Ignores the fields that only this reconciler writes.
     public var predicate: ChangePredicate {
         .ignoring(status: [
             "certificates", "controlPlaneMembers", "etcdLeader", "health", "hosts", "kubernetesVersion", "layers",
@@ -94,7 +94,10 @@ public struct ClusterStatusReconciler: Reconciler {
 
     private func writeMembers(_ hosts: [HostMachine], into status: inout EdgeCluster) {
         status.members = hosts.map(\.hostName).sorted()
-        status.controlPlaneMembers = hosts.filter { $0.role == .controlPlane }.map(\.hostName).sorted()
+        let serving = hosts.filter { $0.role == .controlPlane }.map(\.hostName)
+        // A host that was being replaced is in no pool, but may lead the site to its end, and has to report that.
+        let ending = status.annotation(Annotation.deleting) == nil ? [] : status.controlPlaneMembers
+        status.controlPlaneMembers = Set(serving + ending.filter(status.awaitsReset)).sorted()
         // The generation of `pools`: both arrive in one write, at a site too.
         status.membersGeneration = status.observedGeneration
     }

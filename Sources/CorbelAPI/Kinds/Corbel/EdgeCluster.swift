@@ -194,7 +194,7 @@ public struct ProfileReference: Sendable, Hashable {
 
 extension EdgeCluster {
     /// The hosts that have a control-plane Machine, as last reported by the plane that runs the cluster. Includes
-    /// hosts that are no longer in any pool.
+    /// hosts that are no longer in any pool, and those that a cluster has handed back as it ends, until their reset.
     public var controlPlaneMembers: [String] {
         get { json["status", "controlPlaneMembers"]?.stringList ?? [] }
         set { json["status", "controlPlaneMembers"] = JSONValue(newValue) }
