@@ -29,6 +29,8 @@ struct RetryLaw: Law {
         switch observation {
         case .booted(let host): noteBoot(of: host, in: world)
         case .reports(let host, let report):
+            // The variables may have rotted between the boot and the agent's start.
+            if world.machines[host].disk.blocks.isDamaged { excuseForgottenTrial(on: host, in: world) }
             unrecorded[host] = nil
             noteEnd(of: report.task, on: host)
         case .writesSlot(let host, _, let digest): return judge(digest, on: host, isWritten: true, in: world)
@@ -60,10 +62,7 @@ struct RetryLaw: Law {
 
     private mutating func noteBoot(of host: Int, in world: SimulatedWorld) {
         let digest = world.machines[host].digest
-        if let image = unrecorded[host], !remembersTrial(on: host, in: world) {
-            failedImages[host]?[image] = nil
-            unrecorded[host] = nil
-        }
+        excuseForgottenTrial(on: host, in: world)
         guard let last = booted.updateValue(digest ?? "", forKey: host), last != digest else { return }
         let task = HostJournal.replay(world.machines[host].disk.journal).record.current?.task
         if world.behaviour(of: last, on: host).watchdog != nil, remembersTrial(on: host, in: world) {
@@ -71,6 +70,12 @@ struct RetryLaw: Law {
             unrecorded[host] = last
         }
         if let task, task.target?.osDigest == digest { note(task, on: host) { $0.image = digest } }
+    }
+
+    private mutating func excuseForgottenTrial(on host: Int, in world: SimulatedWorld) {
+        guard let image = unrecorded[host], !remembersTrial(on: host, in: world) else { return }
+        failedImages[host]?[image] = nil
+        unrecorded[host] = nil
     }
 
     /// Whether the boot variables tell that the other slot was tried. If power fails as the boot loader writes them,
