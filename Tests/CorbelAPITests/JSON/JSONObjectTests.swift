@@ -22,6 +22,28 @@ struct JSONObjectTests {
         }
     }
 
+    @Test("Objects are equal except for some keys if they are equal without them")
+    func equalityExcept() {
+        let keys = ["a", "b", "c"]
+        let values: [JSONValue?] = [nil, 1, 2]
+        let objects = keys.reduce([JSONObject()]) { objects, key in
+            objects.flatMap { object in
+                values.map { value in
+                    var object = object
+                    object[key] = value
+                    return object
+                }
+            }
+        }
+        for ignored in [[], ["a"], ["b"], ["c"], ["c", "a"], keys] {
+            let pairs = objects.map { ($0, $0.compactMapValues { ignored.contains($0) ? nil : $1 }) }
+            for (one, reduced) in pairs {
+                #expect(
+                    pairs.allSatisfy { one.equals($0.0, except: ignored) == (reduced == $0.1) }, "\(one), \(ignored)")
+            }
+        }
+    }
+
     @Test("Canonically equivalent keys are distinct")
     func canonicalEquivalence() {
         var object: JSONObject = ["\u{E9}": 1]
