@@ -103,7 +103,7 @@ struct AcknowledgementLaw: Law {
         }
     }
 
-    /// Whether an object is what a user has written, and not a backup or a site's copy of what was written alike before.
+    /// Whether an object is what a user has written, and not a backup or a copy of what was written alike before.
     private static func isCurrent(_ found: Unstructured, _ held: Written) -> Bool {
         if found.uid == held.uid { return found.generation >= held.generation }
         guard let told = found.annotation(Annotation.told)?.split(separator: "/").first else { return true }

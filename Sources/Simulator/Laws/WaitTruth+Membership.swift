@@ -35,9 +35,15 @@ extension WaitTruth {
         let role = machine(of: host)?.role
         let members = world.sites[site].hosts.filter {
             isHealthy($0) && isMember($0) && !isJoining($0) && machine(of: $0)?.role == role
-                && machine(of: $0)?.isDeleting == false
+                && !isLeaving($0)
         }.map { world.machines[$0].name }
         return named.allSatisfy(members.contains) ? "every host that the pool names has joined" : nil
+    }
+
+    /// Whether the host has begun to leave. If its pool names it again, it has to finish that, and join anew.
+    private func isLeaving(_ host: Int) -> Bool {
+        guard let held = machine(of: host), !held.isDeleting else { return true }
+        return snapshot.get(Machine.self, namespace: held.namespace, name: held.name)?.isDeleting == true
     }
 
     /// The hosts that users want to serve the control plane.
