@@ -15,6 +15,8 @@ final class SharedLayers: Sendable {
     func sharing(_ object: Unstructured) -> Unstructured {
         guard let layers = object.spec["layers"]?.arrayValue else { return object }
         var shared = object
+        // A value that equals the present one would not be written.
+        shared.json["spec", "layers"] = nil
         shared.json["spec", "layers"] = parts.withLock { parts in
             .array(layers.map { Self.sharing($0, &parts) })
         }
