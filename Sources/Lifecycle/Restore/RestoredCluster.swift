@@ -222,15 +222,26 @@ struct RestoredCluster {
         return SiteReport.isAhead(site, of: cluster, epochs: (epoch, cluster.epoch))
     }
 
-    /// Hosts and Secrets named in the site's spec that only the site says belong to the cluster. Accepted
-    /// unconfirmed, such a spec would give a stolen host any free machine, and any Secret whose name it guesses.
+    /// Hosts and Secrets that only the site says belong to the cluster. Accepted unconfirmed, such a report
+    /// would give a stolen host any free machine, and any Secret whose name it guesses.
     var unconfirmed: [String] {
         guard let site = cluster.siteReport?.cluster, isAhead(site) else { return [] }
         let known = Set(Self.names(in: cluster) + cluster.confirmed)
         let claimed = Set(
             scope.snapshot.list(EdgeHost.self, namespace: cluster.namespace)
                 .filter { $0.consumerCluster == cluster.name }.map { "edgehost/\($0.name)" })
-        return Self.names(in: site).filter { !known.contains($0) && !claimed.contains($0) }
+        let named = Self.names(in: site)
+        return (named + unreset(at: site).filter { !named.contains($0) })
+            .filter { !known.contains($0) && !claimed.contains($0) }
+    }
+
+    /// Returns the hosts that have joined and left since the backup, and have yet to be reset. They still have the
+    /// cluster's data, but the centre takes them for free, and resets only what it has claimed.
+    private func unreset(at site: EdgeCluster) -> [String] {
+        site.awaitingReset.sorted().filter { name in
+            let host = scope.snapshot.get(EdgeHost.self, namespace: cluster.namespace, name: name)
+            return host.map { $0.consumerCluster == nil && !$0.isRevoked } ?? false
+        }.map { "edgehost/\($0)" }
     }
 
     /// The free hosts that users have confirmed, with the claim written into them.

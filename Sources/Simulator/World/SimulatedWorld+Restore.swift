@@ -81,7 +81,8 @@ extension SimulatedWorld {
         // The site may be lost by now, but the wait names the hosts that it has reported.
         let reported = cluster.json["status", "pivot", "site", "cluster"].map { EdgeCluster(json: $0) }
         guard cluster.isRestored, let held = clusterAtSite(site) ?? reported else { return }
-        let hosts = held.pools.flatMap { $0.hosts + $0.spares }
+        let named = held.pools.flatMap { $0.hosts + $0.spares }
+        let hosts = named + (held.json["status", "handedBack"]?.stringList ?? []).filter { !named.contains($0) }
         let names = hosts.map { (held.isOfControlPlane($0) ? "control-plane/" : "edgehost/") + $0 }
             .joined(separator: ",")
         guard cluster.annotation(Annotation.restoredWith) != names else { return }
