@@ -34,6 +34,7 @@ help:
 	@echo 'make fresh-seeds  a thousand simulated worlds, named by the commit'
 	@echo 'make sim          builds, then simulates: FOR=10m, from the seed FIRST=1 on'
 	@echo 'make bench        builds, then measures the centre beside an etcd on the same disk'
+	@echo 'make bench-rehearsal  builds, then times plans and rehearsals in a fleet of a thousand clusters'
 
 # `check` and `test` build the same products with the same flags, so the second one finds them built.
 .PHONY: check
@@ -202,6 +203,10 @@ sim: build
 bench: build
 	@command -v h2load > /dev/null || $(SUDO) apt-get install -q -y --no-install-recommends nghttp2-client
 	python3 Tests/Bench/bench.py bin/corbel
+
+.PHONY: bench-rehearsal
+bench-rehearsal: build
+	python3 Tests/Bench/rehearsal.py bin/corbel
 
 .PHONY: demo
 demo: build tools

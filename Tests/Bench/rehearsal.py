@@ -1,0 +1,113 @@
+#!/usr/bin/env python3
+"""How long it takes to plan and rehearse a change, for one cluster and for a fleet. `make bench-rehearsal` runs it.
+
+A centre holds clusters of three hosts on the example profiles, each with a variable of its own. The change is to a
+setting of the kubelet, in the profile that all of them use. The hosts are only announced, so the clusters have their
+revisions but do not run; a rehearsal starts from a healthy cluster either way.
+"""
+import argparse
+import contextlib
+import json
+import pathlib
+import statistics
+import subprocess
+import tempfile
+import time
+
+EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "examples"
+HAS_CHANGES = 2  # the exit code of `corbel plan`
+
+
+def site(number: int) -> list[dict]:
+    """Returns the manifests of three hosts and their cluster."""
+    def manifest(kind: str, name: str, spec: dict) -> dict:
+        return {"apiVersion": "corbel.dev/v1alpha1", "kind": kind, "metadata": {"name": name}, "spec": spec}
+
+    hosts = [f"shop-{number}-{letter}" for letter in "abc"]
+    network = f"10.{number // 256}.{number % 256}"
+    cluster = {
+        "profiles": [{"name": name, "version": "1.0.0"} for name in ("infrastructure", "core-add-ons")],
+        "variables": {"loadBalancerAddresses": f"{network}.100-{network}.120"},
+        "pools": [{"name": "control-plane", "role": "control-plane", "hosts": hosts}],
+    }
+    return [*(manifest("EdgeHost", host, {}) for host in hosts), manifest("EdgeCluster", f"shop-{number}", cluster)]
+
+
+class Centre:
+    def __init__(self, corbel: str, directory: pathlib.Path):
+        self.corbel, self.directory = corbel, directory
+
+    @contextlib.contextmanager
+    def serving(self):
+        command = [self.corbel, "serve", "--data-dir", self.directory, "--listen", "127.0.0.1:17443"]
+        with tempfile.TemporaryFile() as log, subprocess.Popen(command, stdout=log, stderr=log) as server:
+            try:
+                wait("the centre to answer", lambda: self.call("get", "edgeclusters").returncode == 0, seconds=60)
+                yield
+            finally:
+                server.terminate()
+
+    def call(self, *arguments, text: str = "") -> subprocess.CompletedProcess:
+        command = [self.corbel, *arguments, "--kubeconfig", self.directory / "admin.kubeconfig", "-o", "json"]
+        return subprocess.run(command, input=text, capture_output=True, text=True)
+
+    def output(self, *arguments, text: str = "", code: int = 0) -> str:
+        done = self.call(*arguments, text=text)
+        if done.returncode != code:
+            raise SystemExit(f"corbel {arguments[0]} exited with {done.returncode}:\n{done.stderr[-2000:]}")
+        return done.stdout
+
+    def fill(self, clusters: int) -> None:
+        def have_revisions() -> bool:
+            items = json.loads(self.output("get", "edgeclusters"))["items"]
+            return sum("latestRevision" in item.get("status", {}) for item in items) == clusters
+
+        self.output("apply", "--no-wait", "-f", EXAMPLES / "packs", "-f", EXAMPLES / "profiles")
+        manifests = [json.dumps(manifest) for number in range(1, clusters + 1) for manifest in site(number)]
+        self.output("apply", "--no-wait", "-f", "-", text="\n---\n".join(manifests))
+        wait("every cluster to have a revision", have_revisions, seconds=60 + clusters)
+
+    def seconds_of_plan(self, *arguments: str, forecasts: int) -> float:
+        """Plans the change, and checks that as many clusters as expected have a forecast that it completes."""
+        profile = (EXAMPLES / "profiles" / "infrastructure.yaml").read_text().replace("default: 110", "default: 120")
+        start = time.monotonic()
+        plan = self.output("plan", *arguments, "-f", "-", text=profile, code=HAS_CHANGES)
+        seconds = time.monotonic() - start
+        endings = [(cluster.get("forecast") or {}).get("ending") for cluster in json.loads(plan)["clusters"]]
+        if endings.count("Completes") != forecasts:
+            raise SystemExit(f"{endings.count('Completes')} rehearsals completed instead of {forecasts}")
+        return seconds
+
+
+def wait(what: str, condition, seconds: int) -> None:
+    deadline = time.monotonic() + seconds
+    while not condition():
+        if time.monotonic() > deadline:
+            raise SystemExit(f"waited {seconds} s in vain for {what}")
+        time.sleep(1)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("corbel", help="the program to measure, built for release")
+    parser.add_argument("--clusters", type=int, default=1000, help="the size of the fleet")
+    parser.add_argument("--runs", type=int, default=3, help="for each median")
+    options = parser.parse_args()
+    with tempfile.TemporaryDirectory(prefix="bench-") as directory:
+        centre = Centre(options.corbel, pathlib.Path(directory) / "centre")
+
+        def median(*arguments: str, forecasts: int) -> float:
+            runs = (centre.seconds_of_plan(*arguments, forecasts=forecasts) for _ in range(options.runs))
+            return statistics.median(runs)
+
+        with centre.serving():
+            print(f"creating {options.clusters:,} clusters", flush=True)
+            centre.fill(options.clusters)
+            print(f"{'':20}{'plan':>10}{'rehearsed':>12}")
+            for name, arguments, count in (("one cluster", ["shop-1"], 1), ("all clusters", [], options.clusters)):
+                alone, rehearsed = median(*arguments, forecasts=0), median(*arguments, "--rehearse", forecasts=count)
+                print(f"{name:20}{alone:>8.2f} s{rehearsed:>10.2f} s", flush=True)
+
+
+if __name__ == "__main__":
+    main()
