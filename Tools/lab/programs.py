@@ -1,0 +1,156 @@
+"""Gets the programs that the lab runs, and caches them.
+
+Kubernetes and CoreDNS come from conda-forge if `micromamba` is installed, and otherwise from their official releases.
+CORBEL_KUBERNETES_MIRROR and CORBEL_COREDNS_MIRROR name other servers with the same layout as the official ones, and
+take precedence over `micromamba`."""
+
+import argparse
+import http.client
+import os
+import shutil
+import sys
+import tarfile
+import tempfile
+import urllib.request
+from pathlib import Path
+
+from .cache import CACHE, cached, sha256
+from .shell import LabError, run
+
+KUBERNETES = "1.33.4"
+NEXT_KUBERNETES = "1.34.3"
+KUBERNETES_PROGRAMS = [
+    "kubeadm", "kubelet", "kubectl", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kube-proxy"]
+KUBERNETES_RELEASES = "https://dl.k8s.io/release"
+COREDNS_RELEASES = "https://github.com/coredns/coredns/releases/download"
+# The version that kubeadm 1.33 installs, and the only one that conda-forge has.
+COREDNS = "1.12.0"
+CONDA_COREDNS = "1.8.4"
+DEBIAN_ARCHIVE = "http://deb.debian.org/debian"
+DEBIAN_KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg"
+# Seconds that a server may send nothing.
+DOWNLOAD_TIMEOUT = 60
+
+
+def kubernetes(version: str = KUBERNETES) -> Path:
+    """Returns a directory with the `KUBERNETES_PROGRAMS` of a version such as 1.33.4."""
+    def build(directory: Path):
+        mirror = os.environ.get("CORBEL_KUBERNETES_MIRROR")
+        if not mirror and shutil.which("micromamba"):
+            packages = [f"kubernetes-{part}=={version}" for part in ["server", "node", "client"]]
+            _install_from_conda(packages, KUBERNETES_PROGRAMS, directory)
+            return
+        for name in KUBERNETES_PROGRAMS:
+            _download_verified(f"{mirror or KUBERNETES_RELEASES}/v{version}/bin/linux/amd64/{name}", directory / name)
+            (directory / name).chmod(0o755)
+
+    return cached(CACHE / "programs" / f"kubernetes-{version}", build)
+
+
+def coredns() -> Path:
+    """Returns a directory with `coredns`."""
+    def build(directory: Path):
+        mirror = os.environ.get("CORBEL_COREDNS_MIRROR")
+        if not mirror and shutil.which("micromamba"):
+            _install_from_conda([f"coredns=={CONDA_COREDNS}"], ["coredns"], directory)
+            return
+        archive = directory / f"coredns_{COREDNS}_linux_amd64.tgz"
+        _download_verified(f"{mirror or COREDNS_RELEASES}/v{COREDNS}/{archive.name}", archive)
+        with tarfile.open(archive) as tar:
+            (directory / "coredns").write_bytes(tar.extractfile("coredns").read())
+        (directory / "coredns").chmod(0o755)
+        archive.unlink()
+
+    return cached(CACHE / "programs/coredns", build)
+
+
+def etcd() -> Path:
+    """Returns a directory with `etcd`, `etcdctl` and `etcdutl` 3.5, from Debian 13. They also run on Debian 12."""
+    def build(directory: Path):
+        with tempfile.TemporaryDirectory(dir=directory) as root:
+            unpack_debian("trixie", ["etcd-server", "etcd-client"], Path(root), dependencies=False)
+            for name in ["etcd", "etcdctl", "etcdutl"]:
+                shutil.copy(Path(root, "usr/bin", name), directory)
+
+    return cached(CACHE / "programs/etcd", build)
+
+
+def unpack_debian(suite: str, packages: list[str], root: Path, dependencies: bool):
+    """Unpacks packages of a Debian release into `root`, without running their scripts.
+
+    apt verifies the signatures. It uses the machine's proxy settings, but has its own sources, lists and state."""
+    with tempfile.TemporaryDirectory(dir=root.parent) as scratch:
+        state = Path(scratch)
+        for name in ["lists/partial", "archives/partial", "empty"]:
+            (state / name).mkdir(parents=True)
+        (state / "status").touch()
+        (state / "sources.list").write_text(f"deb [signed-by={DEBIAN_KEYRING}] {DEBIAN_ARCHIVE} {suite} main\n")
+        settings = {
+            "Dir::State": state, "Dir::State::status": state / "status", "Dir::Cache": state,
+            "Dir::Etc::SourceList": state / "sources.list", "Dir::Etc::SourceParts": state / "empty",
+            "Dir::Etc::Preferences": state / "status", "Dir::Etc::PreferencesParts": state / "empty",
+            "Acquire::Languages": "none", "Acquire::Retries": 3, "APT::Install-Recommends": "false",
+            "APT::Sandbox::User": "root",
+        }
+        # The machine's hooks would update its own caches.
+        (state / "apt.conf").write_text(
+            "#clear APT::Update::Pre-Invoke;\n#clear APT::Update::Post-Invoke;\n"
+            "#clear APT::Update::Post-Invoke-Success;\n#clear Acquire::IndexTargets::deb::DEP-11;\n"
+            + "".join(f'{name} "{value}";\n' for name, value in settings.items()))
+        apt = ["apt-get", "--quiet", "--yes", "--config-file", state / "apt.conf"]
+        run(*apt, "update", "--error-on=any")
+        fetch = ["install", "--download-only"] if dependencies else ["download"]
+        run(*apt, *fetch, *packages, cwd=state / "archives")
+        for package in sorted(state.glob("archives/*.deb")):
+            run("dpkg-deb", "--extract", package, root)
+
+
+def _install_from_conda(packages: list[str], names: list[str], directory: Path):
+    with tempfile.TemporaryDirectory(dir=directory) as scratch:
+        prefix = Path(scratch, "prefix")
+        run("micromamba", "create", "--yes", "--quiet", "--no-deps", "--root-prefix", scratch, "--prefix", prefix,
+            "--override-channels", "--channel", "conda-forge", *packages)
+        for name in names:
+            shutil.copy(prefix / "bin" / name, directory)
+
+
+def _download_verified(url: str, file: Path):
+    """Downloads a file, and compares it with the checksum that is published beside it."""
+    _download(f"{url}.sha256", file)
+    expected = file.read_text(errors="replace").strip().partition(" ")[0]
+    _download(url, file)
+    actual = sha256(file)
+    if actual != expected:
+        raise LabError(f"{url} has the SHA-256 checksum {actual}, but {url}.sha256 says {expected[:64]}. "
+                       "Try again, or use another mirror.")
+
+
+def _download(url: str, file: Path):
+    try:
+        with urllib.request.urlopen(url, timeout=DOWNLOAD_TIMEOUT) as response, open(file, "wb") as output:
+            shutil.copyfileobj(response, output)
+            missing = response.length
+    except (OSError, ValueError, http.client.HTTPException) as error:
+        raise LabError(f"cannot download {url}: {error}. Check the connection, or name a mirror with "
+                       "CORBEL_KUBERNETES_MIRROR or CORBEL_COREDNS_MIRROR.") from error
+    if missing:
+        raise LabError(f"the download of {url} was interrupted, with {missing} bytes missing. Try again.")
+
+
+def main():
+    parser = argparse.ArgumentParser(description="Gets programs, and prints the directory that contains them.")
+    programs = parser.add_subparsers(required=True, metavar="PROGRAM")
+    command = programs.add_parser("kubernetes", help=", ".join(KUBERNETES_PROGRAMS))
+    command.add_argument("version", nargs="?", default=KUBERNETES)
+    command.set_defaults(get=lambda options: kubernetes(options.version))
+    programs.add_parser("coredns", help="coredns").set_defaults(get=lambda _: coredns())
+    programs.add_parser("etcd", help="etcd, etcdctl, etcdutl").set_defaults(get=lambda _: etcd())
+    options = parser.parse_args()
+    try:
+        print(options.get(options))
+    except LabError as error:
+        sys.exit(f"error: {error}")
+
+
+if __name__ == "__main__":
+    main()
