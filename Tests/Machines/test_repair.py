@@ -30,7 +30,7 @@ def test_check(automatic, thorough, is_damaged):
 def test_mount(tmp_path, works, mounts):
     """A machine whose disk cannot be mounted as usual restarts after a while."""
     text = SCRIPT.read_text()
-    mount = text[text.index("# Without its data"):text.index("# The last two blocks")]
+    mount = text[text.index("# Without its data"):text.index("exec /usr/lib/corbel/start-system")]
     before = f"""
         set -eu
         kept=/dev/sda4 data={tmp_path}
