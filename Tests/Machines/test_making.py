@@ -17,7 +17,7 @@ maker = module_from_spec(spec_from_loader("maker", SourceFileLoader("maker", str
 maker.__loader__.exec_module(maker)
 
 
-PROGRAMS = [f"usr/bin/{name}" for name in ["kubelet", "kubeadm", "kubectl", "crictl", "etcdctl", "etcdutl"]]
+PROGRAMS = [f"usr/bin/{name}" for name in ["kubelet", "kubeadm", "kubectl", "etcdctl", "etcdutl"]]
 UNITS = [f"usr/lib/systemd/system/{name}" for name in ["kubelet.service", "kubelet.service.d/10-kubeadm.conf"]]
 
 
