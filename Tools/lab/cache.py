@@ -4,6 +4,7 @@ import fcntl
 import hashlib
 import os
 import shutil
+import uuid
 from collections.abc import Callable
 from pathlib import Path
 
@@ -24,22 +25,27 @@ def cached(entry: Path, build: Callable[[Path], None], replaces: str | None = No
         fcntl.flock(lock, fcntl.LOCK_EX)
         if entry.exists():
             return entry
-        partial = entry.parent / ".partial"
-        _remove(partial)
-        partial.mkdir()
+        _remove_partial(entry.parent)
         try:
+            # A new name, since the children of a killed process may still write to the previous one.
+            partial = _partial_name(entry.parent)
+            partial.mkdir()
             build(partial)
             partial.rename(entry)
+            for obsolete in set(entry.parent.glob(replaces)) - {entry} if replaces else []:
+                obsolete.rename(_partial_name(entry.parent))
         finally:
-            _remove(partial)
-        for obsolete in set(entry.parent.glob(replaces)) - {entry} if replaces else []:
-            _remove(obsolete.rename(partial))
+            _remove_partial(entry.parent)
     return entry
 
 
-def _remove(directory: Path):
-    if directory.exists():
-        shutil.rmtree(directory)
+def _partial_name(parent: Path) -> Path:
+    return parent / f".partial-{uuid.uuid4().hex}"
+
+
+def _remove_partial(parent: Path):
+    for directory in parent.glob(".partial-*"):
+        shutil.rmtree(directory, ignore_errors=True)
 
 
 def sha256(file: Path) -> str:
