@@ -1,0 +1,76 @@
+"""Runs scenarios on real Kubernetes, each in a new lab. `make e2e` calls it; see docs/lab.md.
+
+It prints a line for each expectation, and exits with 0 only if all of them held."""
+
+import argparse
+import importlib
+import shutil
+import sys
+import time
+from pathlib import Path
+
+from lab import requirements, systems
+from lab.isolation import INTERRUPTED, isolated
+from lab.lab import FIRST_VERSION, Lab, claim_directory
+from lab.shell import PROJECT, LabError
+from scenario import Scenario
+
+RUNS = PROJECT / ".build/e2e"
+SCENARIOS = {
+    path.stem.replace("_", "-"): importlib.import_module(f"scenarios.{path.stem}")
+    for path in sorted(Path(__file__).with_name("scenarios").glob("*.py"))
+}
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("names", nargs="*", metavar="SCENARIO", help="the scenarios to run (default: all)")
+    parser.add_argument("--list", action="store_true", help="list the scenarios")
+    options = parser.parse_args()
+    if options.list:
+        for name, module in SCENARIOS.items():
+            print(f"{name:20} {module.__doc__.splitlines()[0]}")
+        return 0
+    if unknown := [name for name in options.names if name not in SCENARIOS]:
+        raise LabError(f"there is no scenario {', '.join(unknown)}. Choose from: {', '.join(SCENARIOS)}")
+    requirements.check()
+    failed = [name for name in options.names or SCENARIOS if not passes(name)]
+    if failed:
+        print(f"failed: {' '.join(failed)}")
+    return 1 if failed else 0
+
+
+def passes(name: str) -> bool:
+    module, directory = SCENARIOS[name], RUNS / name
+    print(f"{name}: {module.__doc__.splitlines()[0]}")
+    # The lab has no route to the package archives.
+    print("         building system images", flush=True)
+    for arguments in [{"version": FIRST_VERSION}, *getattr(module, "SYSTEMS", [])]:
+        systems.system(**arguments)
+
+    def in_lab(groups: list[Path]) -> int:
+        with Lab(directory, groups) as lab:
+            lab.start_hub()
+            return 0 if Scenario(lab).play(module.run) else 1
+
+    start = time.monotonic()
+    with claim_directory(directory):
+        code = isolated(in_lab)
+    if code == INTERRUPTED:
+        raise KeyboardInterrupt
+    seconds = time.monotonic() - start
+    if code != 0:
+        print(f"{name}: FAILED after {seconds:.0f} s. The logs are in {directory}\n")
+        return False
+    shutil.rmtree(directory)
+    print(f"{name}: passed in {seconds:.0f} s\n")
+    return True
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(main())
+    except LabError as error:
+        sys.exit(f"error: {error}")
+    except KeyboardInterrupt:
+        sys.exit(INTERRUPTED)

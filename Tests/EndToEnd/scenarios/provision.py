@@ -1,0 +1,37 @@
+"""Three hosts become a cluster in which Services, DNS, `kubectl logs` and `kubectl exec` work."""
+
+import json
+
+from lab import programs
+from lab.api import field, name
+from lab.traffic import PROMETHEUS_PORT, fetch
+from scenario import Scenario
+
+
+def run(test: Scenario):
+    hosts = test.provision()
+    check_cluster(test, hosts)
+
+
+def check_cluster(test: Scenario, hosts, version: str = programs.KUBERNETES):
+    """Checks what users of a cluster rely on."""
+    site = test.lab.site
+    versions = {field(node, "status", "nodeInfo", "kubeletVersion") for node in test.lab.nodes()}
+    test.check(f"the nodes run Kubernetes {version}", versions == {f"v{version}"}, versions)
+    plane = field(test.lab.cluster(), "status", "plane")
+    test.check("the site owns the cluster's objects", plane == "Site", plane)
+    for host in hosts:
+        test.expect(f"the web application answers through {host.name}", lambda: ("web-" in fetch(host.address), ""))
+
+    pod = name(site.items("/api/v1/namespaces/web/pods?fieldSelector=status.phase%3DRunning")[0])
+    test.expect("a pod reaches the Service by its DNS name, in `kubectl exec`", lambda: (
+        "web-" in site.kubectl("exec", "-n", "web", pod, "--", "wget", "-qO-", "-T5", "web.web.svc.cluster.local"), ""))
+    test.expect("`kubectl logs` shows a request", lambda: ("GET /" in site.kubectl("logs", "-n", "web", pod), ""))
+
+    def scrapes():
+        results = json.loads(fetch(hosts[0].address, PROMETHEUS_PORT, "/api/v1/query?query=up"))["data"]["result"]
+        up = [result for result in results if result["value"][1] == "1"]
+        return bool(up), f"{len(up)} of {len(results)} targets are up"
+
+    test.expect("Prometheus scrapes the cluster", scrapes)
+    test.say(f"the hosts use {test.lab.memory() / 1e9:.1f} GB of memory")

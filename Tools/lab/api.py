@@ -1,0 +1,71 @@
+"""A small client of a Kubernetes API. Polling with kubectl would take much of the processor time that hosts need."""
+
+import base64
+import http.client
+import json
+import ssl
+import tempfile
+from pathlib import Path
+from urllib.parse import urlsplit
+
+from . import programs
+from .shell import LabError, run
+
+
+def kubectl(kubeconfig: Path, *words, **options) -> str:
+    return run(programs.kubernetes(programs.KUBERNETES) / "kubectl", "--kubeconfig", kubeconfig, *words, **options)
+
+
+class API:
+    """Reads from the server in a kubeconfig with a client certificate. Each request has a connection of its own."""
+
+    def __init__(self, kubeconfig: Path):
+        self.kubeconfig = kubeconfig
+        settings = json.loads(self.kubectl("config", "view", "--raw", "--minify", "--flatten", "--output", "json"))
+        cluster, user = settings["clusters"][0]["cluster"], settings["users"][0]["user"]
+        self._server = urlsplit(cluster["server"]).netloc
+        self._tls = ssl.create_default_context(cadata=base64.b64decode(cluster["certificate-authority-data"]).decode())
+        with tempfile.NamedTemporaryFile() as file:
+            for field in ["client-certificate-data", "client-key-data"]:
+                file.write(base64.b64decode(user[field]) + b"\n")
+            file.flush()
+            self._tls.load_cert_chain(file.name)
+
+    def kubectl(self, *words, **options) -> str:
+        return kubectl(self.kubeconfig, *words, **options)
+
+    def get(self, path: str, timeout: float = 10, server: str | None = None) -> dict:
+        """Returns the JSON at `path`. `server` is another `address:port` to ask than the kubeconfig's."""
+        connection = http.client.HTTPSConnection(server or self._server, timeout=timeout, context=self._tls)
+        try:
+            connection.request("GET", path)
+            response = connection.getresponse()
+            body = response.read()
+        except (OSError, http.client.HTTPException) as error:
+            raise LabError(f"GET {path}: {error}") from None
+        finally:
+            connection.close()
+        if response.status != 200:
+            raise LabError(f"GET {path}: {response.status} {body[:200].decode(errors='replace')}")
+        return json.loads(body)
+
+    def items(self, path: str, **options) -> list[dict]:
+        return self.get(path, **options)["items"]
+
+
+def field(value, *path, default=None):
+    """Returns a nested field of an object; `default` if any part of the path is missing."""
+    for key in path:
+        if not isinstance(value, dict) or key not in value:
+            return default
+        value = value[key]
+    return value
+
+
+def name(resource: dict) -> str:
+    return resource["metadata"]["name"]
+
+
+def is_ready(resource: dict) -> bool:
+    conditions = field(resource, "status", "conditions", default=[])
+    return any(condition["type"] == "Ready" and condition["status"] == "True" for condition in conditions)

@@ -1,0 +1,104 @@
+"""The disk of a host. Its partitions are separate files, because not every kernel reads GPT and FAT."""
+
+import os
+import re
+import shutil
+from argparse import Namespace
+from importlib.machinery import SourceFileLoader
+from importlib.util import module_from_spec, spec_from_loader
+from pathlib import Path
+
+from .shell import PROJECT, LabError, run
+from .systems import System
+
+MIB = 1 << 20
+SLOT_SIZE = 1024 * MIB
+DATA_SIZE = 10240 * MIB
+BOOT_VARIABLES = ["boot-0.env", "boot-1.env"]
+# grub-emu has no `linux` command, so grub.cfg calls this function instead.
+GRUB_ENTRY = """\
+function linux {
+    echo "booting $5"
+    exit
+}
+source $prefix/corbel.cfg
+"""
+
+
+def _load_make_host_disk():
+    """The formats of slot labels and boot variables are those of the script that creates real disks."""
+    loader = SourceFileLoader("make_host_disk", str(PROJECT / "packaging/make-host-disk"))
+    module = module_from_spec(spec_from_loader(loader.name, loader))
+    loader.exec_module(module)
+    return module
+
+
+formats = _load_make_host_disk()
+
+
+class Disk:
+    def __init__(self, directory: Path):
+        self.directory = directory
+        self.data = directory / "data.ext4"
+        self._variables = directory / "boot/corbel"
+        self._grub = directory / "grub"
+
+    def create(self, system: System, files: dict[str, str]):
+        """Puts `system` into slot A, and `files`, by their paths, into the data partition."""
+        for name in ["root", "slots", "boot/corbel", "grub"]:
+            (self.directory / name).mkdir(parents=True)
+        self._create_slots(system)
+        self._create_data(files)
+        self._create_boot_loader()
+
+    def choose_slot(self) -> str:
+        """Runs GRUB with Corbel's script, which uses up a try of the slot that it returns, "A" or "B"."""
+        self._mtools("mcopy", "-o", *[self._variables / name for name in BOOT_VARIABLES], "::/corbel")
+        screen = run("grub-emu", "-d", "/corbel", "-m", self._grub / "devices", "-r", "hd0,gpt1", input="")
+        self._mtools("mcopy", "-n", *[f"::/corbel/{name}" for name in BOOT_VARIABLES], self._variables)
+        chosen = re.search(r"booting corbel\.slot=([AB])", screen)
+        if not chosen:
+            raise LabError(f"GRUB started no slot of {self.directory.name}:\n{screen}")
+        return chosen[1]
+
+    def is_mounted(self) -> bool:
+        return bool(run("losetup", "--associated", self.data).strip())
+
+    def remove(self):
+        self.data.unlink(missing_ok=True)
+        for name in ["root", "slots", "grub"]:
+            shutil.rmtree(self.directory / name, ignore_errors=True)
+
+    def _create_slots(self, system: System):
+        first, second = self.directory / "slots/A", self.directory / "slots/B"
+        shutil.copyfile(system.image, first)
+        second.touch()
+        for slot in [first, second]:
+            os.truncate(slot, SLOT_SIZE)
+        places = dict.fromkeys(["CORBEL_A", "CORBEL_B"], (0, SLOT_SIZE))
+        formats.label(Namespace(image=system.image, version=system.version, disk=first), places)
+
+    def _create_data(self, files: dict[str, str]):
+        tree = self.directory / "data"
+        for name, text in files.items():
+            (tree / name).parent.mkdir(parents=True, exist_ok=True)
+            (tree / name).write_text(text)
+        self.data.touch(mode=0o600)
+        run("mke2fs", "-q", "-t", "ext4", "-E", "lazy_journal_init", "-d", tree, self.data, f"{DATA_SIZE // MIB}M")
+        shutil.rmtree(tree)
+
+    def _create_boot_loader(self):
+        for sequence, name in enumerate(BOOT_VARIABLES, start=1):
+            (self._variables / name).write_bytes(formats.boot_variables(sequence))
+        disk = self._grub / "disk"
+        (self._grub / "devices").write_text(f"(hd0) {disk}\n")
+        disk.write_bytes(bytes(5 * MIB))
+        run("sfdisk", disk, input="label: gpt\n" + 3 * "size=1M\n")
+        self._mtools("mformat", "-T", "2048", "::")
+        self._mtools("mmd", "::/corbel")
+        self._mtools("mcopy", PROJECT / "packaging/boot/grub.cfg", "::/corbel/corbel.cfg")
+        self._mtools("mcopy", "-", "::/corbel/grub.cfg", input=GRUB_ENTRY)
+
+    def _mtools(self, program: str, *words, **options):
+        environment = os.environ | {"MTOOLS_SKIP_CHECK": "1"}
+        run(program, "-i", f"{self._grub / 'disk'}@@1M", *words, env=environment, **options)

@@ -1,0 +1,151 @@
+"""A host: a set of namespaces that boots from its disk, with systemd as its first process."""
+
+import fcntl
+import os
+import pty
+import signal
+import struct
+import subprocess
+import threading
+import time
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+
+from . import cgroups, network
+from .disk import Disk
+from .shell import LabError, run
+
+BOOT = Path(__file__).with_name("boot")
+# From the kernel's ext4.h: stops a file system without writing its data or its journal.
+EXT4_IOC_SHUTDOWN, EXT4_GOING_FLAGS_NOLOGFLUSH = 0x8004587D, 2
+
+
+@dataclass
+class Boot:
+    slot: str
+    #: By `time.monotonic()`.
+    started: float
+    ended: float | None = None
+
+
+class Host:
+    """While its power is on, a host boots again whenever its system ends."""
+
+    def __init__(self, number: int, directory: Path, groups: list[Path]):
+        self.number = number
+        self.name = f"host-{number}"
+        self.address = network.host_address(number)
+        self.directory = directory / self.name
+        self.disk = Disk(self.directory)
+        self.boots: list[Boot] = []
+        self._groups = [group / self.name for group in groups]
+        self._process: subprocess.Popen | None = None
+        self._thread: threading.Thread | None = None
+        # Keeps `cut_power` from meeting a boot that is only half prepared or half cleaned up.
+        self._lock = threading.Lock()
+        self.has_power = False
+
+    def __repr__(self) -> str:
+        return self.name
+
+    def power_on(self):
+        assert not self.has_power, f"{self.name} is on already"
+        self.has_power = True
+        self._thread = threading.Thread(target=self._keep_booting, daemon=True)
+        self._thread.start()
+
+    def cut_power(self):
+        """Stops the host at once. What it has not synced to its data partition is lost."""
+        with self._lock:
+            self.has_power = False
+            if self._process:
+                network.pull_cable(self.name)
+                # The system may just be starting or ending.
+                with suppress(OSError, LabError):
+                    self._drop_unsynced_writes()
+                self._process.send_signal(signal.SIGKILL)
+        if self._thread:
+            self._thread.join()
+
+    def run(self, *words, **options) -> str:
+        """Runs a command on the host as root, and returns its output."""
+        return run("nsenter", "--all", "--target", self._init(), *words, **options)
+
+    def path(self, path: str) -> Path:
+        """Returns the path by which the lab reaches a file of the running host."""
+        return Path(f"/proc/{self._init()}/root{path}")
+
+    def save_logs(self):
+        """Copies the journal of all boots and the logs of the pods next to `console.log`, if the host is up."""
+        with suppress(LabError):
+            journal = self.run("journalctl", "--no-pager", "--output", "short-iso-precise", timeout=60)
+            (self.directory / "journal.log").write_text(journal)
+            run("cp", "-rT", self.path("/var/log/pods"), self.directory / "pods")
+
+    def _init(self) -> int:
+        """Returns the ID of the host's first process."""
+        process = self._process
+        with suppress(LabError):
+            if process:
+                return int(run("pgrep", "--oldest", "--parent", process.pid))
+        raise LabError(f"{self.name} is down")
+
+    def _drop_unsynced_writes(self):
+        data = os.open(self.path("/var/lib/corbel"), os.O_RDONLY)
+        try:
+            # Until the host has mounted its disk, this path may lead to a file system of the machine itself.
+            device = os.fstat(data).st_dev
+            backing = Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/loop/backing_file").read_text()
+            if backing.strip().endswith(f"/{self.name}/{self.disk.data.name}"):
+                fcntl.ioctl(data, EXT4_IOC_SHUTDOWN, struct.pack("I", EXT4_GOING_FLAGS_NOLOGFLUSH))
+        finally:
+            os.close(data)
+
+    def _keep_booting(self):
+        while True:
+            with self._lock:
+                if not self.has_power:
+                    return
+                self._boot()
+            self._process.wait()
+            with self._lock:
+                self._clean_up()
+            # The firmware's turn. It also slows down a system that ends at once.
+            time.sleep(1)
+
+    def _boot(self):
+        slot = self.disk.choose_slot()
+        network.plug_in(self.name, self.number)
+        for group in self._groups:
+            cgroups.create(group)
+        enter_groups = "".join(f"echo $$ > '{group}/cgroup.procs'; " for group in self._groups) + 'exec "$@"'
+        # systemd hangs up the console when it ends, so each boot has a new one.
+        screen, console = pty.openpty()
+        threading.Thread(target=self._record_console, args=[screen], daemon=True).start()
+        # The time namespace lets the host's uptime start at zero.
+        uptime = int(time.monotonic())
+        self._process = subprocess.Popen(
+            ["sh", "-ec", enter_groups, "sh", "nsenter", f"--net=/run/netns/{self.name}",
+             "unshare", "--mount", "--uts", "--ipc", "--pid", "--cgroup", "--fork", "--kill-child",
+             "--time", f"--monotonic=-{uptime}", f"--boottime=-{uptime}", BOOT, self.directory, slot],
+            stdin=console, stdout=console, stderr=console, start_new_session=True)
+        os.close(console)
+        self.boots.append(Boot(slot, time.monotonic()))
+
+    def _clean_up(self):
+        self._process = None
+        self.boots[-1].ended = time.monotonic()
+        network.unplug(self.name)
+        for group in self._groups:
+            cgroups.remove(group)
+        # The kernel unmounts the disk some time after the last process has ended.
+        while self.disk.is_mounted():
+            time.sleep(0.1)
+
+    def _record_console(self, screen: int):
+        with open(self.directory / "console.log", "ab", buffering=0) as log, open(screen, "rb", buffering=0) as output:
+            # Reading fails once no program has the terminal open.
+            with suppress(OSError):
+                while text := output.read(65536):
+                    log.write(text)

@@ -1,0 +1,80 @@
+"""The lab's hub: `corbel serve`, and the command line as its administrator."""
+
+import json
+import os
+import shutil
+import subprocess
+import time
+from pathlib import Path
+
+from .api import API
+from .network import HUB_ADDRESS
+from .shell import PROJECT, LabError, run
+from .systems import System
+
+CORBEL = Path(os.environ.get("CORBEL", PROJECT / ".build/debug/corbel")).absolute()
+START_SECONDS = 60
+
+
+class Hub:
+    def __init__(self, directory: Path, port: int):
+        self.port = port
+        self.url = f"https://{HUB_ADDRESS}:{port}"
+        self.data = directory / "hub"
+        self.kubeconfig = self.data / "admin.kubeconfig"
+        self.ca = self.data / "pki/ca.pem"
+        self.log = directory / "hub.log"
+        #: Further options of `corbel serve`, from the next start on.
+        self.options: list[str] = []
+        self.api: API | None = None
+        self._process: subprocess.Popen | None = None
+
+    def start(self):
+        """Returns once the hub serves. It keeps its data across restarts."""
+        with open(self.log, "a") as log:
+            start = log.tell()
+            self._process = subprocess.Popen(
+                [CORBEL, "serve", "--data-dir", self.data, "--listen", f"0.0.0.0:{self.port}",
+                 "--tls-san", HUB_ADDRESS, *self.options],
+                stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
+        deadline = time.monotonic() + START_SECONDS
+        # This line appears once the kubeconfig exists.
+        while b"try: kubectl" not in (output := self.log.read_bytes()[start:]):
+            if self._process.poll() is not None or time.monotonic() > deadline:
+                raise LabError(f"the hub did not start:\n{output[-2000:].decode(errors='replace')}")
+            time.sleep(0.1)
+        self.api = API(self.kubeconfig)
+
+    def kill(self):
+        """Ends the hub with SIGKILL."""
+        if self._process:
+            self._process.kill()
+            self._process.wait()
+
+    def corbel(self, *words, **options) -> str:
+        """Runs `corbel`, and returns its output. Raises LabError if it fails."""
+        return run(CORBEL, *words, env=self._environment, **options)
+
+    def attempt(self, *words, input: str = "") -> subprocess.CompletedProcess:
+        """Runs `corbel` where its exit code or its error message is the result."""
+        command = [str(word) for word in [CORBEL, *words]]
+        return subprocess.run(command, input=input, capture_output=True, text=True, env=self._environment)
+
+    def apply(self, *objects: dict):
+        self.corbel("apply", "--no-wait", "-f", "-", input=documents(objects))
+
+    def publish(self, system: System):
+        """Makes a system available to clusters, as docs/hosts.md describes."""
+        images = self.data / "images"
+        images.mkdir(exist_ok=True)
+        shutil.copyfile(system.image, images / system.digest)
+        self.corbel("apply", "-f", system.pack)
+
+    @property
+    def _environment(self) -> dict[str, str]:
+        return os.environ | {"CORBEL_KUBECONFIG": str(self.kubeconfig)}
+
+
+def documents(objects) -> str:
+    """Returns objects as a file for `corbel apply`."""
+    return "\n---\n".join(json.dumps(item, indent=2) for item in objects) + "\n"

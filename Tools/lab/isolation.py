@@ -1,0 +1,117 @@
+"""Runs a lab in mount, network and PID namespaces of its own.
+
+When the first process of a PID namespace ends, the kernel kills all others, and their mounts, loop devices and network
+devices go with them. So even `kill -9` leaves only empty control groups, which the next lab removes."""
+
+import ctypes
+import fcntl
+import os
+import signal
+import sys
+import traceback
+from collections.abc import Callable
+from pathlib import Path
+
+from . import cgroups
+from .programs import CACHE
+from .shell import LabError, run
+
+# From sched.h and prctl.h.
+CLONE_NEWNS, CLONE_NEWPID, CLONE_NEWNET = 0x00020000, 0x20000000, 0x40000000
+PR_SET_PDEATHSIG = 1
+# A file for each lab, which lists its control groups and is locked while the lab runs.
+RECORDS = CACHE / "running"
+INTERRUPTED = 128 + signal.SIGINT
+
+libc = ctypes.CDLL(None, use_errno=True)
+
+
+def isolated(body: Callable[[list[Path]], int]) -> int:
+    """Runs `body` in a process in new namespaces, and returns its exit code. `body` gets the lab's control groups.
+
+    SIGINT and SIGTERM raise KeyboardInterrupt in `body`."""
+    _remove_abandoned_groups()
+    name = f"corbel-lab-{os.getpid()}"
+    groups = [parent / name for parent in cgroups.parents()]
+    with open(RECORDS / name, "w") as record:
+        fcntl.flock(record, fcntl.LOCK_EX)
+        print(*groups, sep="\n", file=record, flush=True)
+        try:
+            for group in groups:
+                cgroups.create(group)
+            return _in_child(lambda: _enter_namespaces(lambda: body(groups)))
+        finally:
+            _remove_groups(RECORDS / name)
+
+
+def _remove_abandoned_groups():
+    RECORDS.mkdir(parents=True, exist_ok=True)
+    for path in RECORDS.iterdir():
+        with open(path) as record:
+            try:
+                fcntl.flock(record, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            except BlockingIOError:
+                continue
+            _remove_groups(path)
+
+
+def _remove_groups(record: Path):
+    for group in record.read_text().splitlines():
+        cgroups.remove(Path(group))
+    record.unlink()
+
+
+def _enter_namespaces(body: Callable[[], int]) -> int:
+    if libc.unshare(CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWPID) != 0:
+        reason = os.strerror(ctypes.get_errno())
+        raise LabError(f"cannot create namespaces: {reason}. In a container, the lab needs --privileged")
+
+    def first_process() -> int:
+        run("mount", "--make-rprivate", "/")
+        run("mount", "-t", "proc", "proc", "/proc")
+        # `ip netns` keeps its files here.
+        run("mount", "-t", "tmpfs", "run", "/run")
+        return body()
+
+    # Only children enter the new PID namespace.
+    return _in_child(first_process)
+
+
+def _in_child(body: Callable[[], int]) -> int:
+    """Runs `body` in a child that is killed when this process ends, and passes SIGINT and SIGTERM on to it."""
+    sys.stdout.flush()
+    child = os.fork()
+    if child == 0:
+        libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
+        os._exit(_exit_code(body))
+    handlers = {
+        number: signal.signal(number, lambda *_: os.kill(child, signal.SIGTERM))
+        for number in [signal.SIGINT, signal.SIGTERM]
+    }
+    code = os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
+    for number, handler in handlers.items():
+        signal.signal(number, handler)
+    return code if code >= 0 else 128 - code
+
+
+def _exit_code(body: Callable[[], int]) -> int:
+    # A terminal sends SIGINT to all three processes. Only the one from the parent counts, so `body` is interrupted once.
+    signal.signal(signal.SIGINT, lambda *_: None)
+    signal.signal(signal.SIGTERM, _interrupt)
+    try:
+        return body()
+    except KeyboardInterrupt:
+        return INTERRUPTED
+    except LabError as error:
+        print(f"error: {error}", file=sys.stderr)
+        return 1
+    except Exception:
+        traceback.print_exc()
+        return 1
+    finally:
+        sys.stdout.flush()
+
+
+def _interrupt(*_):
+    signal.signal(signal.SIGTERM, lambda *_: None)
+    raise KeyboardInterrupt
