@@ -8,8 +8,9 @@ import uuid
 from collections.abc import Callable
 from pathlib import Path
 
-REPOSITORY = Path(__file__).resolve().parents[2]
-CACHE = REPOSITORY / ".build/lab"
+from .shell import PROJECT
+
+CACHE = PROJECT / ".build/lab"
 
 
 def cached(entry: Path, build: Callable[[Path], None], replaces: str | None = None) -> Path:

@@ -2,7 +2,9 @@
 
 import shlex
 import subprocess
+from pathlib import Path
 
+PROJECT = Path(__file__).resolve().parents[2]
 # How many lines of a failed command's output an error contains.
 TAIL = 20
 

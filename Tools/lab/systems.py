@@ -6,16 +6,16 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from . import containers, programs
-from .cache import CACHE, REPOSITORY, cached, fingerprint, sha256
+from .cache import CACHE, cached, fingerprint, sha256
 from .programs import KUBERNETES
-from .shell import LabError, run
+from .shell import PROJECT, LabError, run
 
 # What this module, `containers` and `programs` need on the machine.
 DEBIAN_PACKAGES = [
     "binutils", "ca-certificates", "debian-archive-keyring", "gcc", "libc6-dev", "mmdebstrap", "squashfs-tools",
     "systemd",
 ]
-PACKAGING = REPOSITORY / "packaging"
+PACKAGING = PROJECT / "packaging"
 LAB_FILES = Path(__file__).with_name("system")
 # The hosts run on this machine's kernel, without a boot loader, and the lab enters them without SSH.
 OPTIONS = ["--kernel", "none", "--compression", "lz4", "--without", "openssh-server"]
@@ -66,7 +66,7 @@ def system(version: str, kubernetes: str = KUBERNETES, broken: bool = False) -> 
 
 
 def _agent() -> Path:
-    agent = Path(os.environ.get("CORBEL_AGENT") or REPOSITORY / ".build/debug/corbel-agent")
+    agent = Path(os.environ.get("CORBEL_AGENT") or PROJECT / ".build/debug/corbel-agent")
     if not agent.is_file():
         raise LabError(f"there is no agent at {agent}: run `swift build`, or set CORBEL_AGENT to another one")
     return agent
