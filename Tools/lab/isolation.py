@@ -13,7 +13,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from . import cgroups
-from .programs import CACHE
+from .cache import CACHE
 from .shell import LabError, run
 
 # From sched.h and prctl.h.

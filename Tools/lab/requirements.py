@@ -10,7 +10,8 @@ import sys
 from pathlib import Path
 
 from . import cgroups, systems
-from .shell import PROJECT, LabError
+from .cache import REPOSITORY
+from .shell import LabError
 
 GIB = 1 << 30
 MEMORY = 4 * GIB
@@ -20,7 +21,7 @@ DEBIAN_PACKAGES = ["iproute2", "procps", "e2fsprogs", "fdisk", "mtools", "grub-e
 MODULES = {"loop": "/dev/loop-control", "br_netfilter": "/proc/sys/net/bridge"}
 
 
-def check(directory: Path = PROJECT):
+def check(directory: Path = REPOSITORY):
     """Raises a LabError that lists everything that is missing. `directory` is where the hosts' disks will be."""
     problems = [*_identity(), *_memory(), *_disk(directory), *_kernel()]
     if problems:

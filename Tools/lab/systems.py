@@ -1,5 +1,6 @@
 """Builds the operating systems of the lab's hosts with packaging/make-slot-image, and caches them."""
 
+import functools
 import os
 import tempfile
 from dataclasses import dataclass
@@ -40,6 +41,12 @@ def system(version: str, kubernetes: str = KUBERNETES, broken: bool = False) -> 
     """Returns a system with the current agent, and builds it if any of its inputs has changed.
 
     In a `broken` system, kubelet does not start. A new build deletes the previous one of the same version."""
+    return _system(version, kubernetes, broken)
+
+
+# A lab keeps the system that it started with, even if the agent is rebuilt meanwhile.
+@functools.cache
+def _system(version: str, kubernetes: str, broken: bool) -> System:
     agent = _agent()
     binaries = [programs.kubernetes(kubernetes) / name for name in ["kubeadm", "kubectl", "kubelet"]]
     binaries += [programs.etcd() / name for name in ["etcdctl", "etcdutl"]]
