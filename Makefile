@@ -8,7 +8,7 @@ TOOLS := $(CURDIR)/.build/tools
 export PATH := $(TOOLS):$(PATH)
 SUDO := $(shell [ "$$(id -u)" = 0 ] || echo sudo)
 
-PROGRAMS := corbel corbel-agent corbel-standin
+PROGRAMS := corbel corbel-agent
 
 SWIFT_FILES := Sources Tests Package.swift
 
@@ -20,7 +20,6 @@ export SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH ?= 4
 help:
 	@echo 'make check        formatting, layering and style rules, as tests'
 	@echo 'make test         everything that needs no virtual machine and no browser'
-	@echo 'make demo-test    the demo from start to end, as a test'
 	@echo 'make store-test-long  kills a server two hundred times in the middle of writes'
 	@echo 'make conformance  kubectl, the Python client and schemathesis against `corbel serve`'
 	@echo 'make browser-test the console in a real browser, over the demo'
@@ -69,14 +68,7 @@ test: tools
 	swift test --skip-build --filter '$(WORLD_TESTS)'
 	$(MAKE) seeds
 	swift test --skip-build --filter '$(SERVER_TESTS)'
-	swift test --skip-build --skip '$(PURE_TESTS)|$(SERVER_TESTS)|$(WORLD_TESTS)|^DemoTests\.'
-
-# The demo with the real programs. It takes half a minute or more, so it is not part of `make test` until its time on
-# slow machines is known.
-.PHONY: demo-test
-demo-test: tools
-	swift build --build-tests
-	swift test --skip-build --filter '^DemoTests\.'
+	swift test --skip-build --skip '$(PURE_TESTS)|$(SERVER_TESTS)|$(WORLD_TESTS)'
 
 # Checks that nothing acknowledged is lost and no event comes twice. `make test` does so with thirty kills.
 .PHONY: store-test-long

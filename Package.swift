@@ -143,13 +143,6 @@ let package = Package(
                 "CorbelAPI", "Effects", "APIMachinery", "ControlLoop", "ControllerRuntime", "Revisions", "Lifecycle",
                 "HostPlan", "Distros", "PKI", "ResourceClient", "KubeClient", logging,
             ]),
-        module("SimulatedImages", ["CorbelAPI"]),
-        module(
-            "SimulatedHost",
-            [
-                "CorbelAPI", "Effects", "EffectsLinux", "HostPlan", "HostAgent", "PKI", "ResourceClient", "KubeClient",
-                "HTTPTransport", "Balancer", "SimulatedImages", logging,
-            ]),
         module(
             "Centre",
             [
@@ -162,25 +155,12 @@ let package = Package(
                 serviceLifecycle,
             ]),
         module(
-            "SiteStandin",
-            [
-                "CorbelAPI", "Effects", "PKI", "ControlLoop", "APIMachinery", "ResourceStore", "ResourceClient",
-                "HTTPTransport",
-                "StoreEtcd", "KubeClient", "APIServer", "ControllerRuntime", "HostRegistration", "HTTPFront", logging,
-            ]),
-        module(
-            "Demo",
-            [
-                "CorbelAPI", "Effects", "EffectsLinux", "APIMachinery", "HTTPTransport", "KubeClient", "PKI",
-                "ResourceClient", "Revisions", "SimulatedImages", "YAML",
-            ]),
-        module(
             "CLICommands",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "YAML", "APIMachinery", "Revisions", "Profiles", "Lifecycle",
                 "Reports", "PKI",
                 "ResourceStore", "ResourceClient", "StoreSQLite", "StoreEtcd", "Simulator", "HTTPTransport",
-                "Balancer", "KubeClient", "Audit", "HostRegistration", "Centre", "Demo",
+                "Balancer", "KubeClient", "Audit", "HostRegistration", "Centre",
                 argumentParser, logging,
             ]),
 
@@ -190,11 +170,6 @@ let package = Package(
             "corbel-agent",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "HTTPTransport", "HostAgent", "HostLinux", "Balancer", logging,
-            ]),
-        program(
-            "corbel-standin",
-            [
-                "CorbelAPI", "Effects", "EffectsLinux", "SiteStandin", "SimulatedHost", argumentParser, logging,
             ]),
 
         // Tests.
@@ -231,7 +206,7 @@ let package = Package(
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "ScriptedEffects", "APIMachinery", "Revisions", "HostPlan",
                 "Distros", "PKI", "ResourceStore", "ResourceClient", "KubeClient", "APIServer", "HostRegistration",
-                "HostAgent", "SiteStandin", logging,
+                "HostAgent", logging,
             ]),
         tests(
             "ServeTests",
@@ -260,13 +235,6 @@ let package = Package(
                 "StoreConformance", "StoreEtcd", logging,
             ]),
         tests(
-            "SiteStandinTests",
-            [
-                "CorbelAPI", "Effects", "EffectsLinux", "PKI", "ControlLoop", "APIMachinery", "APIServer",
-                "ResourceStore", "ResourceClient", "HTTPTransport", "ScriptedEffects", "KubeClient", "HostRegistration",
-                "SiteStandin", logging,
-            ]),
-        tests(
             "APIServerTests",
             [
                 "CorbelAPI", "Effects", "ScriptedEffects", "APIMachinery", "ResourceStore", "ResourceClient",
@@ -292,8 +260,6 @@ let package = Package(
         tests(
             "AuditTests",
             ["CorbelAPI", "Effects", "EffectsLinux", "ScriptedEffects", "APIServer", "Audit", logging]),
-        tests("DemoScenarioTests", ["CorbelAPI", "Demo", "ScriptedEffects"]),
-        tests("DemoTests", ["CorbelAPI", "Demo", "Effects", "EffectsLinux", "corbel", "corbel-standin"]),
         tests(
             "HTTPFrontTests",
             [

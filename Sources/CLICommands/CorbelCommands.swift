@@ -17,7 +17,7 @@ public enum CorbelCommands {
             subcommands: [
                 Serve.self, ConsoleAddress.self, BackupCommand.self, Restore.self, Migrate.self, AuditCommand.self,
             ]),
-        CommandGroup(name: "Other", subcommands: [DemoCommand.self, SimCommand.self, Version.self, Rehearse.self]),
+        CommandGroup(name: "Other", subcommands: [SimCommand.self, Version.self, Rehearse.self]),
     ]
 }
 

@@ -8,7 +8,6 @@ import ScriptedEffects
 import Testing
 
 @testable import HostAgent
-@testable import SiteStandin
 
 /// The issuer acts as a control-plane host at the centre and as an administrator at the site.
 @Suite("Access issuer of a site", .timeLimit(.minutes(1)))
@@ -17,18 +16,12 @@ struct AccessIssuerTests {
 
     private let centreClient: any ResourceClient
     private let site: any ResourceClient
-    private let authority: CertificateAuthority
-    private let signer: CertificateSigner
     private let issuer: AccessIssuer
 
     init() async throws {
         let linked = try await LinkedSite()
         (centreClient, site) = (linked.centre, linked.site)
-        let random = SystemRandom()
-        authority = try .selfSigned(commonName: "kubernetes", now: Self.clock.now, random: random)
         let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
-        signer = CertificateSigner(
-            authority: authority, client: site, time: Self.clock, random: random, logger: logger)
         issuer = AccessIssuer(
             namespace: "default", site: site, centre: linked.centreOfHost, time: Self.clock, logger: logger)
     }
@@ -47,28 +40,6 @@ struct AccessIssuerTests {
 
     private func read(_ request: CertificateSigningRequest) async throws -> CertificateSigningRequest {
         CertificateSigningRequest(try await centreClient.get(request.key))
-    }
-
-    @Test("The issuer passes a request to the site's signer, returns the certificate, and cleans up")
-    func issues() async throws {
-        let (request, key) = try await ask()
-        try await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask { try await signer.run() }
-            // A pass waits only a few seconds for the signer.
-            try await until {
-                try await issuer.pass()
-                return try await read(request).isFinished
-            }
-            group.cancelAll()
-        }
-        let certificate = try #require(try await read(request).certificate)
-        let info = try CertificateInfo(pem: PEM(bytes: certificate))
-        #expect(info.subject == CertificateSubject(commonName: "ada", organizations: ["kubeadm:cluster-admins"]))
-        #expect(try info.publicKeyDigest == key.publicKeyDigest)
-        #expect(info.rejection(by: authority.info, for: .clientAuthentication, at: Self.clock.now) == nil)
-        #expect(try await site.list(CertificateSigningRequest.self).isEmpty)
-        try await issuer.pass()
-        #expect(try await site.list(CertificateSigningRequest.self).isEmpty)
     }
 
     @Test("A refused request has the reason")

@@ -2,11 +2,8 @@ import APIServer
 import CorbelAPI
 import EffectsLinux
 import HostRegistration
-import Logging
 import ResourceClient
 import ResourceStore
-
-@testable import SiteStandin
 
 /// A centre and a site in this process, which both have the cluster `edge`. Its control-plane host `edge-1` links them.
 struct LinkedSite {
@@ -26,8 +23,10 @@ struct LinkedSite {
             ).client(as: user)
         }
         let ada = centre(as: UserInfo(name: "ada", groups: [UserInfo.mastersGroup]), MastersAuthorizer())
-        let roles = RoleCache(store: siteStore, time: clock, logger: Logger(label: "test"))
-        site = APIServer.site(over: siteStore, roles: roles, time: clock, random: random).client(as: .siteServer)
+        site = APIServer(
+            .init(registry: .site, authorizer: MastersAuthorizer(), version: "1"), store: siteStore, clock: clock,
+            random: random
+        ).client(as: UserInfo(name: "admin", groups: [UserInfo.mastersGroup]))
         for client in [ada, site] {
             _ = try await client.create(Namespace(name: "default"), by: "test")
             _ = try await client.create(Self.cluster("edge"), by: "test")

@@ -39,7 +39,6 @@ struct HouseSampleTests {
                 #"program("corbel-agent", ["Profiles"]), module("Profiles", ["YAML"])"#,
                 "corbel-agent links YAML, which brings all of Foundation"
             ),
-            (#"program("corbel", ["Demo"]), module("Demo", ["SiteStandin"])"#, "corbel links the stand-in SiteStandin"),
             (#"module("HostPlan", [.target(name: "CorbelAPI")])"#, "this dependency is not a name"),
         ])
     func disagrees(targets: String, message: String) { #expect(Self.manifest(targets).contains(message)) }

@@ -101,14 +101,9 @@ extension Layering {
             shell("HostAgent", .surfaces),
             shell("HTTPFront", .surfaces, and: ["Glibc"]),
             shell("Centre", .surfaces),
-            shell("SiteStandin", .surfaces),
-            pure("SimulatedImages", .surfaces),
-            shell("SimulatedHost", .surfaces),
-            shell("Demo", .surfaces),
             shell("CLICommands", .surfaces, and: ["Glibc"]),
 
             shell("corbel", .programs, and: ["Glibc"]),
-            shell("corbel-standin", .programs, and: ["Glibc"]),
             shell("corbel-agent", .programs, and: ["Glibc"]),
         ],
         owners: [
@@ -124,10 +119,7 @@ extension Layering {
         ],
         exceptions: [
             OwnerException(
-                library: "ArgumentParser", importer: "corbel", because: "a program declares its root command"),
-            OwnerException(
-                library: "ArgumentParser", importer: "corbel-standin",
-                because: "it is a program of its own, which shares no command with corbel"),
+                library: "ArgumentParser", importer: "corbel", because: "a program declares its root command")
         ],
         shared: ["Logging", "ServiceLifecycle", "NIOCore", "NIOHTTP1", "NIOFoundationEssentialsCompat", "NIOSSL"])
 }

@@ -49,7 +49,7 @@ struct MakefileTests {
         cp -r .gitignore Makefile *.md LICENSE docs examples packaging "$copy"
         cd "$copy"
         mkdir -p bin .build/checkouts/swift-nio/Sources/CNIOLLHTTP
-        printf '#!/bin/sh\\necho client: corbel 1.2.3\\n' | tee bin/corbel{,-agent,-standin} > /dev/null
+        printf '#!/bin/sh\\necho client: corbel 1.2.3\\n' | tee bin/corbel{,-agent} > /dev/null
         chmod 755 bin/*
         touch Package.resolved .build/checkouts/swift-nio/{LICENSE,NOTICE,Sources/CNIOLLHTTP/LICENSE}
         git init --quiet
@@ -84,7 +84,7 @@ struct MakefileTests {
         let directory = try #require(paths.first)
         #expect(directory.hasPrefix("corbel-1.2.3-linux-"))
         for file in [
-            "bin/corbel", "bin/corbel-agent", "bin/corbel-standin", "packaging/corbel.service", "examples/site.yaml",
+            "bin/corbel", "bin/corbel-agent", "packaging/corbel.service", "examples/site.yaml",
             "docs/operations.md", "README.md", "LICENSE", "THIRD-PARTY-LICENSES", "Package.resolved",
         ] {
             #expect(paths.contains(directory + file), "\(file) is missing")

@@ -4,9 +4,6 @@ struct ManifestRule: HouseRule {
     let name = "manifest"
     var layering = Layering.corbel
 
-    /// The modules that pretend to be a machine or a cluster. They are never shipped.
-    private static let standins: Set<String> = ["SimulatedHost", "SiteStandin"]
-
     func violations(in house: House) -> [Violation] {
         guard let file = house.source("Package.swift") else {
             return [broken(0, "the manifest is missing", "Restore Package.swift")]
@@ -19,7 +16,7 @@ struct ManifestRule: HouseRule {
         return strays
             + manifest.unreadable.map { broken($0, "this dependency is not a name", "Give it a constant or a string") }
             + manifest.targets.flatMap { arrows(of: $0, in: manifest) + cycle(at: $0, in: manifest) }
-            + agent(in: manifest) + standins(in: manifest)
+            + agent(in: manifest)
             + house.sources.flatMap { undeclared(in: $0, declared, manifest) }
     }
 
@@ -65,12 +62,6 @@ struct ManifestRule: HouseRule {
         let linked = manifest.reachable(from: "corbel-agent").sorted()
         return linked.filter { layering.modules[$0]?.bringsFoundation ?? false }.map {
             broken(0, "corbel-agent links \($0), which brings all of Foundation", "Keep it behind the centre's modules")
-        }
-    }
-
-    private func standins(in manifest: Manifest) -> [Violation] {
-        manifest.reachable(from: "corbel").intersection(Self.standins).sorted().map {
-            broken(0, "corbel links the stand-in \($0)", "Move what corbel needs into a module of its own")
         }
     }
 

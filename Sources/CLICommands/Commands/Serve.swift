@@ -125,7 +125,7 @@ public struct Serve: AsyncParsableCommand, Sendable {
         }
     }
 
-    /// From one second, for tests and demos, to a week, for a link that is rarely up.
+    /// From one second, for tests, to a week, for a link that is rarely up.
     private static let heartbeatTimeouts: ClosedRange<Duration> = .seconds(1)...(.seconds(604_800))
     private static let imageRates = 0.1...100_000
 
