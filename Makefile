@@ -18,8 +18,10 @@ export SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH ?= 4
 
 .PHONY: help
 help:
+	@echo 'make demo         a hub and three hosts with real Kubernetes, on this machine'
+	@echo 'make e2e          scenarios on real Kubernetes; SCENARIO=name runs one, SCENARIO=--list lists them'
 	@echo 'make check        formatting, layering and style rules, as tests'
-	@echo 'make test         everything that needs no virtual machine and no browser'
+	@echo 'make test         everything that needs no cluster, no virtual machine and no browser'
 	@echo 'make store-test-long  kills a server two hundred times in the middle of writes'
 	@echo 'make conformance  kubectl, the Python client and schemathesis against `corbel serve`'
 	@echo 'make browser-test the console in a real browser, over the demo'
@@ -29,7 +31,6 @@ help:
 	@echo 'make clean        removes what was built'
 	@echo 'make build        release binaries in bin/: $(PROGRAMS)'
 	@echo 'make release      builds, then packs an archive for machines without Swift, in dist/'
-	@echo 'make demo         builds, then runs bin/corbel demo'
 	@echo 'make fresh-seeds  a thousand simulated worlds, named by the commit'
 	@echo 'make sim          builds, then simulates: FOR=10m, from the seed FIRST=1 on'
 	@echo 'make bench        builds, then measures the centre beside an etcd on the same disk'
@@ -98,10 +99,9 @@ $(PYTHONS)/%/installed: Tests/%/requirements.txt
 
 # The console in a real browser, with the demo. SCREENSHOTS=DIR saves pictures of its pages there.
 .PHONY: browser-test
-browser-test: tools $(PYTHONS)/Browser/installed
-	@command -v chromedriver > /dev/null || $(SUDO) apt-get install -q -y --no-install-recommends chromium chromium-driver
-	for program in corbel corbel-standin; do swift build --product "$$program"; done
-	$(PYTHONS)/Browser/bin/python -B -m pytest Tests/Browser -k '$(ONLY)'
+browser-test: lab tools $(PYTHONS)/Browser/installed
+	@$(MAKE) install-packages PACKAGES='chromium chromium-driver'
+	$(AS_ROOT) $(PYTHONS)/Browser/bin/python -B -m pytest Tests/Browser -k '$(ONLY)'
 
 # Hosts as real as possible here: GRUB, a kernel and a disk in qemu, without KVM. A new agent gets a new image.
 MACHINES := $(CURDIR)/.build/machines
@@ -200,9 +200,44 @@ bench: build
 bench-rehearsal: build
 	python3 Tests/Bench/rehearsal.py bin/corbel
 
+# The lab runs as root: docs/lab.md. It keeps the caller's PATH, for micromamba, and the variables that name mirrors.
+AS_ROOT := $(if $(SUDO),sudo --preserve-env) env PATH="$$PATH" PYTHONPATH=$(CURDIR)/Tools PYTHONDONTWRITEBYTECODE=1
+
+# `make demo DIRECTORY=/big/disk/demo` keeps the demo's files there.
+DIRECTORY ?= corbel-demo
+
 .PHONY: demo
-demo: build tools
-	bin/corbel demo
+demo: lab
+	@$(AS_ROOT) python3 Tools/demo.py --directory '$(DIRECTORY)'
+
+SCENARIO ?=
+
+.PHONY: e2e
+e2e: lab
+	@$(AS_ROOT) python3 Tests/EndToEnd/run.py $(SCENARIO)
+
+# Checks the machine, then installs and builds what the lab needs. The debug build is the one that the tests use too.
+.PHONY: lab
+lab:
+	@command -v python3 > /dev/null || $(MAKE) install-packages PACKAGES=python3
+	@$(AS_ROOT) python3 -m lab.requirements
+	@$(MAKE) install-packages PACKAGES="$(BUILD_PACKAGES) $$($(AS_ROOT) python3 -m lab.requirements packages)"
+	@for program in $(PROGRAMS); do swift build --product "$$program"; done
+
+BUILD_PACKAGES := libsqlite3-dev zlib1g-dev
+
+# Installs those of PACKAGES that are missing. The output of apt appears only if it fails.
+.PHONY: install-packages
+install-packages:
+	@missing=(); \
+	for package in $(PACKAGES); do \
+	    [ "$$(dpkg-query --show --showformat '$${db:Status-Status}' $$package 2> /dev/null)" = installed ] || \
+	        missing+=($$package); \
+	done; \
+	[ $${#missing[@]} -gt 0 ] || exit 0; \
+	echo "Installing $${missing[*]}" >&2; \
+	output=$$($(SUDO) apt-get update -q 2>&1; $(SUDO) env DEBIAN_FRONTEND=noninteractive \
+	    apt-get install -q -y --no-install-recommends "$${missing[@]}" 2>&1) || { echo "$$output" >&2; exit 1; }
 
 .PHONY: tools
 tools: packages kubectl

@@ -4,7 +4,6 @@ import os
 import re
 import subprocess
 import sys
-import threading
 import time
 from pathlib import Path
 
@@ -15,46 +14,36 @@ from selenium import webdriver
 sys.path.append(str(Path(__file__).parents[1] / "Conformance"))
 import centre as serving  # noqa: E402  (it belongs to another suite)
 
-DEMO_SECONDS = 600
+DEMO = Path(__file__).parents[2] / "Tools/demo.py"
 
 
 class Demo:
-    """`corbel demo`, with its cluster up."""
+    """The demo, with its cluster up. It ends by itself if the cluster does not come up."""
 
     def __init__(self, program, directory):
         self.program = program
         self.directory = directory
-        self.next_system = directory / "os-2.2.0.yaml"
-        self.data = None
-        self.lines = []
-        self._ready = threading.Event()
+        self.next_system = directory / "os-upgrade.yaml"
         self.process = subprocess.Popen(
-            [program, "demo", "--data-dir", directory, "--speed", "10"], stdin=subprocess.DEVNULL,
-            stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
-        self._reader = threading.Thread(target=self._read, daemon=True)
-        self._reader.start()
-        assert self._ready.wait(DEMO_SECONDS) and self.data, "no cluster:\n" + "".join(self.lines[-40:])
-
-    def _read(self):
-        for line in self.process.stderr:
-            self.lines.append(line)
-            if found := re.search(r"console --data-dir (\S+)", line):
-                self.data = found[1]
-                self._ready.set()
-        self._ready.set()
+            [sys.executable, DEMO, "--directory", directory], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+            text=True)
+        #: The addresses that the demo prints, by their titles.
+        self.addresses = {}
+        for line in self.process.stdout:
+            if found := re.match(r"  (\w.*?) +(https?://\S+)$", line):
+                self.addresses[found[1]] = found[2]
+            if line.startswith("Ctrl-C"):
+                break
+        assert self.addresses, "the demo has ended without a cluster"
 
     def stop(self):
         self.process.terminate()
-        self.process.wait(60)
+        assert self.process.wait(120) == 0
 
     def corbel(self, *words):
-        environment = os.environ | {"CORBEL_KUBECONFIG": str(self.directory / "centre.kubeconfig")}
+        environment = os.environ | {"CORBEL_KUBECONFIG": str(self.directory / "hub.kubeconfig")}
         return subprocess.run(
             [self.program, *words], check=True, stdout=subprocess.PIPE, text=True, env=environment).stdout
-
-    def console(self):
-        """Returns an address that signs in."""
-        return self.corbel("console", "--data-dir", self.data).strip()
 
     def shot(self, browser, name):
         """Saves a screenshot of the page if `SCREENSHOTS` names a directory."""

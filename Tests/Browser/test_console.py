@@ -8,7 +8,7 @@ from selenium.webdriver.common.by import By
 #: A page polls for changes every three seconds, but on a slow machine everything else takes time.
 SOON = 60
 #: Three machines install another operating system, one after the other.
-ROLLOUT = 900
+ROLLOUT = 1800
 
 
 def texts(browser, selector):
@@ -26,8 +26,15 @@ def hidden_on_a_phone(browser):
     return hidden
 
 
+def test_the_web_application_opens_at_the_address_that_the_demo_prints(browser, demo):
+    browser.get(demo.addresses["Web application"])
+    pod, node = texts(browser, "dd")
+    assert pod.startswith("web-") and node.startswith("host-")
+    demo.shot(browser, "web-application")
+
+
 def test_a_change_is_reviewed_approved_and_followed(browser, wait, demo):
-    browser.get(demo.console())
+    browser.get(demo.addresses["Console"])
     wait(SOON, lambda: texts(browser, ".clusters h2 a") == ["shop-1"], "the cluster is listed")
     wait(SOON, lambda: "Healthy" in texts(browser, ".clusters .badge"), "it is healthy")
     assert len(browser.find_elements(By.CSS_SELECTOR, ".square.good")) == 3
