@@ -10,13 +10,12 @@ import time
 from pathlib import Path
 
 from lab import requirements, systems
-from lab.cache import REPOSITORY
 from lab.isolation import INTERRUPTED, isolated
 from lab.lab import FIRST_VERSION, Lab, claim_directory
-from lab.shell import LabError
+from lab.shell import PROJECT, LabError
 from scenario import Scenario
 
-RUNS = REPOSITORY / ".build/e2e"
+RUNS = PROJECT / ".build/e2e"
 SCENARIOS = {
     path.stem.replace("_", "-"): importlib.import_module(f"scenarios.{path.stem}")
     for path in sorted(Path(__file__).with_name("scenarios").glob("*.py"))

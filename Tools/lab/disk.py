@@ -8,8 +8,7 @@ from importlib.machinery import SourceFileLoader
 from importlib.util import module_from_spec, spec_from_loader
 from pathlib import Path
 
-from .cache import REPOSITORY
-from .shell import LabError, run
+from .shell import PROJECT, LabError, run
 from .systems import System
 
 MIB = 1 << 20
@@ -28,7 +27,7 @@ source $prefix/corbel.cfg
 
 def _load_make_host_disk():
     """The formats of slot labels and boot variables are those of the script that creates real disks."""
-    loader = SourceFileLoader("make_host_disk", str(REPOSITORY / "packaging/make-host-disk"))
+    loader = SourceFileLoader("make_host_disk", str(PROJECT / "packaging/make-host-disk"))
     module = module_from_spec(spec_from_loader(loader.name, loader))
     loader.exec_module(module)
     return module
@@ -97,7 +96,7 @@ class Disk:
         run("sfdisk", disk, input="label: gpt\n" + 3 * "size=1M\n")
         self._mtools("mformat", "-T", "2048", "::")
         self._mtools("mmd", "::/corbel")
-        self._mtools("mcopy", REPOSITORY / "packaging/boot/grub.cfg", "::/corbel/corbel.cfg")
+        self._mtools("mcopy", PROJECT / "packaging/boot/grub.cfg", "::/corbel/corbel.cfg")
         self._mtools("mcopy", "-", "::/corbel/grub.cfg", input=GRUB_ENTRY)
 
     def _mtools(self, program: str, *words, **options):

@@ -9,11 +9,10 @@ from pathlib import Path
 
 from .api import API
 from .network import HUB_ADDRESS
-from .cache import REPOSITORY
-from .shell import LabError, run
+from .shell import PROJECT, LabError, run
 from .systems import System
 
-CORBEL = Path(os.environ.get("CORBEL", REPOSITORY / ".build/debug/corbel")).absolute()
+CORBEL = Path(os.environ.get("CORBEL", PROJECT / ".build/debug/corbel")).absolute()
 START_SECONDS = 60
 
 

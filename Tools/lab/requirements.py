@@ -10,8 +10,7 @@ import sys
 from pathlib import Path
 
 from . import cgroups, systems
-from .cache import REPOSITORY
-from .shell import LabError
+from .shell import PROJECT, LabError
 
 GIB = 1 << 30
 MEMORY = 4 * GIB
@@ -21,7 +20,7 @@ DEBIAN_PACKAGES = ["iproute2", "procps", "e2fsprogs", "fdisk", "mtools", "grub-e
 MODULES = {"loop": "/dev/loop-control", "br_netfilter": "/proc/sys/net/bridge"}
 
 
-def check(directory: Path = REPOSITORY):
+def check(directory: Path = PROJECT):
     """Raises a LabError that lists everything that is missing. `directory` is where the hosts' disks will be."""
     problems = [*_identity(), *_memory(), *_disk(directory), *_kernel()]
     if problems:
