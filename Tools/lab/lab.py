@@ -118,7 +118,7 @@ class Lab:
         self.hub.publish(system)
         return self.change(
             system.version, os={"pack": {"name": "system", "version": system.version}},
-            k8s={"pack": {"name": "kubernetes", "version": system.kubernetes}})
+            k8s={"pack": {"name": "edge-k8s", "version": system.kubernetes}})
 
     def memory(self) -> int:
         """Returns the bytes of memory that all hosts use."""

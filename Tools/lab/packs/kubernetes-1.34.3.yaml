@@ -1,9 +1,9 @@
 apiVersion: corbel.dev/v1alpha1
 kind: Pack
 metadata:
-  name: kubernetes-1.34.3
+  name: edge-k8s-1.34.3
 spec:
-  name: kubernetes
+  name: edge-k8s
   displayName: Kubernetes
   description: Unmodified Kubernetes, set up by kubeadm, with settings for hosts that share one machine.
   version: 1.34.3

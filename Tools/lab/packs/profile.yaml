@@ -13,7 +13,7 @@ spec:
   version: 1.0.0
   layers:
     - {name: os, type: os, pack: {name: system, version: 1.0.0}}
-    - {name: k8s, type: k8s, pack: {name: kubernetes, version: 1.33.4}}
+    - {name: k8s, type: k8s, pack: {name: edge-k8s, version: 1.33.4}}
     - {name: cni, type: cni, pack: {name: bridge, version: 1.0.0}}
     - {name: web, type: addon, pack: {name: nginx, version: 1.0.0}}
     - {name: monitoring, type: addon, pack: {name: prometheus, version: 1.0.0}}

@@ -32,9 +32,6 @@ spec:
           name: prometheus
         rules:
           - apiGroups: [""]
-            resources: [nodes, pods]
-            verbs: [list, watch]
-          - apiGroups: [""]
             resources: [nodes/metrics]
             verbs: [get]
         ---
@@ -62,8 +59,10 @@ spec:
               scrape_interval: {{ .corbel.pack.prometheus.scrapeInterval }}
             scrape_configs:
               - job_name: kubelet
-                kubernetes_sd_configs:
-                  - role: node
+                dns_sd_configs:
+                  - names: [prometheus-kubelets.kube-system.svc.cluster.local.]
+                    type: A
+                    port: 10250
                 metrics_path: /metrics/resource
                 scheme: https
                 authorization:
@@ -72,17 +71,38 @@ spec:
                   # With kubeadm's defaults, a kubelet signs its own serving certificate.
                   insecure_skip_verify: true
               - job_name: coredns
-                kubernetes_sd_configs:
-                  - role: pod
-                    namespaces:
-                      names: [kube-system]
-                    selectors:
-                      - role: pod
-                        label: k8s-app=kube-dns
-                relabel_configs:
-                  - source_labels: [__meta_kubernetes_pod_container_port_name]
-                    regex: metrics
-                    action: keep
+                dns_sd_configs:
+                  - names: [prometheus-coredns.kube-system.svc.cluster.local.]
+                    type: A
+                    port: 9153
+        ---
+        # Debian builds Prometheus without Kubernetes service discovery, so it looks up headless Services in DNS.
+        apiVersion: v1
+        kind: Service
+        metadata:
+          name: prometheus-kubelets
+          namespace: kube-system
+        spec:
+          clusterIP: None
+          # Every node has one of these pods, which has the node's address.
+          selector:
+            k8s-app: kube-proxy
+          ports:
+            - name: metrics
+              port: 10250
+        ---
+        apiVersion: v1
+        kind: Service
+        metadata:
+          name: prometheus-coredns
+          namespace: kube-system
+        spec:
+          clusterIP: None
+          selector:
+            k8s-app: kube-dns
+          ports:
+            - name: metrics
+              port: 9153
         ---
         apiVersion: apps/v1
         kind: Deployment
