@@ -54,12 +54,27 @@ def test_system_without_kubernetes(kubernetes):
     maker.check_kubernetes(kubernetes)
 
 
-def test_firmware_can_be_installed(tmp_path, monkeypatch):
-    calls = []
-    monkeypatch.setattr(maker, "run", lambda *words: calls.append(words))
-    maker.install(tmp_path, Namespace(
+def test_firmware_can_be_installed():
+    command = maker.bootstrap_command(Namespace(
         suite="bookworm", kernel="linux-image-amd64", package=["firmware-realtek"], without=[]))
-    assert "--components=main,non-free-firmware" in calls[0]
+    assert "--components=main,non-free-firmware" in command
+
+
+def test_cache_keeps_only_complete_roots(tmp_path):
+    script = f'mkdir "$1" && echo run >> {tmp_path}/runs && test -e {tmp_path}/works'
+    command = ["sh", "-c", script, "sh"]
+    with pytest.raises(subprocess.CalledProcessError):
+        maker.cached_root(tmp_path / "cache", command)
+    (tmp_path / "works").touch()
+    root = maker.cached_root(tmp_path / "cache", command)
+    assert maker.cached_root(tmp_path / "cache", command) == root
+    assert (tmp_path / "runs").read_text() == 2 * "run\n"
+    assert maker.cached_root(tmp_path / "cache", ["mkdir"]) != root
+
+
+def test_compression_that_boot_loader_cannot_read(tmp_path):
+    words = [PROGRAM, tmp_path / "image", "--agent", "agent", "--version", "1.0.0", "--compression", "lz4"]
+    assert "GRUB could not read the kernel" in subprocess.run(words, capture_output=True, text=True).stderr
 
 
 def test_boot_loader_reads_compressed_system(tmp_path):
