@@ -17,6 +17,7 @@ DEBIAN_PACKAGES = [
     "systemd",
 ]
 PACKAGING = PROJECT / "packaging"
+PACKAGING_INPUTS = [PACKAGING / name for name in ["make-slot-image", "image", "corbel-agent.service"]]
 LAB_FILES = Path(__file__).with_name("system")
 # The hosts run on this machine's kernel, without a boot loader, and the lab enters them without SSH.
 OPTIONS = ["--kernel", "none", "--compression", "lz4", "--without", "openssh-server"]
@@ -66,7 +67,7 @@ def _system(version: str, kubernetes: str, broken: bool) -> System:
         (directory / "digest").write_text(sha256(directory / "system.img"))
 
     # The names of the archives' directories cover the programs too.
-    key = fingerprint(Path(__file__), LAB_FILES, PACKAGING, agent, f"broken={broken}",
+    key = fingerprint(Path(__file__), LAB_FILES, *PACKAGING_INPUTS, agent, f"broken={broken}",
                       *[archive.parent.name for archive in archives])
     entry = cached(CACHE / "systems" / f"{version}_{key}", build, replaces=f"{version}_*")
     return System(version, kubernetes, entry / "system.img", (entry / "digest").read_text(), next(entry.glob("*.yaml")))
