@@ -79,6 +79,49 @@ struct HealthReaderTests {
         #expect(health.awaitsPodNetwork == lacksOnlyNetwork)
     }
 
+    private static let workerFiles = [
+        "/etc/kubernetes/kubelet.conf": TestHost.kubeconfig, "/etc/kubernetes/pki/ca.crt": "ca",
+    ]
+
+    @Test("A Node is healthy only if it is Ready in this boot", arguments: [true, false])
+    func staleNode(isOfThisBoot: Bool) async throws {
+        var node = Node(name: TestHost.name)
+        node.set(Condition("Ready", .isTrue, reason: "KubeletReady"), now: Timestamp(seconds: 0))
+        let bootID = try await ScriptedPower().bootID()
+        node.json["status", "nodeInfo", "bootID"] = .string(isOfThisBoot ? bootID : "earlier")
+        let answer = HTTPResponse(node.json)
+        let host = try TestHost(files: Self.workerFiles) { call in
+            call.url.hasSuffix("/nodes/\(TestHost.name)") ? answer : try await Self.answers(call)
+        }
+        let stale = HealthSignal.failing("its kubelet has not reported since the host booted")
+        #expect(await reader(host).read().health.node == (isOfThisBoot ? .healthy : stale))
+    }
+
+    @Test(
+        "A worker checks the system pods of DaemonSets on its own node",
+        arguments: [
+            ("system-node-critical", "DaemonSet", false), ("", "DaemonSet", true),
+            ("system-cluster-critical", "StatefulSet", true),
+        ])
+    func systemPods(priorityClass: String, owner: String, isHealthy: Bool) async throws {
+        var pod = Pod(namespace: "kube-system", name: "proxy")
+        pod.spec = ["nodeName": .string(TestHost.name), "priorityClassName": .string(priorityClass)]
+        pod.json["metadata", "ownerReferences"] = [
+            ["apiVersion": "apps/v1", "kind": .string(owner), "name": "proxy", "uid": "1", "controller": true]
+        ]
+        pod.json["status", "containerStatuses"] = [["state": ["waiting": ["reason": "CrashLoopBackOff"]]]]
+        let list: JSONValue = [
+            "apiVersion": "v1", "kind": "PodList", "metadata": ["resourceVersion": "1"], "items": [pod.json],
+        ]
+        let host = try TestHost(files: Self.workerFiles) { call in
+            guard call.url.contains("/api/v1/pods") else { return try await Self.answers(call) }
+            let isOwnNode = call.url.contains("spec.nodeName") && call.url.contains(TestHost.name)
+            return isOwnNode ? HTTPResponse(list) : HTTPResponse(status: 403)
+        }
+        let failing = HealthSignal.failing("the system pod kube-system/proxy on host-1 is not ready (CrashLoopBackOff)")
+        #expect(await reader(host).read().health.systemPods == (isHealthy ? .healthy : failing))
+    }
+
     @Test("Requests to silent servers time out together and delay no other check")
     func silence() async throws {
         let time = ManualClock()

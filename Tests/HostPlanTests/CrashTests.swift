@@ -15,7 +15,7 @@ struct CrashTests {
         #expect(status?.phase == (behaviour == .good ? .done : .reverted), "\(String(describing: status))")
         switch behaviour {
         case .good: #expect(status?.cause == nil)
-        case .clusterFails, .neverKnown, .noPodNetwork:
+        case .clusterFails, .neverKnown, .noPodNetwork, .systemPodFails:
             #expect(status?.cause == .cluster && world.plan.record.failedImages == [])
         default: #expect(status?.cause == .host)
         }

@@ -6,7 +6,7 @@ import Testing
 /// ``BootChoice``. Its power can be cut after or during any action. It checks the laws of the slots at every step.
 struct CrashWorld {
     enum Behaviour: String, CaseIterable {
-        case good, panics, hangs, crashes, neverHealthy, clusterFails, neverKnown, noPodNetwork
+        case good, panics, hangs, crashes, neverHealthy, clusterFails, neverKnown, noPodNetwork, systemPodFails
 
         /// Whether the agent gets to run.
         var startsAgent: Bool { self != .panics && self != .hangs }
@@ -179,6 +179,7 @@ struct CrashWorld {
         case .clusterFails: report.quorum = .failing("no leader")
         case .neverKnown: report.node = .unknown
         case .noPodNetwork: (report.node, report.awaitsPodNetwork) = (.failing("cni plugin not initialized"), true)
+        case .systemPodFails: report.systemPods = .failing("kube-proxy crashes")
         default: break
         }
         return report

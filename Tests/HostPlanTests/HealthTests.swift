@@ -69,6 +69,7 @@ struct HealthTests {
                 ($0.node, $0.awaitsPodNetwork) = (down, true)
             },
             Row("node not Ready for another reason", .host, requiresPodNetwork: false) { $0.node = down },
+            Row("system pods, even on the only host", .cluster) { ($0.systemPods, $0.etcdMembers) = (down, 1) },
             Row("a probe", .host) { $0.probes[0].signal = down },
             Row("a probe without a quorum", .cluster) {
                 $0.probes[0].signal = down

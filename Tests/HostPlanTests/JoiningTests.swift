@@ -95,10 +95,12 @@ struct JoiningTests {
         }
     }
 
-    @Test("A join does not wait for the pod network, which only members get")
-    func withoutPodNetwork() {
+    @Test(
+        "A join does not wait for the pod network or system pods, which only members get",
+        arguments: [CrashWorld.Behaviour.noPodNetwork, .systemPodFails])
+    func withoutPodNetwork(_ behaviour: CrashWorld.Behaviour) {
         var world = joining()
-        world.behaviours[CrashWorld.oldDigest] = .noPodNetwork
+        world.behaviours[CrashWorld.oldDigest] = behaviour
         #expect(run(&world)?.phase == .done, "\(world.performed)")
         #expect(!world.performed.contains("resetHost"))
     }

@@ -104,6 +104,37 @@ import Testing
         #expect(!world.site.log.contains { $0.hasPrefix("update ") }, "\(world.site.log)")
     }
 
+    /// Returns a cluster in an update for which the worker `w` does not prepare, although its node is Ready.
+    private func withUnpreparedWorker(updating variable: String, to value: String) -> TestWorld {
+        var world = TestWorld.running(workers: ["w"])
+        world.agents.dead = ["w"]
+        world.approveUpdate(of: variable, to: value)
+        world.run(rounds: 15)
+        return world
+    }
+
+    @Test(
+        "No host upgrades Kubernetes while another one that is reachable and not in maintenance is not prepared",
+        arguments: ["prepares", "goes down", "enters maintenance"])
+    func waitsForImages(worker: String) {
+        var world = withUnpreparedWorker(updating: "kubernetes", to: "1.34.1")
+        #expect(world.hostPhases["b"] == "Prepared")
+        let expected = "b is updated once w has the container images of Kubernetes 1.34.1"
+        #expect(world.messages(of: "WaitingForImages") == [expected])
+        switch worker {
+        case "prepares": world.agents.dead = []
+        case "goes down": world.powerOff("w")
+        default: world.maintain("w")
+        }
+        world.run(rounds: 10)
+        #expect(world.hostPhases["b"] == "Done")
+    }
+
+    @Test("An update that keeps the Kubernetes version does not wait for other hosts to prepare")
+    func needsNoImages() {
+        #expect(withUnpreparedWorker(updating: "os", to: "2.0.0").hostPhases["b"] == "Done")
+    }
+
     @Test("An etcd snapshot precedes an upgrade to another Kubernetes minor version")
     func savesEtcd() {
         var world = TestWorld.running()

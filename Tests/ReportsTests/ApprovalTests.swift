@@ -45,6 +45,17 @@ struct ApprovalTests {
         #expect(try approval.patch(update) == nil)
     }
 
+    @Test("An approved update may be allowed to ignore system pods, and a later approval keeps that")
+    func systemPods() throws {
+        var approval = Approval(by: "ada", time: Timestamp(seconds: 0), allowsDowntime: false, ignoresSystemPods: true)
+        var update = Samples.update([:], spec: Samples.approval)
+        #expect(try approval.patch(update)?["spec", "approval", "ignoreSystemPods"] == true)
+        update.json["spec", "approval", "ignoreSystemPods"] = true
+        #expect(try approval.patch(update) == nil)
+        (approval.ignoresSystemPods, approval.ignoresWindows) = (false, true)
+        #expect(try approval.patch(update)?["spec", "approval", "ignoreSystemPods"] == true)
+    }
+
     @Test("The approval of a host applies to the key that was compared")
     func approval() throws {
         var host = EdgeHost(namespace: "default", name: "a")

@@ -239,7 +239,7 @@ struct PlantedUntruthTests {
             ("HostInMaintenance", HostMachine.groupKind), ("MachineDeleting", Machine.groupKind),
             ("HostResetting", HostMachine.groupKind), ("NoHelper", HostMachine.groupKind),
             ("WaitingForSuccessor", Machine.groupKind), ("ScaleInRefused", Machine.groupKind),
-            ("ApplyingLayer", Deployment.groupKind),
+            ("ApplyingLayer", Deployment.groupKind), ("SystemPodNotReady", Pod.groupKind),
         ])
     func liar(reason: String, kind: GroupKind) {
         let laws = PlantedBugTests.broken(seeds: 2...9) {

@@ -20,6 +20,9 @@ struct Approve: TerminalCommand {
             Updates take hosts down only in the cluster's maintenance windows, if it has any. The command then returns \
             as soon as the update waits for the next one. An urgent update begins at once with --outside-windows.
 
+            An update waits while a system pod, such as kube-proxy, CoreDNS or the pod network, is not ready. If only \
+            the update can repair that pod, approve it again with --ignore-system-pods.
+
             With --waves, the command approves the updates of all clusters that you name or select, unless a forecast \
             speaks against one. The next wave begins when every cluster so far has completed its update and has been \
             healthy for the soak time. After a failure, no further wave begins. --timeout applies to each wave, \
@@ -48,6 +51,9 @@ struct Approve: TerminalCommand {
 
     @Flag(help: "Also let the update take hosts down outside the cluster's maintenance windows.")
     var outsideWindows = false
+
+    @Flag(help: "Also let the update continue while system pods are not ready.")
+    var ignoreSystemPods = false
 
     @Flag(help: "Approve without asking for confirmation.")
     var yes = false
@@ -127,7 +133,8 @@ struct Approve: TerminalCommand {
         let preview = ApprovalPreview(update: update, preflight: findings, ignoresWindows: outsideWindows)
         for line in preview.lines { context.progress.event(line) }
         var approval = Approval(
-            by: connection.user, time: context.time.now, allowsDowntime: downtime, ignoresWindows: outsideWindows)
+            by: connection.user, time: context.time.now, allowsDowntime: downtime, ignoresWindows: outsideWindows,
+            ignoresSystemPods: ignoreSystemPods)
         if !yes, context.terminal.canAsk, try approval.patch(update) != nil {
             guard try await context.agrees(to: "Approve this update of \(update.clusterName)?") else {
                 throw CommandFailure("the update \(update.name) was not approved; nothing was changed")

@@ -56,7 +56,7 @@ struct FleetApproval {
     private func approval() -> Approval {
         Approval(
             by: connection.user, time: context.time.now, allowsDowntime: command.downtime,
-            ignoresWindows: command.outsideWindows)
+            ignoresWindows: command.outsideWindows, ignoresSystemPods: command.ignoreSystemPods)
     }
 
     private func review(_ members: inout [FleetMember]) async throws {

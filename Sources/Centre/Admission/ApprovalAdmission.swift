@@ -5,7 +5,7 @@ import CorbelAPI
 /// applies to exactly the revision that an update leads to, and lasts. The centre records who gave it and when.
 struct ApprovalAdmission: AdmissionPlugin {
     /// The fields of an approval that the user sets. The centre fills in the others.
-    private static let words = ["approved", "revision", "downtime", "outsideWindows"]
+    private static let words = ["approved", "revision", "downtime", "outsideWindows", "ignoreSystemPods"]
 
     let kinds: Set<GroupKind>? = [ClusterUpdate.groupKind]
 

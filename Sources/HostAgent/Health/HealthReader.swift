@@ -1,6 +1,7 @@
 import CorbelAPI
 import Effects
 import HostPlan
+import Lifecycle
 import ResourceClient
 
 /// The observed state of a host.
@@ -42,19 +43,22 @@ struct HealthReader: Sendable {
         observation.health.network = await network ?? .healthy
         observation.health.centreLink = await centre.isUp() ? .healthy : .failing("the centre does not answer")
         observation.health.kubelet = await kubelet
-        let (apiServer, node) = await api
+        let (apiServer, node, systemPods) = await api
         observation.health.apiServer = apiServer
         (observation.health.node, observation.health.awaitsPodNetwork) = (node.health, node.awaitsNetwork)
+        observation.health.systemPods = systemPods
         await member.write(to: &observation)
         observation.apiServer = await address
         observation.health.probes = await components
         return observation
     }
 
-    private func readAPI() async -> (apiServer: HealthSignal, node: NodeObservation) {
+    private func readAPI() async -> (apiServer: HealthSignal, node: NodeObservation, systemPods: HealthSignal) {
         let isReady = await answer { try await site.isReady() } ?? false
-        guard isReady else { return (.failing("it does not answer"), NodeObservation()) }
-        return (.healthy, await answer { try await readNode() } ?? NodeObservation())
+        guard isReady else { return (.failing("it does not answer"), NodeObservation(), .unknown) }
+        async let node = answer { try await readNode() }
+        async let systemPods = signal { try await readSystemPods() }
+        return (.healthy, await node ?? NodeObservation(), await systemPods)
     }
 
     /// The API server on this host; `nil` if there is none.
@@ -96,9 +100,26 @@ struct HealthReader: Sendable {
         guard let node = try await site.node()?.find(Node.self, name: hostName) else {
             return NodeObservation(health: .failing("there is no Node \(hostName)"))
         }
+        if node.isStale(inBoot: try await effects.power.bootID()) {
+            return NodeObservation(health: .failing("its kubelet has not reported since the host booted"))
+        }
         if node.isReady { return NodeObservation(health: .healthy) }
         let why = node.condition("Ready")?.message ?? "no condition"
         return NodeObservation(health: .failing("its Node is not Ready: \(why)"), awaitsNetwork: node.awaitsNetwork)
+    }
+
+    /// Checks the system pods of DaemonSets on this host. Their status may be from before a reboot, but only for the
+    /// first seconds of a new kubelet: `readNode` fails until then, and a validation needs many checks in a row.
+    private func readSystemPods() async throws -> HealthSignal {
+        guard let client = try await site.node() else { return .unknown }
+        var options = ListOptions()
+        // A kubelet's credential may list only the pods of its own node.
+        options.fieldSelector = "spec.nodeName=\(hostName)"
+        // Only pods of DaemonSets and StatefulSets have this label, which keeps the list short.
+        options.labelSelector = "controller-revision-hash"
+        let pods = try await client.list(Pod.groupKind, options).items.map { Pod($0) }
+        let unready = UnreadySystemPod.all(among: pods.filter(\.isFromDaemonSet))
+        return unready.first.map { .failing($0.message) } ?? .healthy
     }
 
     private func readEtcd() async -> MemberObservation {

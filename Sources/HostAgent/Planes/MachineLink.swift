@@ -146,7 +146,8 @@ actor MachineLink {
     }
 
     func take(_ observation: HostObservation) {
-        verdict = HealthVerdict.judge(observation.health)
+        // The site's controllers watch system pods themselves, and a restart of one is no fault of the machine.
+        verdict = HealthVerdict.judge(observation.health, requiringSystemPods: false)
         hasEtcdMember = observation.hasEtcdMember ?? hasEtcdMember
         failedEtcdChecks = observation.health.etcdMember == .healthy ? 0 : failedEtcdChecks + 1
         // A disk that stalls for a moment fails one check, so only the second in a row changes the state.

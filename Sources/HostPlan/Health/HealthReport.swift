@@ -30,6 +30,9 @@ public struct HealthReport: Sendable, Hashable {
     /// Whether a missing pod network is all that keeps the Node from being Ready. A layer of the cluster installs
     /// that network.
     public var awaitsPodNetwork: Bool
+    /// Whether the system pods of DaemonSets on the host's Node, such as kube-proxy, are ready. It is healthy if there
+    /// are none.
+    public var systemPods = HealthSignal.healthy
     /// The host's own etcd member; `nil` if the host has none.
     public var etcdMember: HealthSignal?
     /// The number of etcd members. A lone member is its own quorum.

@@ -9,12 +9,13 @@
 ///     node, probes; API server and quorum up     | the host
 ///     node, probes; API server or quorum not up  | the cluster: they need both
 ///     node, only for lack of a pod network       | the cluster if that is required, else nothing
+///     system pods                                | the cluster if they are required, else nothing
 ///     quorum (members only), API server          | the cluster
 ///     link to the centre                         | the cluster if that is required, else nothing
 ///
 /// A host with the only etcd member is the cluster: all of these are then the host's failures, except for the link to
-/// the centre and the pod network. A failing signal outweighs an unknown one, and a host failure outweighs a cluster
-/// failure: a host without a network sees neither quorum nor API server.
+/// the centre, the pod network and system pods. A failing signal outweighs an unknown one, and a host failure outweighs
+/// a cluster failure: a host without a network sees neither quorum nor API server.
 public enum HealthVerdict: Sendable, Hashable {
     /// A failing signal and the reason.
     public struct Finding: Sendable, Hashable, CustomStringConvertible {
@@ -31,10 +32,12 @@ public enum HealthVerdict: Sendable, Hashable {
     case unknown([String])
 
     public static func judge(
-        _ report: HealthReport, requiringCentreLink: Bool = false, requiringPodNetwork: Bool = true
+        _ report: HealthReport, requiringCentreLink: Bool = false, requiringPodNetwork: Bool = true,
+        requiringSystemPods: Bool = true
     ) -> HealthVerdict {
         var report = report
         if report.awaitsPodNetwork, !requiringPodNetwork { report.node = .healthy }
+        if !requiringSystemPods { report.systemPods = .healthy }
         let signals = Signals(report, requiringCentreLink: requiringCentreLink)
         let hostFindings = signals.findings(of: .host)
         if !hostFindings.isEmpty { return .hostFailing(hostFindings) }
@@ -88,6 +91,7 @@ private struct Signals {
         }
         entries.append(("API server", report.apiServer, ownerOfShared))
         entries.append(("node", report.node, report.awaitsPodNetwork ? .cluster : ownerOfDependents))
+        entries.append(("system pods", report.systemPods, .cluster))
         entries += report.probes.map { ("probe \($0.name)", $0.signal, ownerOfDependents) }
         if requiringCentreLink { entries.append(("link to the centre", report.centreLink, .cluster)) }
     }

@@ -256,6 +256,7 @@ extension HostTask {
     static let clusterHasBegun = "clusterHasBegun"
 
     var retriesFailedImage: Bool { parameters["retryFailedImage"] == "true" }
+    var ignoresSystemPods: Bool { parameters["ignoreSystemPods"] == "true" }
     var requiresCentreLink: Bool { parameters["requireCentreLink"] == "true" }
     /// Whether the host leaves its site as well. One that its site resets has to report that there.
     var forgetsSite: Bool { parameters["forgetsSite"] == "true" }

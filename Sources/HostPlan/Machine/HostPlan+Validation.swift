@@ -26,8 +26,11 @@ extension HostPlan {
         // A joining host does not need the pod network yet: the layer that installs it comes once the first host is a
         // member, and then to each host that has joined. A trial that is missing from the journal may also be joining.
         let isJoining = progress.task.type == .bootstrap || spec?.task?.type == .bootstrap
+        // A user may allow this after the task has begun, so it is not in the journal's copy.
+        let ignoresSystemPods = spec?.task?.ignoresSystemPods == true
         let verdict = HealthVerdict.judge(
-            report, requiringCentreLink: requiresLink, requiringPodNetwork: !isJoining)
+            report, requiringCentreLink: requiresLink, requiringPodNetwork: !isJoining,
+            requiringSystemPods: !isJoining && !ignoresSystemPods)
         let isHealthy = progress.step == .settling ? verdict.isHostHealthy : verdict == .healthy
         health.verdict = verdict
         health.checked = moment.uptime

@@ -40,7 +40,9 @@ struct IntentApproval {
             "time": .string(now.rfc3339), "downtime": .bool(allowsDowntime),
         ]
         // What a user has allowed before stays allowed.
-        if update.isApproved, update.mayIgnoreWindows { approved.json["spec", "approval", "outsideWindows"] = true }
+        for field in ["outsideWindows", "ignoreSystemPods"] where update.isApproved {
+            if update.spec["approval", field] == true { approved.json["spec", "approval", field] = true }
+        }
         return approved
     }
 

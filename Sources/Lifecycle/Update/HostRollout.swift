@@ -10,7 +10,8 @@ import Revisions
 ///     prepared    this update's, gate Prepare, Prepared   may be cordoned: draining, or drained
 ///     applying    this update's, gate Proceed, or still   cordoned if the step disrupts it
 ///                 past a gate that has been closed again
-///     settling    Done                                    not yet ready, or still cordoned by the update
+///     settling    Done                                    not yet ready, or still cordoned by the update, which
+///                                                         waits for the node's system pods
 ///     done        Done, or none needed                    ready
 ///     failed      Reverted, Failed or Refused; Done, but it has fallen back to its previous system since
 struct HostRollout {
@@ -117,6 +118,9 @@ struct HostRollout {
     /// Whether the update keeps the host from serving. One that has served since, and is lost, does not count.
     var isKeptAway: Bool { stage == .applying || isCordoned }
 
+    /// Whether the host's kubelet runs and reports. A node that lacks only its pod network is not Ready, but has pods.
+    var runsPods: Bool { node.map { $0.isReady || $0.awaitsNetwork } ?? false }
+
     /// Whether the host has been told to proceed, and has done nothing since, because etcd cannot spare it.
     var awaitsEtcd: Bool {
         machine.task?.gate == .proceed && stage == .applying && taskStatus?.reason == HostTaskStatus.waitingForEtcd
@@ -169,6 +173,8 @@ struct RolloutContext {
     let taskID: String
     /// What hosts run after the update.
     let targetState: HostState
+    /// The system pods that the update waits for. An aborted update waits for none: they may need the next one.
+    let unreadySystemPods: [UnreadySystemPod]
 
     init(update: ClusterUpdate, scope: ClusterScope, target: ClusterRevision, term: LeadershipTerm, now: Timestamp) {
         self.update = update
@@ -178,9 +184,21 @@ struct RolloutContext {
         self.now = now
         taskID = update.taskID
         targetState = target.hostState
+        unreadySystemPods = update.mayIgnoreSystemPods || update.isAborted ? [] : scope.unreadySystemPods
     }
 
     var attempt: Int { update.attempt }
+
+    /// Returns the wait for a system pod.
+    ///
+    /// - Parameter consequence: What cannot happen meanwhile.
+    func wait(for unready: UnreadySystemPod, so consequence: String) -> Wait {
+        Wait(
+            "SystemPodNotReady", "\(consequence): \(unready.message)", on: unready.pod.key,
+            unblockedBy: "the pod becomes ready or is replaced by one that is; or, if only this update can repair it, "
+                + "the update is approved with `corbel approve \(update.name) -n \(update.namespace) "
+                + "--ignore-system-pods`")
+    }
 
     /// Whether the host runs the update's target, under this revision's name or that of another with the same content.
     func isAtTarget(_ machine: HostMachine) -> Bool {

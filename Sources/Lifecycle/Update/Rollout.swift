@@ -12,7 +12,7 @@ import Revisions
 ///     it hands over etcd's leadership      `moveLeadership`   another member leads
 ///     it is cordoned and drained           ``NodeDrain``      no pod is left that has to go
 ///     its agent is told to proceed         `open`             the agent reports Done (module `HostPlan`)
-///     it serves again                      `finish`           its node is ready and uncordoned
+///     it serves again                      `finish`           its node and system pods are ready; it is uncordoned
 struct Rollout {
     private let context: RolloutContext
     let hosts: [HostRollout]
@@ -78,7 +78,7 @@ struct Rollout {
     func finish(_ decision: inout Decision) {
         for host in hosts {
             guard let node = host.node else { continue }
-            if host.stage == .failed || host.stage == .settling && node.isReady || host.wasUncordonedByUser {
+            if host.stage == .failed || host.stage == .settling && canServe(host) || host.wasUncordonedByUser {
                 uncordon(node, author: host.author, &decision)
             } else if !host.finishesEarlierTask, let former = node.annotation(Annotation.cordonedBy),
                 context.isOver(update: former)
@@ -87,6 +87,18 @@ struct Rollout {
             }
         }
         for host in hosts where host.stage == .failed { restoreDesired(host, &decision) }
+    }
+
+    /// Whether clients can use a host again: its node and the system pods of its DaemonSets are ready in this boot.
+    private func canServe(_ host: HostRollout) -> Bool { isReadyInThisBoot(host) && unreadyDaemon(on: host) == nil }
+
+    private func isReadyInThisBoot(_ host: HostRollout) -> Bool {
+        guard let node = host.node else { return false }
+        return node.isReady && !node.isStale(inBoot: host.machine.status["bootID"]?.stringValue)
+    }
+
+    private func unreadyDaemon(on host: HostRollout) -> UnreadySystemPod? {
+        context.unreadySystemPods.first { $0.host == host.host && $0.pod.isFromDaemonSet }
     }
 
     /// Sets the desired state of a failed host to what it has rolled back to.
@@ -156,6 +168,7 @@ struct Rollout {
                 decision.wait(wait)
                 continue
             }
+            if host.stage == .applying, context.update.mayIgnoreSystemPods { waiveSystemPods(on: host, &decision) }
             switch host.stage {
             case .preparing, .applying, .settling, .pending: decision.wait(wait(for: host))
             case .failed, .done: break
@@ -181,6 +194,13 @@ struct Rollout {
             }
         }
         return .going
+    }
+
+    /// Tells the agent not to require system pods when it validates the host. A user may allow that at any time.
+    private func waiveSystemPods(on host: HostRollout, _ decision: inout Decision) {
+        var told = host.machine
+        told.task?.parameters["ignoreSystemPods"] = "true"
+        decision.update(told, from: host.machine)
     }
 
     /// Takes the next step towards the host's downtime.
@@ -267,6 +287,9 @@ struct Rollout {
                 "MachineDeleting", "\(host.host) is updated once \(leaving.hostName) has left the control plane",
                 on: leaving.key, since: leaving.deletionTimestamp,
                 unblockedBy: "the deletion of \(leaving.name) ends")
+        }
+        if host.stage == .settling, isReadyInThisBoot(host), let unready = unreadyDaemon(on: host) {
+            return context.wait(for: unready, so: "\(host.host) stays cordoned")
         }
         let status = host.taskStatus
         let doing = status?.message.isEmpty == false ? ": \(status?.message ?? "")" : ""

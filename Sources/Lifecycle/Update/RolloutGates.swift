@@ -14,7 +14,8 @@ struct RolloutGates {
     /// Returns the wait before `host`, or `nil` if it may proceed.
     func wait(before host: HostRollout) -> Wait? {
         others(of: host) ?? departure(besides: host) ?? downtime(of: host) ?? disruption(of: host)
-            ?? probes(before: host) ?? quorum(of: host) ?? skew(of: host)
+            ?? probes(before: host) ?? quorum(of: host) ?? skew(of: host) ?? images(before: host)
+            ?? systemPods(before: host)
     }
 
     /// The control plane goes first, one host at a time. The order decides only which host begins: it depends on
@@ -169,6 +170,37 @@ struct RolloutGates {
             }
         }
         return nil
+    }
+
+    /// `kubeadm upgrade` starts pods with the images of the new Kubernetes version on any node: its own check,
+    /// kube-proxy and CoreDNS. A host has these images once it is prepared, and there may be no registry to pull from.
+    private func images(before host: HostRollout) -> Wait? {
+        let version = context.target.kubernetesVersion
+        let unprepared = hosts.first { other in
+            (other.stage == .pending || other.stage == .preparing)
+                && other.machine.running?.kubernetesVersion != version
+                && other.maintenance == nil && other.silence == nil && !waitsForEtcd(other)
+        }
+        return unprepared.map { other in
+            Wait(
+                "WaitingForImages",
+                "\(host.host) is updated once \(other.host) has the container images of Kubernetes \(version)",
+                on: other.machine.key, since: other.taskStatus?.since,
+                unblockedBy: "\(other.host) is Prepared, or is put into maintenance")
+        }
+    }
+
+    /// The system pods on all other hosts that run pods are ready. The host's own do not count, since its update may
+    /// repair them. Nor do those on hosts that are down, in maintenance or being updated: `disruption(of:)` limits how
+    /// many such hosts there are.
+    private func systemPods(before host: HostRollout) -> Wait? {
+        let unready = context.unreadySystemPods.first { unready in
+            guard unready.host != host.host, let other = hosts.first(where: { $0.host == unready.host }) else {
+                return false
+            }
+            return other.runsPods && !other.isKeptAway && other.maintenance == nil
+        }
+        return unready.map { context.wait(for: $0, so: "\(host.host) is not updated yet") }
     }
 
     private func quorum(of host: HostRollout) -> Wait? {

@@ -9,12 +9,17 @@ public struct Approval: Sendable {
     public var allowsDowntime: Bool
     /// Whether the update need not wait for a maintenance window.
     public var ignoresWindows: Bool
+    /// Whether the update need not wait for system pods that are not ready.
+    public var ignoresSystemPods: Bool
 
-    public init(by: String, time: Timestamp, allowsDowntime: Bool, ignoresWindows: Bool = false) {
+    public init(
+        by: String, time: Timestamp, allowsDowntime: Bool, ignoresWindows: Bool = false, ignoresSystemPods: Bool = false
+    ) {
         self.by = by
         self.time = time
         self.allowsDowntime = allowsDowntime
         self.ignoresWindows = ignoresWindows
+        self.ignoresSystemPods = ignoresSystemPods
     }
 
     /// - Throws: ``Refusal`` if the update has finished.
@@ -39,13 +44,16 @@ public struct Approval: Sendable {
         // What was approved before stays approved.
         let before = update.isApproved ? update.json["spec", "approval"] : nil
         let ignoresWindows = ignoresWindows || before?["outsideWindows"] == true
-        if before != nil, downtime == nil, ignoresWindows == update.mayIgnoreWindows { return nil }
+        let ignoresSystemPods = ignoresSystemPods || before?["ignoreSystemPods"] == true
+        let allowsMore = ignoresWindows != update.mayIgnoreWindows || ignoresSystemPods != update.mayIgnoreSystemPods
+        if before != nil, downtime == nil, !allowsMore { return nil }
         return [
             "spec": [
                 "approval": [
                     "approved": true, "revision": .string(update.toRevision), "by": .string(by),
                     "time": .string(time.rfc3339), "downtime": .bool(allowsDowntime || before?["downtime"] == true),
                     "outsideWindows": ignoresWindows ? true : .null,
+                    "ignoreSystemPods": ignoresSystemPods ? true : .null,
                 ]
             ]
         ]

@@ -9,13 +9,15 @@ enum ImageBehaviour: String, CaseIterable {
     case dropsDead
     /// Everything runs except the kubelet. That includes etcd and the API server, which a kubelet starts in reality.
     case sick
+    /// The Node becomes Ready, but kube-proxy crashes, as it does if the kernel lacks a module.
+    case breaksSystemPods
 
     /// The time from the boot loader until the watchdog resets the machine; `nil` if an agent gets to run.
     var watchdog: Duration? {
         switch self {
         case .panics: .seconds(30)
         case .hangs: .seconds(120)
-        case .good, .dropsDead, .sick: nil
+        case .good, .dropsDead, .sick, .breaksSystemPods: nil
         }
     }
 
@@ -27,6 +29,7 @@ enum ImageBehaviour: String, CaseIterable {
         case .hangs: "system that hangs"
         case .dropsDead: "system that dies"
         case .sick: "system that stays unhealthy"
+        case .breaksSystemPods: "system that breaks system pods"
         }
     }
 }

@@ -30,6 +30,10 @@ struct SimulatedMachine: Sendable {
     var servesFrom: Timestamp?
     /// The last boot in which the pods ran that provide the network of the others.
     var networkedBoot: Int?
+    /// The last boot in which its kubelet wrote the status of its Node.
+    var reportedBoot: Int?
+    /// Until when its system pod crashes.
+    var systemPodFailsUntil = Timestamp(microseconds: 0)
     /// The agent since its last start.
     var agent = SimulatedAgent()
     var agentIsUp = false

@@ -15,6 +15,9 @@ extension WaitTruth {
         case "HostPreparing":
             guard let phase = progress(of: host)?.phase, phase == .prepared || phase.isFinal else { return nil }
             return "\(name) is \(phase.rawValue)"
+        case "WaitingForImages":
+            let isPrepared = progress(of: host)?.phase == .prepared && machine(of: host)?.task?.gate == .prepare
+            return isPrepared ? "\(name) is Prepared" : nil
         case "RenewingCertificates":
             let isAsked = machine(of: host)?.task?.type == .renewCertificates
             return isAsked && progress(of: host)?.phase.isFinal == true ? "\(name) has finished it" : nil
@@ -111,13 +114,14 @@ extension WaitTruth {
     // MARK: Pods and other objects in a plane
 
     var ofPods: String? {
-        let words: Set = ["EvictionRefused", "PodTerminating", "PodEvicting"]
+        let words: Set = ["EvictionRefused", "PodTerminating", "PodEvicting", "SystemPodNotReady"]
         guard words.contains(wait.reason) else { return nil }
         guard let pod = snapshot.list(Pod.self).first(where: { $0.key.description == wait.on }) else {
             return "that pod is gone"
         }
         switch wait.reason {
         case "PodTerminating": return pod.isDeleting ? nil : "it is not terminating"
+        case "SystemPodNotReady": return pod.isReady && !pod.isDeleting ? "it is ready" : nil
         case "PodEvicting": return pod.isDeleting ? "it is terminating" : nil
         default:
             let budgets = snapshot.list(PodDisruptionBudget.self).filter { $0.covers(pod) && $0.counts(pod) }

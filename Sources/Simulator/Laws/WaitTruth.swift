@@ -19,7 +19,7 @@ struct WaitTruth {
         "MachineDeleting", "HostResetting", "HostReturning", "HostNotReset", "RemovingEtcdMember", "EtcdRemovalFailed",
         "NoHelper", "WaitingForSuccessor", "ScaleInRefused", "ScaleRefused", "SiteLeaving", "SnapshotFailed",
         "WaitingForHosts", "NoHosts", "NoHostHeard", "HostNotRegistered", "HostNotApproved", "WaitingForJoinMaterial",
-        "ApplyingLayer", "WriteRefused", "ProbeDisagrees",
+        "ApplyingLayer", "WriteRefused", "ProbeDisagrees", "SystemPodNotReady", "WaitingForImages",
     ]
     /// The reasons that no world gives yet, or that are only about their own plane. What they name has to exist.
     static let notJudged: Set<String> = [

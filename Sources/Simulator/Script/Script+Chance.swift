@@ -35,6 +35,8 @@ extension Script {
         drawRestore(&chanceOfRestore)
         var chanceOfLostSites = SeededGenerator(seed: seed ^ 0x1057_5173_0000_0001)
         for cluster in clusters { drawLostSite(&chanceOfLostSites, cluster) }
+        var chanceOfPods = SeededGenerator(seed: seed ^ 0x90D5_0000_0000_0001)
+        for cluster in clusters { drawFailingSystemPod(&chanceOfPods, cluster) }
         entries.sort { $0.at < $1.at }
     }
 

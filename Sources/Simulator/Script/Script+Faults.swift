@@ -50,6 +50,18 @@ extension Script {
         }
     }
 
+    /// Draws a system pod that fails during an update.
+    ///
+    /// - Parameter chance: A generator for these draws only, so that seeds keep everything else that they draw.
+    mutating func drawFailingSystemPod(_ chance: inout SeededGenerator, _ cluster: SimulationConfiguration.Cluster) {
+        let approvals = moments { if case .approve = $0 { true } else { false } }
+        guard chance.chance(0.15), let approval = chance.pick(approvals), let host = chance.pick(cluster.hosts) else {
+            return
+        }
+        let fault = Fault.failingSystemPod(host: host, chance.duration(.seconds(10)...(.seconds(900))))
+        plan(.fault(fault), in: approval + chance.duration(.zero...(.seconds(600))))
+    }
+
     /// Returns a time at which a fault meets what it disturbs; `nil` if any time will do.
     private func matchingMoment(for fault: Fault, _ timing: inout SeededGenerator) -> Duration? {
         if case .failingStep = fault {

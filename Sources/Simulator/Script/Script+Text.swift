@@ -66,6 +66,7 @@ extension Script {
         case .clockStep(let host, let step): "clock-step \(host ?? "centre") by \(text(of: step))"
         case .doubledWatches(let duration): "doubled-watches for \(text(of: duration))"
         case .missingImage(let image, let duration): "missing-image \(image) for \(text(of: duration))"
+        case .failingSystemPod(let host, let duration): "failing-system-pod \(host) for \(text(of: duration))"
         case .shortCertificates(let host, let duration): "short-certificates \(host) for \(text(of: duration))"
         case .failingStep(let step, let host, .times(let times)): "failing \(step.rawValue) on \(host) by \(times)"
         case .failingStep(let step, let host, .lasting(let duration)):
@@ -228,6 +229,7 @@ extension Script {
             else { return nil }
             return .lossyNetwork(percent: percent, for: length)
         case ("missing-image", let image?, let length?): return .missingImage(image, for: length)
+        case ("failing-system-pod", let host?, let length?): return .failingSystemPod(host: host, length)
         case ("short-certificates", let host?, let length?): return .shortCertificates(host: host, for: length)
         case ("compaction", nil, nil): return .compaction
         default: return nil
@@ -275,6 +277,6 @@ public struct ScriptError: Error, Sendable, Hashable, CustomStringConvertible {
         "clock-step HOST|centre by TIME", "centre-killed for TIME", "link-cut [CLUSTER] for TIME",
         "rare-links by TIME for TIME", "registry-down for TIME", "compaction", "slow-watches by TIME for TIME",
         "doubled-watches for TIME", "lossy-network by N% for TIME", "missing-image NAME for TIME",
-        "failing STEP on HOST by N|for TIME", "short-certificates HOST for TIME",
+        "failing STEP on HOST by N|for TIME", "failing-system-pod HOST for TIME", "short-certificates HOST for TIME",
     ]
 }

@@ -4,7 +4,7 @@
 ///
 ///     seed 69
 ///     begin bare                              or: begin running
-///     image 2.0.0 panics on b                 good, panics, hangs, dropsDead, sick; without a host: everywhere
+///     image 2.0.0 panics on b                 see ``ImageBehaviour``; without a host: everywhere
 ///     at 81.705s power-cut e for 305.229s
 ///     at 120s clock-step centre by -3600s
 ///     at 600s set os 2.0.0

@@ -136,8 +136,10 @@ extension SimulatedWorld {
         report.centreLink = answers(.centre, to: host) ? .healthy : .failing("the centre does not answer")
         if siteAnswers {
             let node = sites[site].plane.get(Node.self, name: machines[host].name)
-            report.node = node?.isReady == true ? .healthy : .failing("its Node is not Ready")
-            report.awaitsPodNetwork = node?.awaitsNetwork ?? false
+            let current = node?.isStale(inBoot: bootID(of: host)) == false ? node : nil
+            report.node = current?.isReady == true ? .healthy : .failing("its Node is not Ready")
+            report.awaitsPodNetwork = current?.awaitsNetwork ?? false
+            report.systemPods = healthOfSystemPod(on: host)
         }
         if machines[host].disk.hasEtcdMember {
             report.etcdMember =

@@ -62,6 +62,7 @@ extension SimulatedWorld {
         case .missingImage(let image, let duration):
             tell("the workload image \(image) cannot be pulled for \(duration)")
             missingImages[image] = now + duration
+        case .failingSystemPod(let name, let duration): failSystemPod(on: name, for: duration)
         case .shortCertificates(let name, let duration):
             if let host = index(of: name) { shortenCertificates(of: host, to: duration) }
         case .failingStep(let step, let name, let failing):
@@ -69,6 +70,13 @@ extension SimulatedWorld {
             tell("\(step.rawValue) fails on \(name) \(failing)")
             machines[host].failing[step] = ActiveFailure(failing, from: now)
         }
+    }
+
+    private mutating func failSystemPod(on name: String, for duration: Duration) {
+        guard let host = index(of: name) else { return }
+        tell("kube-proxy crashes on \(name) for \(duration)")
+        machines[host].systemPodFailsUntil = now + duration
+        sites[machines[host].site].workloadsIdleAt = nil
     }
 
     /// - Parameter name: The host; `nil` for the centre.
@@ -107,6 +115,7 @@ extension SimulatedWorld {
             machines[host].cutOffFromCentreUntil = now
             machines[host].diskIsFullUntil = now
             machines[host].diskIsSlowUntil = now
+            machines[host].systemPodFailsUntil = now
             machines[host].clockOffset = .zero
             machines[host].failing = [:]
         }
@@ -120,7 +129,7 @@ extension SimulatedWorld {
         switch fault {
         case .powerCut(let name, _), .lost(let name), .agentKilled(let name), .isolation(let name, _, _),
             .fullDisk(let name, _), .slowDisk(let name, _, _), .bitRot(let name, _), .failingStep(_, let name, _),
-            .shortCertificates(let name, _):
+            .shortCertificates(let name, _), .failingSystemPod(let name, _):
             index(of: name).map { machines[$0].site } ?? 0
         case .clockStep(let name, _): name.flatMap(index).map { machines[$0].site } ?? 0
         case .linkCut(_, let cluster): sites.firstIndex { $0.cluster == cluster } ?? 0

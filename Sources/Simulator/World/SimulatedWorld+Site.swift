@@ -51,8 +51,14 @@ extension SimulatedWorld {
         if isHealthy, !machines[host].hasPodNetwork, hasNetworkLayer(site) {
             machines[host].networkedBoot = machines[host].boots
         }
-        if let said = present?.condition("Ready"), said.status == ready.status, said.message == ready.message { return }
+        let isNewBoot = isReachable && machines[host].reportedBoot != machines[host].boots
+        let said = present?.condition("Ready")
+        guard isNewBoot || said?.status != ready.status || said?.message != ready.message else { return }
         var node = present ?? registeredNode(host)
+        if isReachable {
+            node.json["status", "nodeInfo", "bootID"] = .string(bootID(of: host))
+            machines[host].reportedBoot = machines[host].boots
+        }
         node.set(ready, now: now)
         sites[site].plane.put(node, now: now)
     }

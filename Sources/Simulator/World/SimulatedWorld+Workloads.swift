@@ -34,6 +34,7 @@ extension SimulatedWorld {
         let position = SimulatedSite.WorkloadPosition(sites[site].plane, kubelets: kubelets)
         if position == sites[site].workloadsIdleAt { return }
         var areMoving = false
+        createSystemPods(at: site)
         for pod in sites[site].plane.snapshot.list(Pod.self) where step(pod, at: site) { areMoving = true }
         for deployment in sites[site].plane.snapshot.list(Deployment.self) { step(deployment, at: site) }
         for set in sites[site].plane.snapshot.list(Self.statefulSet) { step(statefulSet: set, at: site) }
@@ -75,6 +76,7 @@ extension SimulatedWorld {
             }
             return false
         }
+        if pod.isFromDaemonSet { return step(systemPod: pod, of: node, on: host) }
         guard node.isReady else {
             report(pod, isReady: false, waiting: nil, at: site)
             let isGivenUp = now - machines[host].lastNodeHeartbeat >= Self.toleration
@@ -112,7 +114,7 @@ extension SimulatedWorld {
         return pod.labels[Self.templateLabel] == template
     }
 
-    private mutating func report(_ pod: Pod, isReady: Bool, waiting: String?, at site: Int) {
+    mutating func report(_ pod: Pod, isReady: Bool, waiting: String?, at site: Int) {
         var reported = pod
         let containers: [JSONValue] =
             waiting.map { [["name": "main", "state": ["waiting": ["reason": .string($0)]]]] } ?? []

@@ -88,6 +88,8 @@ enum Fault: Sendable, Hashable {
     case doubledWatches(for: Duration)
     /// An image of a workload cannot be pulled for a while.
     case missingImage(String, for: Duration)
+    /// kube-proxy crashes on a host for a while.
+    case failingSystemPod(host: String, Duration)
     /// A step of a host fails for a while, or a number of times.
     case failingStep(FallibleStep, host: String, Failing)
 
@@ -121,6 +123,7 @@ enum Fault: Sendable, Hashable {
         case .clockStep: "clock step"
         case .doubledWatches: "duplicate watch events"
         case .missingImage: "missing workload image"
+        case .failingSystemPod: "failing system pod"
         case .failingStep: Self.failedStep
         case .shortCertificates: "expiring certificates"
         }

@@ -13,6 +13,12 @@ extension TestWorld {
     /// The phases of all updates, as the centre has them.
     var updatePhases: [ClusterUpdate.Phase] { centre.snapshot.list(ClusterUpdate.self).map(\.phase) }
 
+    /// Returns the messages of the latest update's waits with a reason.
+    func messages(of reason: String) -> [String] {
+        let waits = update?.json["status", "waits"]?.arrayValue ?? []
+        return waits.filter { $0["reason"]?.stringValue == reason }.compactMap { $0["message"]?.stringValue }
+    }
+
     /// Adds a pool with the worker `w`.
     mutating func addWorker() {
         register("w")

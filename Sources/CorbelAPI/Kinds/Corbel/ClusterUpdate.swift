@@ -77,6 +77,9 @@ public struct ClusterUpdate: TypedResource {
     /// Whether a user lets the update take hosts down outside the cluster's maintenance windows too.
     public var mayIgnoreWindows: Bool { json["spec", "approval", "outsideWindows"]?.boolValue ?? false }
 
+    /// Whether a user lets the update continue while system pods, such as kube-proxy, are not ready.
+    public var mayIgnoreSystemPods: Bool { json["spec", "approval", "ignoreSystemPods"]?.boolValue ?? false }
+
     /// Whether the update waits for a user's approval.
     public var awaitsApproval: Bool { phase == .pendingApproval && !isApproved }
 
@@ -152,6 +155,8 @@ public struct ClusterUpdate: TypedResource {
                     "downtime": .boolean("Whether downtime is approved, too. Required if the plan includes any."),
                     "outsideWindows": .boolean(
                         "Whether the update may take hosts down outside the cluster's maintenance windows, too."),
+                    "ignoreSystemPods": .boolean(
+                        "Whether the update continues while system pods, such as kube-proxy, are not ready."),
                 ]),
             "paused": .boolean("Whether the rollout pauses before its next step.").defaulting(to: false),
             "aborted": .boolean("Whether the rollout stops early and leaves the cluster in a sound state.").defaulting(
