@@ -67,6 +67,12 @@ class Scenario:
         else:
             self.say(f"{what}\n{textwrap.indent(f'saw: {seen}', 11 * ' ')}", "✗")
 
+    def require(self, what: str, holds: bool, seen: object = ""):
+        """Records an expectation. The scenario ends if it does not hold."""
+        self.check(what, holds, seen)
+        if not holds:
+            raise Stopped
+
     def expect(self, what: str, observe: Callable[[], Observation], seconds: float = SOON):
         """Waits for an expectation to hold. The scenario ends if it does not."""
         due = time.monotonic() + PROGRESS_INTERVAL
@@ -77,10 +83,7 @@ class Scenario:
                 due = time.monotonic() + PROGRESS_INTERVAL
                 self.say(textwrap.shorten(str(seen), 160), "…")
 
-        holds, seen = wait_until(observe, seconds, show)
-        self.check(what, holds, seen)
-        if not holds:
-            raise Stopped
+        self.require(what, *wait_until(observe, seconds, show))
 
     # Clusters
 
@@ -183,7 +186,7 @@ class Scenario:
 
     def host_machines(self) -> dict[str, dict]:
         """Returns the HostMachines at the site, by the names of their hosts."""
-        machines = self.lab.site.items(f"{CORBEL_API}/hostmachines")
+        machines = self.lab.site.items("/apis/infrastructure.cluster.x-k8s.io/v1beta1/hostmachines")
         return {machine["spec"]["hostName"]: machine for machine in machines}
 
     def expect_system(self, hosts: list[Host], system: System, slot: str):
