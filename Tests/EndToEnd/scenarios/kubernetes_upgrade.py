@@ -1,0 +1,159 @@
+"""Three control-plane hosts and a worker move to the next Kubernetes, within its skew policy, and no request fails."""
+
+import re
+import time
+from dataclasses import dataclass
+
+import checks
+import etcd
+import processes
+from lab import programs, systems
+from lab.api import field
+from lab.host import Host
+from lab.lab import CORBEL_API, control_plane, pool
+from lab.network import API_PORT
+from lab.shell import LabError
+from scenario import Scenario
+from scenarios.provision import check_cluster
+
+OLD, NEW = programs.KUBERNETES, programs.NEXT_KUBERNETES
+SYSTEMS = [{"version": "2.0.0", "kubernetes": NEW}]
+# The components of a control-plane host that may use its own API server, with their kubeconfigs.
+KUBECONFIGS = {
+    "kubelet": "kubelet.conf", "kube-controller-manager": "controller-manager.conf", "kube-scheduler": "scheduler.conf",
+}
+
+
+def run(test: Scenario):
+    hosts = test.start_hosts(4)
+    control = hosts[:3]
+    test.create_cluster([control_plane(control), pool("workers", "worker", hosts[3:])])
+    system = systems.system(**SYSTEMS[0])
+    update = test.propose(test.lab.system_change(system))
+
+    start, skew = time.monotonic(), SkewMonitor(test, hosts, control)
+    skew.sample()
+    with test.under_traffic(), checks.sampling(skew.sample):
+        test.roll_out(update)
+        test.expect_green()
+        test.expect(f"every component on every host runs {NEW}", skew.is_finished)
+    skew.check()
+    served = {test.lab.site.get("/version", server=f"{host.address}:{API_PORT}")["gitVersion"] for host in control}
+    test.check(f"every API server reports {NEW}", served == {f"v{NEW}"}, served)
+    check_no_pulls(test)
+    check_snapshot(test)
+    etcd.expect_members(test, control)
+    test.expect_system(hosts, system, "B")
+    test.check_rebooted_in_turn(hosts, since=start)
+    check_cluster(test, hosts, NEW)
+    test.report_forecast(update)
+
+
+def check_no_pulls(test: Scenario):
+    """The site has no registry, so any pull fails. Events last for an hour, and so cover the whole update."""
+    events = test.lab.site.items("/api/v1/events", timeout=60)
+    present = sum(event.get("reason") == "Pulled" for event in events)
+    pulls = {
+        f"{event['involvedObject']['name']}: {event['message']}"
+        for event in events if re.search("(?i)ErrImage|ImagePullBackOff|pull(ing)? image", event.get("message", ""))
+    }
+    test.check(
+        "no pod has ever waited for an image", present > 0 and not pulls,
+        "\n".join(sorted(pulls)) or f"{present} containers found theirs on the host")
+
+
+def check_snapshot(test: Scenario):
+    snapshots = test.lab.site.items(f"{CORBEL_API}/etcdsnapshots")
+    completed = [snapshot for snapshot in snapshots if field(snapshot, "status", "completedAt")]
+    test.check("etcd was saved before the upgrade", len(completed) == 1, len(completed) if completed else snapshots)
+    for snapshot in completed:
+        host = test.lab.hosts[snapshot["spec"]["hostName"]]
+        status = host.run("etcdutl", "snapshot", "status", snapshot["status"]["path"])
+        test.check(f"etcdutl reads the snapshot on {host.name}", bool(status), status.strip())
+
+
+@dataclass(frozen=True)
+class Component:
+    host: str
+    program: str
+    version: str
+    #: Whether it talks only to the API server on its own host.
+    is_local: bool = False
+
+    @property
+    def minor(self) -> int:
+        return int(self.version.split(".")[1])
+
+    def __str__(self) -> str:
+        return f"{self.program} {self.version} on {self.host}"
+
+
+def violations(servers: list[Component], clients: list[Component]) -> list[str]:
+    """Applies https://kubernetes.io/releases/version-skew-policy/ to the components that run at one moment."""
+    found = [f"{one} is far ahead of {other}" for one in servers for other in servers if one.minor > other.minor + 1]
+    for client in clients:
+        reachable = [server for server in servers if server.host == client.host or not client.is_local]
+        found += [f"{client} is newer than {server}" for server in reachable if client.minor > server.minor]
+    return found
+
+
+class SkewMonitor:
+    """Judges the processes on the hosts, since the versions in Nodes and pods lag behind them."""
+
+    def __init__(self, test: Scenario, hosts: list[Host], control: list[Host]):
+        self._test, self._hosts, self._control = test, hosts, control
+        self._versions = {
+            (program, (programs.kubernetes(version) / program).stat().st_size): version
+            for program in processes.KUBERNETES for version in [OLD, NEW]
+        }
+        self._seen: set[tuple[str, str, str]] = set()
+        self._violations: set[str] = set()
+        self._samples = 0
+
+    def sample(self):
+        # API servers only get newer, so reading them last cannot make a client seem ahead of them.
+        clients = [item for item in self._components(self._hosts) if item.program != "kube-apiserver"]
+        servers = [item for item in self._components(self._control) if item.program == "kube-apiserver"]
+        self._seen |= {(item.host, item.program, item.version) for item in clients + servers}
+        self._samples += 1
+        for violation in set(violations(servers, clients)) - self._violations:
+            self._violations.add(violation)
+            self._test.say(violation, "!")
+
+    def is_finished(self):
+        missing = self._all(NEW) - self._seen
+        old = [str(item) for item in self._components(self._hosts) if item.version != NEW]
+        return not missing and not old, old or missing or ""
+
+    def check(self):
+        unseen = self._all(OLD) - self._seen
+        self._test.check(f"the samples include every component at {OLD} too", not unseen, unseen or "")
+        self._test.check(
+            "the versions were within the skew policy at every moment", not self._violations,
+            "\n".join(sorted(self._violations)) or f"{self._samples} samples")
+
+    def _all(self, version: str) -> set[tuple[str, str, str]]:
+        return {
+            (host.name, program, version) for host in self._hosts
+            for program in (processes.KUBERNETES if host in self._control else ["kubelet", "kube-proxy"])
+        }
+
+    def _components(self, hosts: list[Host]) -> list[Component]:
+        return [
+            Component(
+                host.name, process.program, self._versions[process.program, process.size],
+                host in self._control and uses_own_server(host, process.program))
+            for host in hosts for process in processes.running(host) if process.program in processes.KUBERNETES
+        ]
+
+
+def uses_own_server(host: Host, program: str) -> bool:
+    if program not in KUBECONFIGS:
+        return False
+    try:
+        kubeconfig = host.path(f"/etc/kubernetes/{KUBECONFIGS[program]}").read_text()
+    except OSError as error:
+        raise LabError(f"{host.name}: {error}") from None
+    if "server" not in kubeconfig:
+        raise LabError(f"kubeadm is writing the kubeconfig of {program} on {host.name}")
+    return any(f"https://{address}:{API_PORT}" in kubeconfig for address in [host.address, "127.0.0.1"])
