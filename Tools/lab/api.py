@@ -5,6 +5,7 @@ import http.client
 import json
 import ssl
 import tempfile
+from contextlib import closing, contextmanager
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -51,6 +52,16 @@ class API:
 
     def items(self, path: str, **options) -> list[dict]:
         return self.get(path, **options)["items"]
+
+    @contextmanager
+    def watch(self, path: str, seconds: int):
+        """Yields an iterator over the current objects of a collection, and then each new version for `seconds`."""
+        with closing(http.client.HTTPSConnection(self._server, timeout=seconds + 10, context=self._tls)) as connection:
+            connection.request("GET", f"{path}?watch=true&timeoutSeconds={seconds}")
+            response = connection.getresponse()
+            if response.status != 200:
+                raise LabError(f"watch {path}: {response.status} {response.read(200).decode(errors='replace')}")
+            yield (json.loads(line)["object"] for line in response)
 
 
 def field(value, *path, default=None):

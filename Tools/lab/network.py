@@ -42,6 +42,11 @@ def pull_cable(name: str):
     run("ip", "link", "set", name, "down")
 
 
+def set_uplink(address: str, is_up: bool):
+    """Restores or cuts the connection between the hub and a host. The host's network interface stays up."""
+    run("ip", "route", "delete" if is_up else "add", "blackhole", f"{address}/32")
+
+
 def unplug(name: str):
     """Deletes the namespace, so that no address or rule survives the boot."""
     run("ip", "link", "delete", name)
