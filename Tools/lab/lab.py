@@ -67,15 +67,12 @@ class Lab:
             "tokenFile": "/var/lib/corbel/token",
             "centre": {"url": self.hub.url, "authorityFile": "/var/lib/corbel/centre-ca.pem"},
         }
-        gateway = network.HUB_ADDRESS
         return {
             "agent.json": json.dumps(configuration),
             "token": self.hub.corbel("token", "create"),
             "centre-ca.pem": self.hub.ca.read_text(),
             "machine/etc/hostname": f"{host.name}\n",
-            # Nothing answers at the DNS address, but CoreDNS does not start without an upstream server.
-            "machine/etc/systemd/network/10-static.network":
-                f"[Match]\nName=eth0\n[Network]\nAddress={host.address}/24\nGateway={gateway}\nDNS={gateway}\n",
+            "machine/etc/systemd/network/10-static.network": network.networkd_configuration(host.address),
         }
 
     def registered_hosts(self) -> list[str]:

@@ -30,6 +30,21 @@ def mac_address(number: int) -> str:
     return f"00:00:5e:00:53:{number:02x}"
 
 
+def networkd_configuration(address: str) -> str:
+    return f"""\
+[Match]
+Name=eth0
+[Network]
+Address={address}/24
+Gateway={HUB_ADDRESS}
+# Nothing answers there, but CoreDNS does not start without an upstream server.
+DNS={HUB_ADDRESS}
+# Each boot would wait ten seconds for an IPv6 router.
+LinkLocalAddressing=no
+IPv6AcceptRA=no
+"""
+
+
 def plug_in(name: str, number: int):
     """Creates the network namespace `name`, with an `eth0` that is connected to the bridge."""
     run("ip", "netns", "add", name)
