@@ -10,6 +10,9 @@ public protocol KubernetesDistribution: Sendable {
     var name: String { get }
     /// The service that runs the node's pods.
     var nodeService: String { get }
+    /// The programs that belong to a version of Kubernetes. To upgrade to the version of another system, the agent
+    /// runs that system's programs of these names.
+    var programs: Set<String> { get }
 
     /// Returns the problems that every host would report, so that they are known before the first one starts. The
     /// fields are `kubernetesVersion` and those of the Kubernetes layer below `values`.
@@ -21,7 +24,7 @@ public protocol KubernetesDistribution: Sendable {
     /// - Parameter values: The values of the Kubernetes layer, which may set the size of a host's range.
     func podPrefixes(isIPv6: Bool, values: JSONValue) -> ClosedRange<Int>
 
-    /// Returns steps that fail as invalid if the booted system has another Kubernetes version than the specification.
+    /// Returns steps that fail as invalid if ``programs`` are of another Kubernetes version than the specification.
     func confirmVersion(_ node: NodeSpecification) -> [HostStep]
     /// Renders the configuration from the specification and, if it has changed, applies it to the running node. Nothing
     /// is applied if the installed Kubernetes is of another version than the specification.
@@ -36,10 +39,15 @@ public protocol KubernetesDistribution: Sendable {
     func join(_ node: NodeSpecification) throws -> [HostStep]
     /// Upgrades the host from the version `current` to the specification's.
     ///
-    /// - Parameter isFirst: Whether the host is the first of the cluster to be upgraded. The first host also upgrades
-    ///   what the cluster has only once.
-    func upgrade(_ node: NodeSpecification, from current: String, isFirst: Bool) throws -> [HostStep]
-    /// Rolls the host back from the version `current` to the specification's, as far as possible.
+    /// - Parameters:
+    ///   - isFirst: Whether the host is the first of the cluster to be upgraded. The first host also upgrades what the
+    ///     cluster has only once.
+    ///   - restartsNode: Whether ``nodeService`` restarts at the end. If not, the caller reboots into the new version.
+    func upgrade(
+        _ node: NodeSpecification, from current: String, isFirst: Bool, restartsNode: Bool
+    ) throws -> [HostStep]
+    /// Begins to roll the host back from the version `current` to the specification's. The steps need no cluster, and
+    /// those of ``configure(_:restartsNode:)`` complete the rollback.
     func undoUpgrade(_ node: NodeSpecification, from current: String) throws -> UndoPlan
     /// Returns the certificates that expire unless they are renewed, in display order.
     func certificates(_ role: HostPool.Role) -> [NodeCertificate]

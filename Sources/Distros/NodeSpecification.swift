@@ -99,4 +99,7 @@ public struct NodeSpecification: Sendable, Hashable {
 
     /// The address in kubeadm's kubeconfigs, so that no host depends on the address of another.
     var balancer: String { "127.0.0.1:\(balancerPort)" }
+
+    /// The address of a control-plane host's own API server.
+    var localAPIServer: String { "\(address.contains(":") ? "[\(address)]" : address):\(Self.apiServerPort)" }
 }

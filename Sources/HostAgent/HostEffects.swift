@@ -6,6 +6,9 @@ public import Effects
 public struct HostEffects: Sendable {
     public var files: any FileStore
     public var commands: any CommandRunner
+    /// Runs the programs of the system in the slot that is not booted, on the files and services of the booted one.
+    /// Throws `notFound` for a program that the slot does not have.
+    public var inactiveSlot: any CommandRunner
     public var services: any ServiceSupervisor
     public var slots: any SlotStore
     public var bootLoader: any BootLoader
@@ -20,13 +23,15 @@ public struct HostEffects: Sendable {
     public var sender: @Sendable (SenderIdentity) throws -> any HTTPSender
 
     public init(
-        files: any FileStore, commands: any CommandRunner, services: any ServiceSupervisor, slots: any SlotStore,
-        bootLoader: any BootLoader, power: any MachinePower, time: any TimeSource, realTime: any TimeSource,
-        balancer: any ConnectionBalancer, announcer: any AddressAnnouncer, random: any RandomSource,
+        files: any FileStore, commands: any CommandRunner, inactiveSlot: any CommandRunner,
+        services: any ServiceSupervisor, slots: any SlotStore, bootLoader: any BootLoader, power: any MachinePower,
+        time: any TimeSource, realTime: any TimeSource, balancer: any ConnectionBalancer,
+        announcer: any AddressAnnouncer, random: any RandomSource,
         sender: @escaping @Sendable (SenderIdentity) throws -> any HTTPSender
     ) {
         self.files = files
         self.commands = commands
+        self.inactiveSlot = inactiveSlot
         self.services = services
         self.slots = slots
         self.bootLoader = bootLoader

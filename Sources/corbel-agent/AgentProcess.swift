@@ -130,9 +130,10 @@ struct AgentProcess {
         let devices = LinuxDevices()
         let commands = SubprocessRunner()
         let clock = SystemClock()
+        let slots = PartitionSlots(a: host.slotA, b: host.slotB, devices: devices, files: files)
         return HostEffects(
-            files: files, commands: commands, services: SystemdSupervisor(commands: commands),
-            slots: PartitionSlots(a: host.slotA, b: host.slotB, devices: devices, files: files),
+            files: files, commands: commands, inactiveSlot: InactiveSlotRunner(slots: slots, commands: commands),
+            services: SystemdSupervisor(commands: commands), slots: slots,
             bootLoader: GrubBootLoader(directory: host.bootVariables, files: files, devices: devices),
             power: SystemdPower(commands: commands, files: files), time: clock, realTime: clock,
             balancer: TCPBalancer(time: clock), announcer: ARPAnnouncer(), random: SystemRandom(),

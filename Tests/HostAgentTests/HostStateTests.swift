@@ -5,8 +5,8 @@ import Testing
 
 @Suite("States of a host")
 struct HostStateTests {
-    private func state(_ version: String, _ digest: String = "sha256:1") -> HostState {
-        HostState(revision: "r", osVersion: "1", osImage: "os:1", osDigest: digest, kubernetesVersion: version)
+    private func state(_ version: String) -> HostState {
+        HostState(revision: "r", osVersion: "1", osImage: "os:1", osDigest: "sha256:1", kubernetesVersion: version)
     }
 
     @Test(
@@ -18,14 +18,5 @@ struct HostStateTests {
         ])
     func inPlace(from: String, to: String, isChecked: Bool) {
         #expect(state(to).needsVersionCheck(after: state(from)) == isChecked)
-        #expect(!state(to).hasNewSystem(after: state(from)))
-    }
-
-    @Test(
-        "In a new system, every upgrade checks the version of kubelet first",
-        arguments: ["1.33.5", "1.33.6", "1.34.0"])
-    func newSystem(version: String) {
-        let next = state(version, "sha256:2")
-        #expect(next.needsVersionCheck(after: state("1.33.6")) && next.hasNewSystem(after: state("1.33.6")))
     }
 }

@@ -37,6 +37,8 @@ struct TestHost {
     let time = ManualClock()
     let files: MemoryFiles
     let commands: RecordedCommands
+    /// The programs of the slot that is not booted.
+    var inactiveSlot = RecordedCommands(.exited(0))
     let sender: ScriptedSender
     let power = ScriptedPower()
     let balancer = RecordedBalancer()
@@ -64,8 +66,8 @@ struct TestHost {
 
     var effects: HostEffects {
         HostEffects(
-            files: files, commands: commands, services: SteadyServices(always: services, restarts: restarts),
-            slots: NoSlots(),
+            files: files, commands: commands, inactiveSlot: inactiveSlot,
+            services: SteadyServices(always: services, restarts: restarts), slots: NoSlots(),
             bootLoader: bootLoader,
             power: power, time: time, realTime: time, balancer: balancer, announcer: announcer, random: Zeros(),
             sender: { [sender] _ in sender })

@@ -5,7 +5,6 @@ public import HostPlan
 /// long as it can reach an API server.
 extension Kubeadm {
     private static let directory = "/etc/kubernetes/pki"
-    private static let kubeletKubeconfig = "/etc/kubernetes/kubelet.conf"
     private static let bootstrapKubeconfig = "/etc/kubernetes/bootstrap-kubelet.conf"
     /// The least time that kubelet's certificate should have left. kubelet requests the next one with 10 to 30 % of a
     /// year left, so with less than this it has failed to.
@@ -35,7 +34,7 @@ extension Kubeadm {
         let renew = HostStep("renew certificates", kubeadm("certs", "renew", "all", timeout: Self.patience))
         // kubelet restarts the container of a static pod after it exits. etcd keeps running: it reads its certificates
         // at every handshake (https://etcd.io/docs/v3.5/op-guide/security/), so the quorum is not at risk.
-        let restart = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"].map { component in
+        let restart = Self.components.map { component in
             HostStep(
                 "restart \(component)",
                 .shell(Self.stop(component), timeout: Self.patience))
@@ -44,9 +43,21 @@ extension Kubeadm {
         return try files(node) + [renew, sync] + renewKubelet + restart + [sync]
     }
 
+    /// Returns a script that ends the running containers of a component, by force if they take more than 30 seconds.
     private static func stop(_ component: String) -> String {
-        "crictl ps -q --name '^\(component)$' > /run/corbel-containers || exit 1; "
-            + "xargs -r crictl stop --timeout 30 < /run/corbel-containers"
+        """
+        set -eu
+        export CONTAINERD_NAMESPACE=k8s.io
+        is_running() { ctr tasks list | grep -q "^$1 .* RUNNING"; }
+        ids=$(ctr containers list --quiet \
+        'labels."io.kubernetes.pod.namespace"==kube-system,labels."io.kubernetes.container.name"==\(component)')
+        for id in $ids; do
+            is_running "$id" || continue
+            ctr tasks kill "$id" || true
+            for _ in $(seq 30); do is_running "$id" || continue 2; sleep 1; done
+            ctr tasks kill --signal SIGKILL "$id" || ! is_running "$id"
+        done
+        """
     }
 
     /// Replaces kubelet's own certificate if kubelet has not renewed it because the host was off for too long. Until it

@@ -5,13 +5,23 @@ public import HostPlan
 /// static pods that change, and restores those that do not come up. kubelet keeps the arguments (`nodeRegistration`)
 /// with which the host joined, as long as it starts with them.
 extension Kubeadm {
-    public func upgrade(_ node: NodeSpecification, from current: String, isFirst: Bool) throws -> [HostStep] {
+    public func upgrade(
+        _ node: NodeSpecification, from current: String, isFirst: Bool, restartsNode: Bool = true
+    ) throws -> [HostStep] {
         let problems = VersionSkew.check(upgradeFrom: current, to: node.kubernetesVersion)
         if !problems.isEmpty { throw StatusError.invalid(GroupKind("", "NodeSpecification"), node.nodeName, problems) }
-        // `upgrade apply` also upgrades what the cluster has only once, such as CoreDNS.
-        let words = isFirst && node.role == .controlPlane ? ["apply", "--yes", "v\(node.kubernetesVersion)"] : ["node"]
-        return try files(node) + apply(node, by: words, after: removeObsoleteFlag(node), restartsKubelet: true)
-            + ready(node)
+        // `upgrade apply` also upgrades what the cluster has only once.
+        let applies = isFirst && node.role == .controlPlane
+        var first = removeObsoleteFlag(node)
+        if node.role == .controlPlane {
+            first += try startControlPlane(node) + pointKubelet(at: node.balancer) + waitForControlPlane(node)
+        }
+        if applies {
+            // kubeadm refuses to apply while a control-plane node is not Ready.
+            first.append(HostStep("wait for the node", .waitFor(.nodeReady(node.nodeName), timeout: Self.patience)))
+        }
+        let words = applies ? ["apply", "--yes", "v\(node.kubernetesVersion)"] : ["node"]
+        return try files(node) + apply(node, by: words, after: first, restartsKubelet: restartsNode) + ready(node)
     }
 
     public func confirmVersion(_ node: NodeSpecification) -> [HostStep] {
@@ -35,42 +45,24 @@ extension Kubeadm {
             return try restoreKubelet(node, restartsKubelet: restartsKubelet)
                 + apply(node, by: ["node"], restartsKubelet: restartsKubelet)
         }
-        let isApplied = HostCondition.fileIs(try applied(node))
         let changesEtcd = try KubeadmValues(node).clusterConfiguration["etcd", "local"] != nil
         let etcd = HostStep(
             "wait until etcd can spare its member", .waitFor(.etcdSpares(node.nodeName), timeout: Self.patience),
-            unless: [isApplied])
-        // An API server that cannot start with its old manifest would never become ready.
-        let manifests = HostStep("write the manifests of the control plane", renderManifests, unless: [.apiServerReady])
+            unless: [.fileIs(try applied(node))])
+        var first = try startControlPlane(node) + repairControlPlane(node)
+        if changesEtcd { first += pointKubelet(at: node.balancer) }
+        // The configuration that is being replaced may be what keeps the API server from reaching kubelet.
+        first += waitForControlPlane(node, requiresMirrorPods: false)
         let words = ["node", "--certificate-renewal=false", "--etcd-upgrade=\(changesEtcd)"]
-        return try (changesEtcd ? [etcd] : [])
-            + apply(node, by: words, after: [repairEtcd(node), manifests], restartsKubelet: restartsKubelet)
-    }
-
-    /// etcd does not start with an argument that it does not know, and kubeadm changes no member that is down: not even
-    /// when the host rolls back. The member keeps its version, since its data may not work with an earlier one.
-    private func repairEtcd(_ node: NodeSpecification) -> HostStep {
-        let keepsVersion =
-            "image=$(kubeadm config images list --config \(Self.configurationPath) | grep /etcd:) && "
-            + "grep -qF \"$image\" /etc/kubernetes/manifests/etcd.yaml"
-        return HostStep(
-            "write the manifest of an etcd member that does not answer",
-            kubeadm("init", "phase", "etcd", "local", timeout: Self.patience),
-            onlyIf: [.fileExists(Self.etcdLog), .shell(keepsVersion)], unless: [.etcdMemberVotes(node.nodeName)])
+        return try (changesEtcd ? [etcd] : []) + apply(node, by: words, after: first, restartsKubelet: restartsKubelet)
     }
 
     public func undoUpgrade(_ node: NodeSpecification, from current: String) throws -> UndoPlan {
-        // Steps that need an API server follow when the host is next configured.
-        var steps = try files(node) + [noteChange]
-        if node.role == .controlPlane {
-            steps += [
-                HostStep(
-                    "write the manifests of Kubernetes \(node.kubernetesVersion)", renderManifests,
-                    unless: [.hasVersion(component: "kube-apiserver", version: node.kubernetesVersion)])
-            ]
-            steps += try renderMissingManifests + startKubelet(node)
-        }
-        return UndoPlan(steps: steps + [restartKubelet] + ready(node), cannotBeUndone: lost(node, from: current))
+        let manifests = HostStep(
+            "write the manifests of Kubernetes \(node.kubernetesVersion)", renderManifests,
+            unless: [.hasVersion(component: "kube-apiserver", version: node.kubernetesVersion)])
+        let steps = try files(node) + [noteChange] + (node.role == .controlPlane ? [manifests, sync] : [])
+        return UndoPlan(steps: steps, cannotBeUndone: lost(node, from: current))
     }
 
     /// The changes that a rollback cannot undo.
@@ -82,65 +74,52 @@ extension Kubeadm {
         return [
             "objects in a storage version that only Kubernetes \(from.major).\(from.minor) knows stay in it; "
                 + "the etcd snapshot from before the upgrade contains the earlier ones",
-            "CoreDNS and kube-proxy stay as Kubernetes \(current) configured them",
+            "if Kubernetes \(current) has upgraded CoreDNS and kube-proxy, they may stay so",
         ]
     }
 
     /// Runs `kubeadm upgrade` with these words, unless it has already completed with this exact configuration.
     ///
-    /// - Parameter first: The steps that run before anything waits for the cluster.
+    /// - Parameter first: The steps that make this host ready for kubeadm.
     private func apply(
         _ node: NodeSpecification, by words: [String], after first: [HostStep] = [], restartsKubelet: Bool
     ) throws -> [HostStep] {
         let isControlPlane = node.role == .controlPlane
         var steps = [noteChange] + first
-        if isControlPlane { steps += try renderMissingManifests + startKubelet(node) }
         steps.append(HostStep("wait for the API server", .waitFor(.apiServerReady, timeout: Self.patience)))
-        // kubeadm refuses to apply while a control-plane node is not Ready, and a node that has just booted needs its
-        // network first. A newer kubelet becomes Ready with the old API server.
-        if words.first == "apply" {
-            steps.append(HostStep("wait for the node", .waitFor(.nodeReady(node.nodeName), timeout: Self.patience)))
-        }
         if isControlPlane { steps.append(publish) }
         steps += [
             // kubeadm copies etcd's data at every upgrade and keeps the copies. Now that the cluster answers, the older
             // ones are no longer needed.
             HostStep("remove the files of earlier upgrades", .remove(path: "/etc/kubernetes/tmp")),
             HostStep(
-                "run kubeadm upgrade",
-                .run(["kubeadm", "upgrade"] + words, timeout: Self.imagePullTimeout)),
+                "run kubeadm upgrade", .run(["kubeadm", "upgrade"] + words, timeout: Self.imagePullTimeout),
+                clusterErrors: Self.clusterChecks),
         ]
         steps += try removeFormerPolicies(node)
+        if isControlPlane { steps += pointKubelet(at: node.localAPIServer) }
         if restartsKubelet { steps.append(restartKubelet) }
         let isApplied = HostCondition.fileIs(try applied(node))
         return steps.map { step in
             var step = step
-            step.unless.append(isApplied)
+            // First, since it is the quickest to check.
+            step.unless.insert(isApplied, at: 0)
             return step
         } + (try noteApplied(node))
     }
+
+    /// The preflight checks of `kubeadm upgrade` that depend on other nodes, on the cluster's objects or on a registry.
+    private static let clusterChecks = [
+        "[ERROR CreateJob]", "[ERROR ControlPlaneNodesReady]", "[ERROR CoreDNS", "[ERROR ImagePull]",
+    ]
 
     /// Uploads the configuration to the cluster's ConfigMaps, from which `kubeadm upgrade` reads it.
     private var publish: HostStep {
         HostStep("publish the configuration", kubeadm("init", "phase", "upload-config", "all", timeout: Self.patience))
     }
 
-    /// Both slots share kubelet's configuration, and one version may refuse to start with the other's, because of a
-    /// feature gate for example. `kubeadm upgrade` writes it last, but first needs an API server, which needs kubelet.
-    ///
-    /// A worker does not need this step: its API servers run on other hosts, and on a rollback it restores its previous
-    /// configuration. Nor could it run the step: kubeadm takes a certificate authority without its key for an external
-    /// one, and then fails for want of the control plane's certificates.
-    private func startKubelet(_ node: NodeSpecification) throws -> [HostStep] {
-        let start = HostStep(
-            "start kubelet with its configuration", kubeadm("init", "phase", "kubelet-start", timeout: Self.patience),
-            unless: [.serviceActive(Self.kubeletService)])
-        // In this order, since a kubelet that keeps failing with the other configuration writes its state each time.
-        return try [start] + removeFormerPolicies(node)
-    }
-
     /// kubelet refuses to start with an argument that it no longer knows. `kubeadm upgrade` removes the argument from
-    /// the file, but needs an API server, which needs kubelet.
+    /// the file only if the new kubelet is installed already.
     private func removeObsoleteFlag(_ node: NodeSpecification) -> [HostStep] {
         guard let version = SemanticVersion(node.kubernetesVersion), (version.major, version.minor) >= (1, 35) else {
             return []
@@ -149,13 +128,14 @@ extension Kubeadm {
         return [
             HostStep(
                 "remove the flag that kubelet 1.35 no longer has",
-                .run(["sed", "-i", flag, "/var/lib/kubelet/kubeadm-flags.env"], timeout: .seconds(10)), mayFail: true)
+                .run(["sed", "-i", flag, "/var/lib/kubelet/kubeadm-flags.env"], timeout: HostStep.commandTimeout),
+                mayFail: true)
         ]
     }
 
     /// kubelet refuses to start if it finds the state of another CPU or memory policy than the configured one
     /// (https://kubernetes.io/docs/tasks/administer-cluster/cpu-management-policies/).
-    private func removeFormerPolicies(_ node: NodeSpecification) throws -> [HostStep] {
+    func removeFormerPolicies(_ node: NodeSpecification) throws -> [HostStep] {
         let configuration = try KubeadmValues(node).kubeletConfiguration
         return [("cpu", "none"), ("memory", "None")].map { manager, preset in
             let policy = configuration["\(manager)ManagerPolicy"]?.stringValue ?? preset
@@ -168,33 +148,6 @@ extension Kubeadm {
 
     /// `kubelet --version` reports the installed program, not the running one, so kubelet restarts in any case.
     private var restartKubelet: HostStep { HostStep("restart kubelet", .restartService(Self.kubeletService)) }
-
-    private static let etcdLog = "/var/lib/etcd/member/wal"
-
-    /// Renders static pod manifests that are missing or empty. kubeadm moves a manifest away before it puts the next
-    /// one in place, and syncs neither, so a power cut may leave an empty one, or none. No upgrade renders a manifest
-    /// that it does not find.
-    private var renderMissingManifests: [HostStep] {
-        let phases = [
-            ("etcd", "etcd", "local"), ("kube-apiserver", "control-plane", "apiserver"),
-            ("kube-controller-manager", "control-plane", "controller-manager"),
-            ("kube-scheduler", "control-plane", "scheduler"),
-        ]
-        return phases.map { component, phase, part in
-            HostStep(
-                "write the manifest of \(component)",
-                kubeadm("init", "phase", phase, part, timeout: Self.patience),
-                // The manifest names no other member. etcd knows them from its write-ahead log; without that it would
-                // start a cluster of its own.
-                onlyIf: component == "etcd" ? [.fileExists(Self.etcdLog)] : [],
-                unless: [.fileHasContent("/etc/kubernetes/manifests/\(component).yaml")])
-        }
-    }
-
-    /// Needs no API server.
-    private var renderManifests: HostStep.Operation {
-        kubeadm("init", "phase", "control-plane", "all", timeout: Self.patience)
-    }
 }
 
 /// The record of the configuration with which kubeadm has completed. It is absent while kubeadm applies another one, so

@@ -10,6 +10,7 @@ public struct Kubeadm: KubernetesDistribution {
 
     public var name: String { "kubeadm" }
     public var nodeService: String { "kubelet" }
+    public var programs: Set<String> { ["kubeadm", "kubelet"] }
 
     static let configurationPath = "/etc/kubernetes/corbel/kubeadm.json"
     /// The configuration with which kubeadm has completed; absent while kubeadm runs and after it was interrupted.
@@ -17,6 +18,9 @@ public struct Kubeadm: KubernetesDistribution {
     /// Exists from the moment at which `kubeadm init` may leave traces.
     private static let begunPath = "/etc/kubernetes/corbel/begun"
     static let kubeletService = "kubelet"
+    static let kubeletKubeconfig = "/etc/kubernetes/kubelet.conf"
+    /// The static pods of the control plane, apart from etcd.
+    static let components = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"]
     static let patience: Duration = .seconds(300)
     static let imagePullTimeout: Duration = .seconds(900)
 
@@ -81,28 +85,28 @@ public struct Kubeadm: KubernetesDistribution {
 
     /// The next cluster has its own network, and other addresses for the bridge of its pods.
     private var resetNetwork: [HostStep] {
-        let patience = Duration.seconds(10)
+        let timeout = HostStep.commandTimeout
         let links = ["cni0", "flannel.1", "kube-ipvs0"].map { link in
-            HostStep("delete the link \(link)", .run(["ip", "link", "delete", link], timeout: patience), mayFail: true)
+            HostStep("delete the link \(link)", .run(["ip", "link", "delete", link], timeout: timeout), mayFail: true)
         }
         // kubeadm leaves kube-proxy's rules. Unless the next cluster has a kube-proxy that replaces them, they send
         // requests for its services to pods of the former one.
         let rules = ["iptables", "ip6tables"].map { program in
             HostStep(
                 "remove kube-proxy's rules from \(program)",
-                .shell("\(program)-save | grep -v KUBE- | \(program)-restore", timeout: patience), mayFail: true)
+                .shell("\(program)-save | grep -v KUBE- | \(program)-restore", timeout: timeout), mayFail: true)
         }
         let tables = ["ip", "ip6"].map { family in
             HostStep(
                 "remove kube-proxy's nftables for \(family)",
-                .run(["nft", "delete", "table", family, "kube-proxy"], timeout: patience), mayFail: true)
+                .run(["nft", "delete", "table", family, "kube-proxy"], timeout: timeout), mayFail: true)
         }
         // containerd watches the directory that it found at startup, and would notice nothing in a new one.
         let networks = "/etc/cni/net.d"
         return links + rules + tables + [
             HostStep(
                 "empty \(networks)",
-                .run(["find", networks, "-mindepth", "1", "-delete"], timeout: patience),
+                .run(["find", networks, "-mindepth", "1", "-delete"], timeout: timeout),
                 onlyIf: [.fileExists(networks)])
         ]
     }

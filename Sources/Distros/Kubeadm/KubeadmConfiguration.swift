@@ -11,6 +11,8 @@ struct KubeadmConfiguration {
     private static let apiVersion: JSONValue = "kubeadm.k8s.io/v1beta4"
     /// The API server's argument for the authorities whose client certificates it accepts.
     static let clientAuthorityFlag = "client-ca-file"
+    /// The API server's argument that lets the agent listen on the same port at the site's address.
+    static let portSharingFlag = "permit-port-sharing"
     private static let taintsFlag = "register-with-taints"
 
     /// All documents, in the order of the file. Each kubeadm command uses those that it needs.
@@ -33,8 +35,9 @@ struct KubeadmConfiguration {
     /// By default, kubeadm has the API server trust only the cluster's own authority for client certificates.
     private var apiServerArguments: [JSONValue] {
         let given = values.clusterConfiguration["apiServer", "extraArgs"]?.arrayValue ?? []
-        if node.hostAuthority.isEmpty { return given }
-        return given + [
+        let arguments = given + [["name": .string(Self.portSharingFlag), "value": "true"]]
+        if node.hostAuthority.isEmpty { return arguments }
+        return arguments + [
             ["name": .string(Self.clientAuthorityFlag), "value": .string(node.certificates.clientAuthorities)]
         ]
     }
@@ -104,9 +107,19 @@ struct KubeadmConfiguration {
     }
 
     private var kubeletConfiguration: JSONValue {
-        values.kubeletConfiguration.overlaid(with: [
+        shutdownDefaults.overlaid(with: values.kubeletConfiguration).overlaid(with: [
             "apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration", "rotateCertificates": true,
         ])
+    }
+
+    /// Has kubelet end the pods before the machine shuts down, unless kubelet would refuse that beside the layer's
+    /// values (https://kubernetes.io/docs/concepts/cluster-administration/node-shutdown/).
+    private var shutdownDefaults: JSONValue {
+        let given = values.kubeletConfiguration
+        let isOverridden =
+            given["shutdownGracePeriod"] != nil || given["shutdownGracePeriodByPodPriority"] != nil
+            || given["featureGates", "GracefulNodeShutdown"]?.boolValue == false
+        return isOverridden ? [:] : ["shutdownGracePeriod": "30s", "shutdownGracePeriodCriticalPods": "10s"]
     }
 
     private var kubeProxyConfiguration: JSONValue? {

@@ -55,7 +55,7 @@ struct KubeadmValues {
             }
         }
         return problems + owned.compactMap { problem(config, path, $0) }
-            + argumentFields.compactMap { argumentProblem(config, path, $0) } + clientAuthority(config, path)
+            + argumentFields.compactMap { argumentProblem(config, path, $0) } + ownedArgumentProblems(config, path)
     }
 
     /// The fields with the arguments of programs.
@@ -78,15 +78,20 @@ struct KubeadmValues {
             #"must be a list such as [{name: profiling, value: "false"}], with texts as values"#)
     }
 
-    /// Refuses another file of client authorities: the API server would no longer accept the cluster's hosts.
-    private static func clientAuthority(_ config: JSONValue, _ path: String) -> [FieldError] {
+    /// The arguments of the API server that the layer may not set, with the reasons.
+    private static let ownedArguments = [
+        KubeadmConfiguration.clientAuthorityFlag:
+            "the API server has to accept the certificates of the cluster's hosts",
+        KubeadmConfiguration.portSharingFlag: "the agent listens on the API server's port at the site's address",
+    ]
+
+    private static func ownedArgumentProblems(_ config: JSONValue, _ path: String) -> [FieldError] {
         let arguments = config["clusterConfiguration", "apiServer", "extraArgs"]?.arrayValue ?? []
-        return arguments.indices.filter { arguments[$0]["name"] == .string(KubeadmConfiguration.clientAuthorityFlag) }
-            .map { index in
-                .forbidden(
-                    "\(path).clusterConfiguration.apiServer.extraArgs[\(index)]",
-                    "cannot be set by the layer: the API server has to accept the certificates of the cluster's hosts")
-            }
+        return arguments.enumerated().compactMap { index, argument in
+            guard let reason = ownedArguments[argument["name"]?.stringValue ?? ""] else { return nil }
+            return .forbidden(
+                "\(path).clusterConfiguration.apiServer.extraArgs[\(index)]", "cannot be set by the layer: \(reason)")
+        }
     }
 
     /// The fields that follow from the cluster, so that the layer may not set them.

@@ -23,7 +23,17 @@ struct ActionExecutor: Sendable {
 
     private var stages: StageRunner { StageRunner(effects: effects, steps: steps, logger: logger) }
 
-    private var steps: StepRunner {
+    private var steps: StepRunner { stepRunner(effects) }
+
+    /// Returns a runner of steps that takes the distribution's programs from the slot that is not booted.
+    private func stepsFromNewSlot(_ distribution: any KubernetesDistribution) -> StepRunner {
+        var routed = effects
+        routed.commands = RoutedCommands(
+            programs: distribution.programs, runner: effects.inactiveSlot, others: effects.commands)
+        return stepRunner(routed)
+    }
+
+    private func stepRunner(_ effects: HostEffects) -> StepRunner {
         StepRunner(
             effects: effects,
             conditions: ConditionChecker(effects: effects, site: site, address: configuration.address),
@@ -45,6 +55,7 @@ struct ActionExecutor: Sendable {
                 try await images.download(reference, digest: digest, progress: progress)
             case .writeSlot(_, let digest, let version):
                 try await images.writeSlot(digest: digest, version: version, progress: progress)
+            case .prepareSlot(let version): try await prepareSlot(kubernetesVersion: version)
             case .setBootVariables(let write): try await effects.bootLoader.writeBlock(write.copy, write.bytes)
             case .commit(let write):
                 // First, so that a crash between the two cannot leave a committed system with a strict kernel.
@@ -90,7 +101,7 @@ struct ActionExecutor: Sendable {
         "stop the kernel from panicking when a task hangs or a processor locks up",
         .shell(
             "cd /proc/sys/kernel && echo 0 | tee hung_task_panic softlockup_panic hardlockup_panic",
-            timeout: .seconds(10)),
+            timeout: HostStep.commandTimeout),
         mayFail: true)
 
     private func snapshot(_ name: String, before task: String?) async throws -> JSONValue {
@@ -127,7 +138,7 @@ struct ActionExecutor: Sendable {
         if occasion != .start { try await confirmVersion(node) }
         let restarts = occasion != .task(restartsKubelet: false)
         let list = try node.distribution.configure(node.specification, restartsNode: restarts)
-        try await change(node.specification.role, by: list)
+        try await change(node.specification.role, by: list, with: steps)
         try await stages.run(node.stages)
     }
 
@@ -156,14 +167,8 @@ struct ActionExecutor: Sendable {
             try await steps.run(node.administratorSteps)
             try await stages.run(node.stages, isFirst: true)
             if node.isFirst { try await steps.run(list) } else { try await joining { try await steps.run(list) } }
-        case .upgradeKubernetes(let from, let to):
-            let node = try await required(to)
-            if to.needsVersionCheck(after: from) { try await confirmVersion(node) }
-            // Nothing else has run in a new system yet.
-            if to.hasNewSystem(after: from) { try await stages.run(node.stages) }
-            let isFirst = try await isFirstToMove(to: to.kubernetesVersion)
-            let list = try node.distribution.upgrade(node.specification, from: from.kubernetesVersion, isFirst: isFirst)
-            try await change(node.specification.role, by: list)
+        case .upgradeKubernetes(let from, let to, let fromNewSlot):
+            try await upgrade(from: from, to: to, fromNewSlot: fromNewSlot)
         case .undoUpgrade(let from, let to):
             let node = try await required(to)
             let plan = try node.distribution.undoUpgrade(node.specification, from: from.kubernetesVersion)
@@ -172,6 +177,31 @@ struct ActionExecutor: Sendable {
                 cannotBeUndone: plan.cannotBeUndone, certificates: try? await certificates.check())
         }
         return HostResult(certificates: try? await certificates.check())
+    }
+
+    private func prepareSlot(kubernetesVersion: String?) async throws {
+        // The target's settings would become the host's current ones by being read.
+        if let kubernetesVersion, var node = try await settings.lastNode() {
+            node.specification.kubernetesVersion = kubernetesVersion
+            try await stepsFromNewSlot(node.distribution).run(node.distribution.confirmVersion(node.specification))
+        }
+        try await ImageImport(effects: effects, logger: logger).importFromInactiveSlot()
+    }
+
+    private func upgrade(from: HostState, to: HostState, fromNewSlot: Bool) async throws {
+        if fromNewSlot {
+            // After a power cut, nothing else has run the boot stages of the running system.
+            if let running = try await settings.node(for: from) { try await stages.run(running.stages) }
+            // The gate may have been closed for weeks, in which kubelet or a user may have removed images.
+            try await prepareSlot(kubernetesVersion: to.kubernetesVersion)
+        }
+        let node = try await required(to)
+        if !fromNewSlot, to.needsVersionCheck(after: from) { try await confirmVersion(node) }
+        let list = try node.distribution.upgrade(
+            node.specification, from: from.kubernetesVersion,
+            isFirst: try await isFirstToMove(to: to.kubernetesVersion), restartsNode: !fromNewSlot)
+        try await change(
+            node.specification.role, by: list, with: fromNewSlot ? stepsFromNewSlot(node.distribution) : steps)
     }
 
     /// - Parameter time: If given, a host whose certificates remain valid for longer does nothing: the clock of the
@@ -195,10 +225,10 @@ struct ActionExecutor: Sendable {
     }
 
     /// Runs steps that need the cluster and may restart this host's etcd member.
-    private func change(_ role: HostPool.Role, by list: [HostStep]) async throws {
+    private func change(_ role: HostPool.Role, by list: [HostStep], with runner: StepRunner) async throws {
         do {
-            if role == .worker { return try await steps.run(list) }
-            try await etcd.whileRestartingMember(configuration.name) { try await steps.run(list) }
+            if role == .worker { return try await runner.run(list) }
+            try await etcd.whileRestartingMember(configuration.name) { try await runner.run(list) }
         } catch let failure as HostFailure where failure.kind != .cancelled {
             throw try await causesOutage(role) ? failure : judged(failure)
         }
@@ -256,13 +286,16 @@ struct ActionExecutor: Sendable {
     /// Whether no other control-plane node runs the version yet, so that this host has to upgrade what the cluster
     /// has only once. A worker upgrades only itself, and its kubelet's credential may not list nodes.
     ///
+    /// A host's kubelet gets the version last, so it shows that the host's upgrade is complete. If one was interrupted
+    /// before that, the next host repeats its part for the cluster, which is harmless.
+    ///
     /// The only control-plane host does not ask its API server, which may not start before the upgrade has corrected
     /// kubelet's configuration.
     private func isFirstToMove(to version: String) async throws -> Bool {
         guard let administrator = try await site.administrator() else { return false }
         if try await isOnlyMember() { return true }
         let answers = HostStep("wait for the API server", .waitFor(.apiServerReady, timeout: .seconds(300)))
-        try await change(.controlPlane, by: [answers])
+        try await change(.controlPlane, by: [answers], with: steps)
         return try await !administrator.list(Node.self).contains { node in
             node.labels[WellKnown.controlPlaneNode] != nil && node.name != configuration.name
                 && node.kubeletVersion == "v\(version)"

@@ -1,4 +1,5 @@
 import CorbelAPI
+import Distros
 import Effects
 import HostPlan
 import ResourceClient
@@ -8,10 +9,14 @@ struct ConditionChecker: Sendable {
     let effects: HostEffects
     let site: SiteAccess
     let etcd: EtcdClient
+    private let address: String
+    private let mirrorPods: MirrorPods
 
     init(effects: HostEffects, site: SiteAccess, address: String) {
         self.effects = effects
         self.site = site
+        self.address = address
+        mirrorPods = MirrorPods(effects: effects)
         etcd = EtcdClient(effects: effects, address: address)
     }
 
@@ -41,8 +46,11 @@ struct ConditionChecker: Sendable {
             String(decoding: try await effects.files.read(path, limit: 1 << 20), as: UTF8.self).contains(text)
         case .fileIs(let file):
             try await effects.files.read(file.path, limit: file.content.count) == file.content
-        case .serviceActive(let name): try await effects.services.state(of: name) == .active
+        case .serviceRuns(let name): try await staysActive(name)
         case .apiServerReady: try await site.isReady()
+        case .localAPIServerReady:
+            try await site.isReady(at: SocketEndpoint(host: address, port: NodeSpecification.apiServerPort).description)
+        case .mirrorPodsCurrent(let pods, let node): try await mirrorPods.areCurrent(pods, on: node)
         case .nodeRegistered(let name): try await node(name) != nil
         case .nodeReady(let name): try await node(name)?.isReady ?? false
         case .etcdMemberVotes(let name): try await etcd.members().contains { $0.name == name && !$0.isLearner }
@@ -52,9 +60,16 @@ struct ConditionChecker: Sendable {
             await CertificateReader(files: effects.files).end(ofFirstIn: paths)
                 .map { $0 > effects.realTime.now + time } ?? false
         case .shell(let script):
-            try await effects.commands.run(Command("sh", ["-c", script], timeout: .seconds(30))).isSuccess
+            try await effects.commands.run(Command("sh", ["-c", script])).isSuccess
         case .osName(let pattern): try await osName(matches: pattern)
         }
+    }
+
+    /// kubelet's unit waits for ten seconds before each restart, so both checks see the same process.
+    private func staysActive(_ service: String) async throws -> Bool {
+        guard try await effects.services.state(of: service) == .active else { return false }
+        try await effects.time.sleep(for: .seconds(5))
+        return try await effects.services.state(of: service) == .active
     }
 
     private func node(_ name: String) async throws -> Node? { try await site.node()?.find(Node.self, name: name) }
@@ -67,12 +82,12 @@ struct ConditionChecker: Sendable {
         return text.contains("\(component):v\(version)")
     }
 
-    /// Returns the version of the booted system's kubelet, without the leading `v`.
+    /// Returns the version of the program `kubelet`, without the leading `v`.
     func kubeletVersion() async throws -> String {
-        let result = try await effects.commands.run(Command("kubelet", ["--version"], timeout: .seconds(10)))
+        let result = try await effects.commands.run(Command("kubelet", ["--version"]))
         let word = String(decoding: result.output, as: UTF8.self).split(whereSeparator: \.isWhitespace).last
         guard result.isSuccess, let word, word.first == "v" else {
-            throw HostFailure(.commandFailed, "kubelet does not report its version")
+            throw HostFailure(.commandFailed, "kubelet does not report its version: \(result.failureReason)")
         }
         return String(word.dropFirst())
     }

@@ -22,15 +22,28 @@ struct StepRunner: Sendable {
                 try Task.checkCancellation()
                 logger.notice("step: \(step.name) failed, which is allowed: \(failure.message)")
             } catch let failure as HostFailure {
-                throw HostFailure(failure.kind, "\(step.name): \(failure.message)")
+                let isClusterAtFault = step.clusterErrors.contains { failure.message.contains($0) }
+                throw HostFailure(isClusterAtFault ? .unavailable : failure.kind, "\(step.name): \(failure.message)")
             }
         }
     }
 
     private func isDue(_ step: HostStep) async throws -> Bool {
-        for condition in step.unless where try await conditions.holds(condition) { return false }
+        if try await isDone(step) { return false }
         for condition in step.onlyIf where try await !conditions.holds(condition) { return false }
+        guard step.gracePeriod > .zero else { return true }
+        logger.info("waiting up to \(step.gracePeriod) before the step: \(step.name)")
+        let deadline = effects.time.uptime + step.gracePeriod
+        while effects.time.uptime < deadline {
+            try await effects.time.sleep(for: .seconds(1))
+            if try await isDone(step) { return false }
+        }
         return true
+    }
+
+    private func isDone(_ step: HostStep) async throws -> Bool {
+        for condition in step.unless where try await conditions.holds(condition) { return true }
+        return false
     }
 
     private func run(_ operation: HostStep.Operation) async throws {
@@ -39,11 +52,12 @@ struct StepRunner: Sendable {
             case .writeFile(let file):
                 try await effects.files.makeDirectory(file.path.parentDirectory, mode: 0o755)
                 try await effects.files.writeDurably(file.path, file.content, mode: UInt16(file.mode))
-                if let owner = file.owner { try await command(["chown", owner, file.path], .seconds(10)) }
+                if let owner = file.owner { try await command(["chown", owner, file.path]) }
             case .concatenate(let paths, let target):
                 var content: [UInt8] = []
                 for path in paths { content += try await effects.files.read(path, limit: 1 << 20) }
                 try await effects.files.writeDurably(target, content, mode: 0o644)
+            case .setServer(let url, let path): try await setServer(url, inKubeconfig: path)
             case .makeDirectory(let path, let mode): try await effects.files.makeDirectory(path, mode: UInt16(mode))
             case .remove(let path): try await effects.files.remove(path)
             case .run(let words, let timeout): try await command(words, timeout)
@@ -53,14 +67,14 @@ struct StepRunner: Sendable {
             case .restartService(let name): try await effects.services.restart(name)
             case .waitFor(let condition, let timeout): try await wait(for: condition, timeout)
             case .confirmKubelet(let version): try await confirmKubelet(version)
-            case .setHostname(let name): try await command(["hostnamectl", "set-hostname", name], .seconds(10))
+            case .setHostname(let name): try await command(["hostnamectl", "set-hostname", name])
             case .ensureUser(let user): try await UserAccounts(effects: effects).ensure(user)
             case .authorizeKeys(let user, let keys): try await UserAccounts(effects: effects).authorize(keys, for: user)
             }
         }
     }
 
-    private func command(_ words: [String], _ timeout: Duration) async throws {
+    private func command(_ words: [String], _ timeout: Duration = HostStep.commandTimeout) async throws {
         guard let program = words.first else { throw HostFailure(.invalid, "an empty command") }
         let result = try await effects.commands.run(Command(program, Array(words.dropFirst()), timeout: timeout))
         guard result.isSuccess else {
@@ -68,10 +82,19 @@ struct StepRunner: Sendable {
         }
     }
 
+    private func setServer(_ url: String, inKubeconfig path: String) async throws {
+        let text = String(decoding: try await effects.files.read(path, limit: 1 << 20), as: UTF8.self)
+        let lines = text.split(separator: "\n", omittingEmptySubsequences: false).map { line -> String in
+            let indentation = line.prefix { $0 == " " }
+            return line.hasPrefix("\(indentation)server: ") ? "\(indentation)server: \(url)" : String(line)
+        }
+        try await effects.files.writeDurably(path, Array(lines.joined(separator: "\n").utf8), mode: 0o600)
+    }
+
     private func confirmKubelet(_ version: String) async throws {
         let found = try await conditions.kubeletVersion()
         guard found == version else {
-            throw HostFailure(.invalid, "the booted system has kubelet \(found), but the revision requires \(version)")
+            throw HostFailure(.invalid, "the system has kubelet \(found), but the revision requires \(version)")
         }
     }
 

@@ -63,13 +63,13 @@ struct UserAccounts: Sendable {
     }
 
     private func succeeds(_ words: [String]) async throws -> Bool {
-        try await effects.commands.run(Command(words[0], Array(words.dropFirst()), timeout: .seconds(30))).isSuccess
+        try await effects.commands.run(Command(words[0], Array(words.dropFirst()))).isSuccess
     }
 
     @discardableResult
     private func run(_ words: [String], input: String = "") async throws -> [UInt8] {
         let result = try await effects.commands.run(
-            Command(words[0], Array(words.dropFirst()), input: Array(input.utf8), timeout: .seconds(30)))
+            Command(words[0], Array(words.dropFirst()), input: Array(input.utf8)))
         guard result.isSuccess else {
             throw HostFailure(.commandFailed, "\(words[0]) ended with \(result.termination): \(result.failureReason)")
         }

@@ -1,34 +1,57 @@
 import Effects
+import HostPlan
 import Logging
 
-/// The import of the container images that the system brought, by `corbel-images.service`.
-///
-/// kubelet starts only after it, and several gigabytes take long on a slow disk. That is no fault of the system, so the
-/// host's tasks wait: without kubelet, they could neither configure the host nor judge it.
+/// The import of the container images that systems bring: those of the booted system by `corbel-images.service`, and
+/// those of the next one by the agent.
 struct ImageImport: Sendable {
-    /// The uptime after which nothing waits for the import; systemd ends it at about the same time.
-    private static let limit = Duration.seconds(3600)
+    private static let service = "corbel-images"
+    private static let program = "/usr/lib/corbel/import-images"
+    /// How long an import may take, as in the service's unit. Several gigabytes take long on a slow disk.
+    private static let timeout = Duration.seconds(3600)
 
     let effects: HostEffects
     let logger: Logger
 
+    /// Waits until the import of this boot has ended. kubelet starts only after it, and without kubelet the host's
+    /// tasks could neither configure the host nor judge it.
     func waitUntilDone() async throws {
+        let deadline = effects.time.uptime + Self.timeout
         var isAnnounced = false
-        while effects.time.uptime < Self.limit, await isRunning() {
+        while effects.time.uptime < deadline, await !hasEnded() {
             if !isAnnounced { logger.notice("waiting for the import of the system's container images") }
             isAnnounced = true
-            try await effects.time.sleep(for: .seconds(5))
+            try await effects.time.sleep(for: .seconds(1))
         }
     }
 
-    private func isRunning() async -> Bool {
+    private func hasEnded() async -> Bool {
         do {
-            return try await effects.services.state(of: "corbel-images") == .activating
-        } catch let error as EffectError where error.code == .timeout {
-            // The import may keep the disk so busy that even this answer is late.
-            return true
+            switch try await effects.services.state(of: Self.service) {
+            case .active, .failed: return true
+            case .activating, .deactivating: return false
+            case .inactive:
+                // The service remains active after the import, so it has not run yet. A start returns once it has.
+                try await effects.services.start(Self.service)
+                return true
+            }
         } catch {
-            return false
+            // systemd may respond late or not at all while the machine starts, or while the import keeps the disk busy.
+            return (error as? EffectError)?.code == .notFound
+        }
+    }
+
+    /// Imports the images of the system in the slot that is not booted, as far as containerd lacks them.
+    func importFromInactiveSlot() async throws {
+        let result: CommandResult
+        do {
+            result = try await effects.inactiveSlot.run(Command(Self.program, ["--next"], timeout: Self.timeout))
+        } catch let error as EffectError where error.code == .notFound {
+            return logger.info("no container images to import: \(error.message)")
+        }
+        guard result.isSuccess else {
+            throw HostFailure(
+                .commandFailed, "the container images of the new system cannot be imported: \(result.failureReason)")
         }
     }
 }

@@ -31,7 +31,7 @@ struct NetworkInterfaces: Sendable {
 
     @discardableResult
     func run(_ words: [String]) async throws -> [UInt8] {
-        let result = try await effects.commands.run(Command("ip", words, timeout: .seconds(10)))
+        let result = try await effects.commands.run(Command("ip", words))
         guard result.isSuccess else {
             throw EffectError(.ioError, "ip \(words.joined(separator: " ")): \(result.failureReason)")
         }

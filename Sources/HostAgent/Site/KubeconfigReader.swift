@@ -30,7 +30,7 @@ actor KubeconfigReader {
         if let known = known[path], known.bytes == bytes { return known.json }
         let result = try await effects.commands.run(
             Command(
-                "kubectl", ["config", "view", "--raw", "--output=json", "--kubeconfig", path], timeout: .seconds(10)))
+                "kubectl", ["config", "view", "--raw", "--output=json", "--kubeconfig", path]))
         guard result.isSuccess else {
             throw StatusError(.invalid, "\(path) cannot be read: \(result.failureReason)")
         }

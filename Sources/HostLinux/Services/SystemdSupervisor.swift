@@ -23,7 +23,7 @@ public struct SystemdSupervisor: ServiceSupervisor {
     public func state(of service: String) async throws -> ServiceState {
         let unit = try Self.unit(service)
         let result = try await commands.run(
-            Command("systemctl", ["show", "--property=LoadState,ActiveState,Job", "--", unit], timeout: .seconds(10)))
+            Command("systemctl", ["show", "--property=LoadState,ActiveState,Job", "--", unit]))
         guard result.isSuccess else { throw Self.error(result, cannot: "query", unit) }
         var properties: [String: String] = [:]
         for line in String(decoding: result.output, as: UTF8.self).split(separator: "\n") {

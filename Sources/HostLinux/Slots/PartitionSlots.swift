@@ -90,9 +90,13 @@ public final class PartitionSlots: SlotStore {
         }
     }
 
-    private func open(_ slot: SlotName, for access: DeviceAccess) async throws -> any BlockDevice {
+    func path(of slot: SlotName) -> String {
         guard let path = paths[slot] else { preconditionFailure("both slots have a path") }
-        return try await devices.open(path, for: access)
+        return path
+    }
+
+    private func open(_ slot: SlotName, for access: DeviceAccess) async throws -> any BlockDevice {
+        try await devices.open(path(of: slot), for: access)
     }
 }
 

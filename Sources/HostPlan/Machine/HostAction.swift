@@ -3,7 +3,8 @@ public import CorbelAPI
 /// A change to a host that the Kubernetes distribution turns into a sequence of steps.
 public enum HostProcedure: Sendable, Hashable {
     case bootstrap(HostState)
-    case upgradeKubernetes(from: HostState, to: HostState)
+    /// Upgrades with the programs of the booted system, or with those of the new slot before that is booted.
+    case upgradeKubernetes(from: HostState, to: HostState, fromNewSlot: Bool = false)
     /// Rolls back as far as possible. ``HostResult/cannotBeUndone`` lists what remains.
     case undoUpgrade(from: HostState, to: HostState)
 }
@@ -30,6 +31,9 @@ public struct HostAction: Sendable, Hashable, Identifiable {
         case downloadImage(reference: String, digest: String)
         /// Writes the downloaded image to a slot, reads it back, and labels the slot last.
         case writeSlot(SpareSlot, digest: String, version: String)
+        /// Imports the container images of the slot that is not booted. If a Kubernetes version is given, first fails
+        /// as invalid unless the slot has that version.
+        case prepareSlot(kubernetesVersion: String?)
         case setBootVariables(BootWrite)
         /// Commits the booted slot with a single durable write.
         case commit(BootWrite)

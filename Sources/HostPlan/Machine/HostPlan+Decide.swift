@@ -44,6 +44,11 @@ extension HostPlan {
         switch progress.step {
         case .downloading: download(progress)
         case .writing: write(progress)
+        case .importing:
+            [
+                .prepareSlot(
+                    kubernetesVersion: progress.changesKubernetes ? progress.task.target?.kubernetesVersion : nil)
+            ]
         case .snapshotting: snapshot(before: progress.task)
         case .rebooting: reboot(into: progress.newSlot)
         case .rebootingBack: leaving + [.reboot]
@@ -112,9 +117,9 @@ extension HostPlan {
         case (.bootstrap, let target?): return [.runSteps(.bootstrap(target))]
         case (.upgradeKubernetes, let target?), (.reboot, let target?), (.repave, let target?):
             guard let previous = progress.previous else { return [] }
-            // A host on trial made this check before its reboot.
-            let asks = task.type == .repave ? [] : leaving
-            return asks + [.runSteps(.upgradeKubernetes(from: previous, to: target))]
+            let upgrade = HostProcedure.upgradeKubernetes(
+                from: previous, to: target, fromNewSlot: progress.isUpgradingFromNewSlot)
+            return leaving + [.runSteps(upgrade)]
         case (.removeEtcdMember, _):
             return [.removeEtcdMember(task.parameters["member"] ?? "", of: task.parameters["host"])]
         case (.moveEtcdLeader, _): return [.moveEtcdLeader(to: task.parameters["to"])]
@@ -202,7 +207,9 @@ extension HostPlan {
         switch progress.step {
         // A new system starts with the target's settings, which the step applies.
         case .applying where progress.newSlot == world?.booted: return nil
-        case .downloading, .writing, .prepared, .snapshotting, .applying: return running(progress.previous)
+        // The previous configuration would undo an upgrade that has begun.
+        case .applying where progress.isUpgradingFromNewSlot: return nil
+        case .downloading, .writing, .importing, .prepared, .snapshotting, .applying: return running(progress.previous)
         case .restarting, .validating: return progress.isReconstructed ? nil : progress.task.target
         case .restartingBack, .settling: return running(progress.previous)
         case .rebooting, .configuring, .undoing, .configuringBack, .rebootingBack, .returning: return nil

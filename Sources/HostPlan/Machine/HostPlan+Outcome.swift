@@ -42,8 +42,8 @@ extension HostPlan {
 
     private mutating func stepSucceeded(_ progress: TaskProgress, _ result: HostResult) {
         switch progress.step {
-        case .rebooting, .rebootingBack: backOff(attempt: 1)
-        case .returning: if world?.isOnTrial ?? false { backOff(attempt: 1) }
+        case .rebooting, .rebootingBack: awaitShutdown()
+        case .returning: if world?.isOnTrial ?? false { awaitShutdown() }
         case .writing:
             if let slot = progress.newSlot, let target = progress.task.target {
                 world?.slots[slot] = SlotContent(version: target.osVersion, digest: target.osDigest)
@@ -57,6 +57,9 @@ extension HostPlan {
         default: advance()
         }
     }
+
+    /// Requests the reboot again only if the machine is still up long after its pods should have ended.
+    private mutating func awaitShutdown() { retry.until = moment.uptime + configuration.shutdownTimeout }
 
     mutating func failed(_ id: HostAction.ID, _ failure: HostFailure) {
         guard let batch, let action = batch.actions.first(where: { $0.id == id }) else { return }
@@ -227,7 +230,8 @@ extension HostPlan {
         guard let first = sequence.firstRollbackStep else {
             return finish(.failed, progress, cause: cause, reason: reason, message: message)
         }
-        let failed = progress.blamesImage && progress.newSlot != nil ? progress.task.target?.osDigest : nil
+        let isImageAtFault = progress.blamesImage && progress.newSlot != nil && !progress.isUpgradingFromNewSlot
+        let failed = isImageAtFault ? progress.task.target?.osDigest : nil
         if let failed { note(.failedImage(digest: failed)) }
         enter(first, progress)
         // Written twice, and not in a row: if the only entry were lost to a corrupted line, the host would start the

@@ -91,6 +91,7 @@ extension TaskProgress.Step {
         switch self {
         case .downloading: (.downloading, "fetching the image")
         case .writing: (.writing, "writing the image to the spare slot")
+        case .importing: (.writing, "importing the container images of the new system")
         case .prepared: (.prepared, "ready to proceed")
         case .snapshotting: (.applying, "saving etcd before the minor version of Kubernetes changes")
         case .rebooting: (.rebooting, "rebooting")

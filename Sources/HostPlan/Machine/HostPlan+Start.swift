@@ -13,7 +13,7 @@ import CorbelAPI
 ///     rebooting        | old slot      | not armed            | arm and reboot again
 ///     up to rebooting  | old slot      | no tries left, failed| the loader fell back: settle there, cause Host
 ///     rebooting        | old slot      | armed before the boot| the loader cannot write: settle there, cause Host
-///     rebooting        | new slot      | old is committed     | the trial begins
+///     up to rebooting  | new slot      | old is committed     | the trial begins
 ///     trial            | new slot      | old is committed     | continue; a new boot counts
 ///     trial            | new slot      | new is committed     | Done: the commit was the last action
 ///     trial            | old slot      | new slot first       | the loader fell back: settle there, cause Host
@@ -119,13 +119,14 @@ extension HostPlan {
     private mutating func resumeTrial(_ progress: TaskProgress) {
         var next = progress
         switch progress.step {
-        case .downloading, .writing, .prepared, .snapshotting, .rebooting:
+        case _ where progress.isBeforeTrial:
             next.step = .rebooting
             next.boots = 1
             set(next)
             // Not before: until the image has started, a retry that is interrupted remains one when it comes again.
             if let digest = progress.task.target?.osDigest { forgive(digest) }
             advance()
+        case .undoing where progress.task.type == .repave: enter(.returning, next)
         case .configuringBack, .settling: enter(.returning, next)
         default:
             guard progress.bootID != world?.bootID, !progress.step.isRollingBack else { return }
@@ -153,7 +154,8 @@ extension HostPlan {
         }
         switch progress.step {
         case .downloading, .writing, .snapshotting: return
-        case .prepared:
+        case .applying where progress.isUpgradingFromNewSlot: return
+        case .importing, .prepared:
             if !holdsImage(progress) { enter(.downloading, progress) }
         case .rebooting: resumeRebooting(progress, newSlot, world)
         case .undoing, .returning, .settling, .configuringBack, .restartingBack, .rebootingBack: return
@@ -173,9 +175,7 @@ extension HostPlan {
         return switch progress.step {
         // The slot may have failed with what it held before.
         case .downloading, .writing: world.variables.first == slot && flags.triesLeft == 0 && holdsImage(progress)
-        case .prepared, .snapshotting, .rebooting:
-            flags.isFailed || world.variables.first == slot && flags.triesLeft == 0
-        default: false
+        default: progress.isBeforeTrial && (flags.isFailed || world.variables.first == slot && flags.triesLeft == 0)
         }
     }
 

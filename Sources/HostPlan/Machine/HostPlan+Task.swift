@@ -98,7 +98,7 @@ extension HostPlan {
     /// Whether a task that waits for etcd to spare the host has done nothing yet that lasts.
     private func canReturn(_ progress: TaskProgress) -> Bool {
         switch progress.step {
-        case .rebooting: progress.newSlot.map { $0 != world?.variables.first } ?? !progress.changesKubernetes
+        case .rebooting: !progress.changesKubernetes && progress.newSlot.map { $0 != world?.variables.first } ?? true
         case .applying: hasOnlyAsked
         case .configuring: progress.isPlainReboot
         default: false
@@ -162,6 +162,7 @@ extension HostPlan {
             task: confirmingMembership(task, in: world), step: .prepared, previous: record.running,
             newSlot: changesSlot ? world.spare?.slot : nil,
             bootID: world.bootID)
+        if changesSlot, task.type == .repave { progress.step = .importing }
         // A slot that has failed, or that the boot loader fell back from, is written again, even with the same image.
         let hasFailed = progress.newSlot.map { world.variables[$0].isFailed } ?? false
         if changesSlot, !holdsImage(progress) || hasFailed || world.hasFallenBack { progress.step = .downloading }

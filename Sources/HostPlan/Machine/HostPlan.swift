@@ -8,14 +8,15 @@ import CorbelAPI
 ///
 ///     step            | effect                                  | finished             | failed permanently
 ///     downloading     | downloadImage                           | writing              | Failed
-///     writing         | boot variables close the slot, writeSlot| prepared             | Failed
+///     writing         | boot variables close the slot, writeSlot| next                 | Failed
+///     importing       | prepareSlot                             | prepared             | Failed
 ///     prepared        | none: waits for the gate                | next in sequence    |
 ///     snapshotting    | snapshotEtcd                            | next                 | Failed
+///     applying        | the procedure or task of the type       | next                 | rollback
 ///     rebooting       | boot variables arm the new slot,        |                      | returning, cause Host
 ///                     | reboot                                  | (start, new slot)    | never gives up
 ///       started, new slot      |                                | next                 |
 ///       started, old slot      |                                |                      | returning, cause Host
-///     applying        | the procedure or task of the type       | next                 | rollback
 ///     configuring     | applyConfiguration(target)              | next                 | rollback
 ///     restarting      | restartServices                         | next                 | rollback
 ///     validating      | none, then commit (new slot only)       | Done                 | rollback, see below
@@ -64,6 +65,8 @@ public struct HostPlan: Sendable {
         public var validationBoots = 5
         /// How long a machine has to stay up for its boot not to count as one of a crash loop.
         public var steady: Duration = .seconds(300)
+        /// How long a machine may take to shut down after a reboot was requested. kubelet delays that to end its pods.
+        public var shutdownTimeout: Duration = .seconds(120)
         public var attempts = 5
         public var downloadAttempts = 60
         /// How many times a step after the gate is tried while the disk is full, which takes about twenty minutes.

@@ -3,9 +3,9 @@ import CorbelAPI
 /// The steps that a task takes, and those of its rollback.
 ///
 ///     type                    | forward                             | rollback
-///     Repave                  | downloading writing prepared        | returning configuringBack
-///                             | [snapshotting] rebooting [applying] | settling
-///                             | configuring validating              |
+///     Repave                  | downloading writing importing       | returning [undoing]
+///                             | prepared [snapshotting] [applying]  | configuringBack settling
+///                             | rebooting configuring validating    |
 ///     Repave, image is booted | prepared configuring validating     | configuringBack settling
 ///     Bootstrap, other image  | downloading writing prepared        | undoing returning
 ///                             | rebooting applying validating       |
@@ -21,11 +21,13 @@ import CorbelAPI
 ///     RenewCertificates       | prepared applying validating        |
 ///     etcd's tasks, Reset     | prepared applying                   |
 ///
-/// Members of etcd take `snapshotting` before the Kubernetes minor version changes. A repave takes `applying` if the
-/// new slot has a different Kubernetes version, and a reboot if Kubernetes is upgraded in place by the same change.
-/// `undoing` a `Bootstrap` wipes the host, so a host whose etcd member belongs to its cluster skips it and is given the
-/// task again. A failure in `snapshotting` or earlier has changed nothing and needs no rollback. After a failure in
-/// `rebooting`, the rollback begins with `returning`. A host that ran nothing before has nothing to settle on.
+/// Members of etcd take `snapshotting` before the Kubernetes minor version changes. A repave or a reboot takes
+/// `applying` if Kubernetes changes with it: the control plane is upgraded before the new kubelet starts, as the
+/// version skew policy requires. `undoing` a `Bootstrap` wipes the host, so a host whose etcd member belongs to its
+/// cluster skips it and is given the task again. A failure in `snapshotting` or earlier has changed nothing and needs
+/// no rollback. A repave that fails in `applying` is still in its committed slot, and its rollback begins with
+/// `undoing`. After a failure in `rebooting`, the rollback begins with `returning`. A host that ran nothing before has
+/// nothing to settle on.
 struct StepSequence {
     var progress: TaskProgress
     var hasEtcdMember: Bool
@@ -38,22 +40,21 @@ struct StepSequence {
     }
 
     var forward: [TaskProgress.Step] {
-        let change = progress.newSlot == nil ? [] : [TaskProgress.Step.downloading, .writing]
-        return change + [.prepared] + forwardAfterGate
+        guard progress.newSlot != nil else { return [.prepared] + forwardAfterGate }
+        // A host that has not joined may have no container runtime yet. Its new system imports the images at boot.
+        let importing: [TaskProgress.Step] = progress.task.type == .repave ? [.importing] : []
+        return [.downloading, .writing] + importing + [.prepared] + forwardAfterGate
     }
 
     private var forwardAfterGate: [TaskProgress.Step] {
         let snapshot: [TaskProgress.Step] = hasEtcdMember && progress.changesKubernetesMinor ? [.snapshotting] : []
+        let upgrade: [TaskProgress.Step] = progress.changesKubernetes ? snapshot + [.applying] : []
         switch progress.task.type {
-        case .repave where progress.newSlot != nil:
-            return snapshot + [.rebooting] + (progress.changesKubernetes ? [.applying] : []) + [
-                .configuring, .validating,
-            ]
+        case .repave where progress.newSlot != nil: return upgrade + [.rebooting, .configuring, .validating]
         case .repave: return [.configuring, .validating]
         case .bootstrap: return (progress.newSlot == nil ? [] : [.rebooting]) + [.applying, .validating]
         case .upgradeKubernetes: return snapshot + [.applying, .configuring, .validating]
-        case .reboot:
-            return (progress.changesKubernetes ? snapshot + [.applying] : []) + [.configuring, .rebooting, .validating]
+        case .reboot: return upgrade + [.configuring, .rebooting, .validating]
         case .restartServices: return [.configuring, .restarting, .validating]
         case .reloadConfiguration: return [.configuring]
         case .renewCertificates: return [.applying, .validating]
@@ -65,14 +66,14 @@ struct StepSequence {
     /// previous state.
     var back: [TaskProgress.Step] {
         switch progress.task.type {
-        // Both slots share the Kubernetes configuration, and the new one may have changed it.
-        case .repave where progress.newSlot != nil: [.returning] + configuringBack + settling
+        // Both slots share the Kubernetes configuration. The old kubelet comes first: it may be behind the control
+        // plane, but the new one may not be ahead of it.
+        case .repave where progress.newSlot != nil: [.returning] + undoing + configuringBack + settling
         case .bootstrap:
             (progress.mayBeOnlyEtcdMember ? [] : [.undoing]) + (progress.newSlot == nil ? [] : [.returning])
         case .upgradeKubernetes: [.undoing] + configuringBack + settling
         case .repave: configuringBack + settling
-        case .reboot:
-            (progress.changesKubernetes ? [.undoing] : []) + configuringBack + [.rebootingBack] + settling
+        case .reboot: undoing + configuringBack + [.rebootingBack] + settling
         case .restartServices: configuringBack + [.restartingBack] + settling
         case .reloadConfiguration: configuringBack
         case .renewCertificates, .removeEtcdMember, .moveEtcdLeader, .snapshotEtcd, .reset: []
@@ -82,12 +83,14 @@ struct StepSequence {
     /// The first rollback step of a task that failed in its current step; `nil` if nothing was changed.
     var firstRollbackStep: TaskProgress.Step? {
         switch progress.step {
-        case .downloading, .writing, .prepared, .snapshotting: nil
+        case .downloading, .writing, .importing, .prepared, .snapshotting: nil
+        case .applying where progress.isUpgradingFromNewSlot: .undoing
         case .rebooting where progress.newSlot != nil: .returning
         default: back.first
         }
     }
 
+    private var undoing: [TaskProgress.Step] { progress.changesKubernetes ? [.undoing] : [] }
     private var settling: [TaskProgress.Step] { progress.wasBootstrapped ? [.settling] : [] }
     private var configuringBack: [TaskProgress.Step] { progress.previous == nil ? [] : [.configuringBack] }
 }

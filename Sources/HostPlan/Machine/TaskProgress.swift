@@ -5,10 +5,12 @@ public struct TaskProgress: Sendable, Hashable {
     /// A step of a task. The `StepSequence` defines which steps each task type takes, and in which order.
     public enum Step: String, Sendable, Hashable, CaseIterable {
         case downloading, writing
+        /// Checks the new slot, and imports its container images.
+        case importing
         /// Waits for the gate. Earlier steps disrupt nothing and can be abandoned; once past the gate, a task runs to
         /// its end.
         case prepared
-        case snapshotting, rebooting, applying, configuring, restarting, validating
+        case snapshotting, applying, rebooting, configuring, restarting, validating
         // The rollback.
         case undoing, configuringBack, restartingBack, rebootingBack
         /// Returns to the committed slot.
@@ -26,7 +28,7 @@ public struct TaskProgress: Sendable, Hashable {
         /// Whether the task can still be dropped without affecting what the host runs.
         public var isBeforeGate: Bool {
             switch self {
-            case .downloading, .writing, .prepared: true
+            case .downloading, .writing, .importing, .prepared: true
             default: false
             }
         }
@@ -81,6 +83,14 @@ public struct TaskProgress: Sendable, Hashable {
 
     /// Whether the task renders its settings and reboots, and does nothing else.
     var isPlainReboot: Bool { task.type == .reboot && !changesKubernetes }
+
+    /// Whether the current step upgrades Kubernetes with the programs of the new slot, which has not been booted yet.
+    var isUpgradingFromNewSlot: Bool { step == .applying && task.type == .repave }
+
+    /// Whether a task that changes slots has not started the new one yet, by its current step.
+    var isBeforeTrial: Bool {
+        step.isBeforeGate || step == .snapshotting || isUpgradingFromNewSlot || step == .rebooting
+    }
 
     var changesKubernetes: Bool {
         guard wasBootstrapped, let previous, let target = task.target else { return false }

@@ -49,9 +49,15 @@ public enum HostCondition: Sendable, Hashable {
     case fileContains(String, text: String)
     /// The file exists with this content, whatever its mode.
     case fileIs(HostFile)
-    case serviceActive(String)
+    /// The service is active, and stays so for some seconds. One that keeps failing is active for a moment each time.
+    case serviceRuns(String)
     /// The cluster's API server answers `/readyz`.
     case apiServerReady
+    /// This host's own API server answers `/readyz`.
+    case localAPIServerReady
+    /// The kubelet of the node with this name has read the manifests of these static pods, and the API server has their
+    /// current mirror pods. The names are those in the manifests, such as `etcd`.
+    case mirrorPodsCurrent([String], node: String)
     /// A Node with this name exists.
     case nodeRegistered(String)
     case nodeReady(String)
@@ -72,10 +78,15 @@ public enum HostCondition: Sendable, Hashable {
 
 /// An operation on a host and the conditions under which it runs. Every step is safe to repeat.
 public struct HostStep: Sendable, Hashable {
+    /// The timeout of a command that normally ends at once. An overloaded machine takes long even to start a program.
+    public static let commandTimeout = Duration.seconds(60)
+
     public enum Operation: Sendable, Hashable {
         case writeFile(HostFile)
         /// Concatenates the files into one that is world-readable.
         case concatenate([String], into: String)
+        /// Replaces the URL of the server in a kubeconfig that is written in YAML, atomically.
+        case setServer(String, inKubeconfig: String)
         case makeDirectory(path: String, mode: Int)
         /// Removes the path recursively. Does nothing if it does not exist.
         case remove(path: String)
@@ -102,17 +113,24 @@ public struct HostStep: Sendable, Hashable {
     public var onlyIf: [HostCondition]
     /// The step counts as done, and is skipped, if any of these holds.
     public var unless: [HostCondition]
+    /// How long the step waits for one of ``unless`` to hold before it runs. A step that repairs a component needs
+    /// this: the component may only be starting.
+    public var gracePeriod: Duration
+    /// Texts in the error of the step which show that the cluster is at fault, and not this host.
+    public var clusterErrors: [String]
     /// Whether the following steps run even if this one fails.
     public var mayFail: Bool
 
     public init(
         _ name: String, _ operation: Operation, onlyIf: [HostCondition] = [], unless: [HostCondition] = [],
-        mayFail: Bool = false
+        gracePeriod: Duration = .zero, clusterErrors: [String] = [], mayFail: Bool = false
     ) {
         self.name = name
         self.operation = operation
         self.onlyIf = onlyIf
         self.unless = unless
+        self.gracePeriod = gracePeriod
+        self.clusterErrors = clusterErrors
         self.mayFail = mayFail
     }
 }

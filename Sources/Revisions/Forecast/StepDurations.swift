@@ -7,13 +7,13 @@ public struct StepDurations: Sendable, Hashable {
     public enum Step: String, Sendable, Hashable, CaseIterable {
         /// Fetching the image: `Downloading` to `Writing`.
         case download = "Download"
-        /// Writing the slot that is not in use: `Writing` to `Prepared`.
+        /// Writing the slot that is not in use, and importing its container images: `Writing` to `Prepared`.
         case write = "Write"
         /// From the reboot until the agent runs again: `Rebooting` to `Validating`.
         case restart = "Restart"
         /// Until a restarted host has passed its checks: `Validating` to `Done`.
         case validate = "Validate"
-        /// Upgrading Kubernetes in place: `Applying` to `Validating`.
+        /// Upgrading Kubernetes: `Applying` to `Validating` in place, and to `Rebooting` with a new system.
         case upgrade = "Upgrade"
     }
 
@@ -111,8 +111,9 @@ extension StepDurations {
         }
         guard phases.last?.0 == .done else { return [] }
         let restarts = phases.contains { $0.0 == .rebooting }
+        let writes = phases.contains { $0.0 == .writing }
         return zip(phases, phases.dropFirst()).compactMap { begin, end in
-            guard let step = Step(from: begin.0, to: end.0, restarts: restarts) else { return nil }
+            guard let step = Step(from: begin.0, to: end.0, restarts: restarts, writes: writes) else { return nil }
             return end.1 > begin.1 ? (step, end.1 - begin.1) : nil
         }
     }
@@ -135,13 +136,15 @@ extension StepDurations {
 }
 
 extension StepDurations.Step {
-    fileprivate init?(from begin: HostTaskStatus.Phase, to end: HostTaskStatus.Phase, restarts: Bool) {
+    fileprivate init?(from begin: HostTaskStatus.Phase, to end: HostTaskStatus.Phase, restarts: Bool, writes: Bool) {
         switch (begin, end) {
         case (.downloading, .writing): self = .download
         case (.writing, .prepared): self = .write
         case (.rebooting, .validating): self = .restart
         case (.validating, .done) where restarts: self = .validate
         case (.applying, .validating) where !restarts: self = .upgrade
+        // Without a new system, a host may only have rendered its settings before the reboot.
+        case (.applying, .rebooting) where writes: self = .upgrade
         default: return nil
         }
     }

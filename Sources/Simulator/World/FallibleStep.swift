@@ -14,7 +14,7 @@ enum FallibleStep: String, Sendable, Hashable, CaseIterable {
     init?(_ operation: HostAction.Operation) {
         switch operation {
         case .downloadImage: self = .download
-        case .writeSlot: self = .write
+        case .writeSlot, .prepareSlot: self = .write
         case .setBootVariables: self = .variables
         case .commit: self = .commit
         case .reboot: self = .reboot

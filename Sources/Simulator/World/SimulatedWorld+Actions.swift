@@ -20,7 +20,7 @@ extension SimulatedWorld {
         machines[host].agent.performed += 1
         let number = machines[host].agent.performed
         machines[host].agent.running = .init(action: action, number: number)
-        if case .runSteps(.upgradeKubernetes(_, let state)) = action.operation {
+        if case .runSteps(.upgradeKubernetes(_, let state, _)) = action.operation {
             observe(.upgrades(host: host, to: state.kubernetesVersion))
         }
         let duration = chance.duration(time(for: action.operation, on: host))
@@ -55,6 +55,8 @@ extension SimulatedWorld {
             .milliseconds(2)...(.milliseconds(50))
         case .downloadImage: configuration.durations[.download, of: machines[host].name].range
         case .writeSlot: configuration.durations[.write, of: machines[host].name].range
+        // The duration of a write, as clusters observe it, includes the import.
+        case .prepareSlot: .milliseconds(100)...(.seconds(1))
         case .reboot: Self.shutdown
         case .applyConfiguration: .milliseconds(100)...(.seconds(2))
         case .restartServices: .seconds(1)...(.seconds(3))
@@ -95,6 +97,9 @@ extension SimulatedWorld {
         case .downloadImage:
             let isUp = now >= registryIsDownUntil && !isCutOffFromCentre(host)
             return isUp ? nil : HostFailure(.network, "the registry does not answer")
+        case .prepareSlot where !hasNewSystem(host),
+            .runSteps(.upgradeKubernetes(_, _, fromNewSlot: true)) where !hasNewSystem(host):
+            return HostFailure(.io, "the other slot contains no complete system")
         case .runSteps(.bootstrap):
             return obstacleToMembership(of: host)
         case .confirmEtcdQuorum: return etcdDowntimeCheck(of: host).refusal
@@ -117,6 +122,10 @@ extension SimulatedWorld {
         }
     }
 
+    private func hasNewSystem(_ host: Int) -> Bool {
+        machines[host].disk.digest(of: machines[host].bootedSlot.other) != nil
+    }
+
     private func etcdDowntimeCheck(of host: Int) -> EtcdDowntimeCheck {
         let members = sites[machines[host].site].etcd.members
         return EtcdDowntimeCheck(
@@ -127,7 +136,7 @@ extension SimulatedWorld {
     /// Whether an action needs free space. Slots and boot variables have their own.
     private static func needsRoom(_ operation: HostAction.Operation) -> Bool {
         switch operation {
-        case .writeJournal, .rewriteJournal, .downloadImage, .snapshotEtcd: true
+        case .writeJournal, .rewriteJournal, .downloadImage, .prepareSlot, .snapshotEtcd: true
         default: false
         }
     }
@@ -163,7 +172,7 @@ extension SimulatedWorld {
         case .runSteps(.bootstrap(let state)):
             machines[host].disk.setUp(state)
             becomeMember(host)
-        case .runSteps(.upgradeKubernetes(_, let state)), .runSteps(.undoUpgrade(_, let state)):
+        case .runSteps(.upgradeKubernetes(_, let state, _)), .runSteps(.undoUpgrade(_, let state)):
             machines[host].disk.setUp(state)
             interruptServices(of: host)
         case .applyConfiguration(let state, let occasion):
