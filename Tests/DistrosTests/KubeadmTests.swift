@@ -48,6 +48,7 @@ struct KubeadmTests {
     private let config = "--config /etc/kubernetes/corbel/kubeadm.json"
     private let file = "write /etc/kubernetes/corbel/kubeadm.json"
     private let applied = "write /etc/kubernetes/corbel/kubeadm-applied.json"
+    private let portSharing: JSONValue = ["name": "permit-port-sharing", "value": "true"]
     private let ready = [#"wait etcdMemberVotes("edge-1")"#, #"wait nodeRegistered("edge-1")"#]
 
     @Test("The API server trusts the hosts' own authority and keeps its configured arguments")
@@ -63,7 +64,8 @@ struct KubeadmTests {
         let pki = "/etc/kubernetes/pki"
         #expect(
             try documents(node)["ClusterConfiguration"]?["apiServer", "extraArgs"] == [
-                ["name": "v", "value": "2"], ["name": "client-ca-file", "value": "\(pki)/corbel-clients.crt"],
+                ["name": "v", "value": "2"], portSharing,
+                ["name": "client-ca-file", "value": "\(pki)/corbel-clients.crt"],
             ])
         let steps = try Kubeadm().initialize(node)
         let names = steps.map(\.name)
@@ -103,7 +105,7 @@ struct KubeadmTests {
         #expect(cluster["controlPlaneEndpoint"] == "127.0.0.1:6444")
         #expect(
             cluster["apiServer", "certSANs"] == ["10.0.0.10", "10.0.0.11", "127.0.0.1", "api.example", "localhost"])
-        #expect(cluster["apiServer", "extraArgs"] == [["name": "v", "value": "2"]])
+        #expect(cluster["apiServer", "extraArgs"] == [["name": "v", "value": "2"], portSharing])
         #expect(documents["KubeletConfiguration"]?["maxPods"] == 200)
         #expect(
             documents["InitConfiguration"]?["nodeRegistration", "kubeletExtraArgs"] == [
@@ -115,6 +117,37 @@ struct KubeadmTests {
             documents["JoinConfiguration"]?["discovery", "file", "kubeConfigPath"] == "/run/corbel/discovery.kubeconfig"
         )
         #expect(documents["JoinConfiguration"]?["controlPlane", "localAPIEndpoint", "advertiseAddress"] == "10.0.0.11")
+    }
+
+    @Test(
+        "kubelet ends pods before a shutdown, unless the layer decides otherwise",
+        arguments: [
+            ([:], ["30s", "10s"]), (["shutdownGracePeriodCriticalPods": "5s"], ["30s", "5s"]),
+            (["shutdownGracePeriod": "5s"], ["5s", nil]), (["shutdownGracePeriodByPodPriority": []], [nil, nil]),
+            (["featureGates": ["GracefulNodeShutdown": false]], [nil, nil]),
+        ] as [(JSONValue, [String?])])
+    func gracefulShutdown(_ given: JSONValue, _ expected: [String?]) throws {
+        let node = Self.node { $0.values = ["cluster": ["config": ["kubeletConfiguration": given]]] }
+        let kubelet = try #require(try documents(node)["KubeletConfiguration"])
+        let periods = ["shutdownGracePeriod", "shutdownGracePeriodCriticalPods"].map { kubelet[$0]?.stringValue }
+        #expect(periods == expected)
+    }
+
+    @Test("kubelet uses the balancer while its etcd member restarts, and ends with its host's own API server")
+    func kubeletServer() throws {
+        func servers(_ steps: [HostStep]) -> [String] {
+            steps.compactMap { step in
+                if case .setServer(let url, _) = step.operation { return url }
+                return step.name == "run kubeadm upgrade" ? "upgrade" : nil
+            }
+        }
+        let all = ["https://127.0.0.1:6444", "upgrade", "https://[fd00::11]:6443"]
+        var node = Self.node { $0.address = "fd00::11" }
+        #expect(servers(try Kubeadm().upgrade(node, from: "1.32.9", isFirst: true)) == all)
+        #expect(servers(try Kubeadm().configure(node)) == Array(all.dropFirst()))
+        node.values = ["cluster": ["config": ["clusterConfiguration": ["etcd": ["local": ["imageTag": "3.5.30-0"]]]]]]
+        #expect(servers(try Kubeadm().configure(node)) == all)
+        #expect(servers(try Kubeadm().upgrade(Self.node(.worker), from: "1.32.9", isFirst: false)) == ["upgrade"])
     }
 
     @Test("kube-proxy's configuration is left to kubeadm unless the layer has one")
@@ -221,7 +254,10 @@ struct KubeadmTests {
         // Other hosts' API servers may answer first, but kubeadm applies nothing while this node is not Ready.
         let applies = role == .controlPlane && isFirst
         let waits = commands(steps).prefix { !$0.hasPrefix("kubeadm upgrade") }.filter { $0.hasPrefix("wait") }
-        #expect(waits == ["wait apiServerReady"] + (applies ? [#"wait nodeReady("edge-1")"#] : []))
+        let local = role == .controlPlane ? ["mirrorPodsCurrent", "localAPIServerReady"] : []
+        #expect(
+            waits.map { String($0.dropFirst("wait ".count).prefix { $0 != "(" }) } == local
+                + (applies ? ["nodeReady"] : []) + ["apiServerReady"])
         let back = try Kubeadm().upgrade(Self.node(role), from: "1.33.7", isFirst: isFirst)
         #expect(back == steps, "a downgrade to an earlier patch takes the same steps")
     }
@@ -269,8 +305,9 @@ struct KubeadmTests {
     func undo() throws {
         let minor = try Kubeadm().undoUpgrade(Self.node(), from: "1.34.1")
         let phases = commands(minor.steps).filter { $0.hasPrefix("kubeadm") }
-        #expect(phases.first == "kubeadm init phase control-plane all \(config)")
-        #expect(phases.last == "kubeadm init phase kubelet-start \(config)")
+        #expect(phases == ["kubeadm init phase control-plane all \(config)"])
+        #expect(
+            !commands(minor.steps).contains { $0.hasPrefix("wait") }, "the cluster may need the configuration first")
         #expect(minor.cannotBeUndone.count == 2)
         #expect(try Kubeadm().undoUpgrade(Self.node(), from: "1.33.7").cannotBeUndone == [])
         #expect(try Kubeadm().undoUpgrade(Self.node(.worker), from: "1.34.1").cannotBeUndone == [])
@@ -282,6 +319,7 @@ struct KubeadmTests {
         #expect(commands(steps).contains("kubeadm certs renew all \(config)"))
         #expect(!steps.contains { if case .waitFor = $0.operation { true } else { false } })
         #expect(!steps.contains { $0.name.contains("etcd") })
+        #expect(commands(steps).count { $0.contains("ctr tasks kill") && !$0.contains("crictl") } == 3)
         // kubelet renews its own certificate. These steps only apply if it has failed to.
         let own = steps.filter { $0.name.contains("kubelet") }
         #expect(own.count == 5 && own.allSatisfy { $0.unless.count == 1 || $0.mayFail })
@@ -338,6 +376,13 @@ struct KubeadmTests {
             (
                 ["clusterConfiguration": ["apiServer": ["extraArgs": [["name": "client-ca-file", "value": "x"]]]]],
                 "clusterConfiguration.apiServer.extraArgs[0]"
+            ),
+            (
+                [
+                    "clusterConfiguration": [
+                        "apiServer": ["extraArgs": [["name": "permit-port-sharing", "value": "false"]]]
+                    ]
+                ], "clusterConfiguration.apiServer.extraArgs[0]"
             ),
         ] as [(JSONValue, String)])
     func values(_ config: JSONValue, _ field: String) {

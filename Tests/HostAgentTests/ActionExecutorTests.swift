@@ -54,40 +54,58 @@ struct ActionExecutorTests {
         #expect(host.commands.lines == ["kubeadm upgrade node", "sync"])
     }
 
-    @Test("Stages run before Kubernetes is upgraded in a new system, and not when it is upgraded in place")
-    func stagesOfNewSystem() async throws {
+    /// Creates a worker with a boot stage, whose other slot has this version of Kubernetes.
+    private func worker(withNewSystem version: String) throws -> TestHost {
         let settings: JSONValue = [
             "distribution": "kubeadm", "cluster": "shop-1", "role": "worker", "mode": "Join",
-            "osValues": ["stages": ["boot": [["commands": ["new stage"]]]]],
+            "osValues": ["stages": ["boot": [["commands": ["boot stage"]]]]],
         ]
         let files = [
             "/etc/kubernetes/kubelet.conf": TestHost.kubeconfig, "/etc/kubernetes/pki/ca.crt": "authority",
             "/var/lib/corbel/settings.json": settings.encodedText,
         ]
-        for isNew in [true, false] {
-            let host = try TestHost(
-                files: files, commands: RecordedCommands(.exited(0), output: "Kubernetes v1.33.7")
-            ) { _ in
-                HTTPResponse(["apiVersion": "v1", "kind": "Node", "metadata": ["name": .string(TestHost.name)]])
+        var host = try TestHost(files: files) { _ in
+            HTTPResponse(["apiVersion": "v1", "kind": "Node", "metadata": ["name": .string(TestHost.name)]])
+        }
+        host.inactiveSlot = RecordedCommands(.exited(0), output: "Kubernetes v\(version)")
+        return host
+    }
+
+    @Test("Before the reboot, the new slot's kubeadm upgrades Kubernetes, and the old kubelet keeps running")
+    func upgradesFromNewSlot() async throws {
+        let host = try worker(withNewSystem: "1.34.3")
+        let upgrade = HostProcedure.upgradeKubernetes(from: state("1.33.6"), to: state("1.34.3"), fromNewSlot: true)
+        _ = try await host.executor.perform(.runSteps(upgrade)) { _ in }
+        #expect(
+            host.inactiveSlot.lines == [
+                "kubelet --version", "/usr/lib/corbel/import-images --next", "kubeadm upgrade node",
+            ])
+        #expect(host.commands.lines == ["sh -c boot stage", "sync"] && host.restarts.names == [])
+    }
+
+    @Test("A new slot with another version of Kubernetes than the revision's fails before anything changes")
+    func otherVersionInNewSlot() async throws {
+        let upgrade = HostProcedure.upgradeKubernetes(from: state("1.33.6"), to: state("1.34.3"), fromNewSlot: true)
+        for operation in [HostAction.Operation.prepareSlot(kubernetesVersion: "1.34.3"), .runSteps(upgrade)] {
+            let host = try worker(withNewSystem: "1.34.0")
+            let failure = await #expect(throws: HostFailure.self) {
+                _ = try await host.executor.perform(operation) { _ in }
             }
-            var target = state("1.33.7")
-            if isNew { target.osDigest = "another system" }
-            let upgrade = HostProcedure.upgradeKubernetes(from: state("1.33.6"), to: target)
-            _ = try await host.executor.perform(.runSteps(upgrade)) { _ in }
-            let lines = host.commands.lines.filter { ["sh -c new stage", "kubeadm upgrade node"].contains($0) }
-            #expect(lines == (isNew ? ["sh -c new stage"] : []) + ["kubeadm upgrade node"])
+            #expect(failure?.kind == .invalid && failure?.message.contains("kubelet 1.34.0") == true)
+            #expect(host.inactiveSlot.lines == ["kubelet --version"])
         }
     }
 
-    @Test("The only control-plane host upgrades even if its new kubelet cannot start before the upgrade")
+    @Test("The only control-plane host continues an upgrade that has left it without an API server")
     func loneHostUpgrades() async throws {
         let isUp = Mutex(false)
         let commands = RecordedCommands { command in
-            // `sed` removes an argument that the new kubelet refuses.
-            if command.program == "sed" { isUp.withLock { $0 = true } }
+            // This writes the manifest that a power cut has lost.
+            if command.arguments.contains("apiserver") { isUp.withLock { $0 = true } }
             return CommandResult(.exited(0))
         }
-        let host = try controlPlaneHost(members: "1", commands) { isUp.withLock { $0 } }
+        var host = try controlPlaneHost(members: "1", commands) { isUp.withLock { $0 } }
+        host.skippingTime = SkippingClock()
         let upgrade = HostProcedure.upgradeKubernetes(from: state("1.34.2"), to: state("1.35.0"))
         _ = try await host.executor.perform(.runSteps(upgrade)) { _ in }
         #expect(host.commands.lines.contains("kubeadm upgrade apply --yes v1.35.0"))
@@ -102,6 +120,7 @@ struct ActionExecutorTests {
         #expect(await host.time.waitForSleepers(1))
         isUp.withLock { $0 = true }
         host.time.pass(.seconds(1))
+        await passKubeletCheck(on: host)
         _ = try await done
         #expect(host.commands.lines.contains("kubeadm upgrade node"), "the other host has upgraded the cluster already")
     }
@@ -129,6 +148,7 @@ struct ActionExecutorTests {
             #expect(await host.time.waitForSleepers(1))
             isUp.withLock { $0 = true }
             host.time.pass(.seconds(1))
+            await passKubeletCheck(on: host)
             try await group.next()
             #expect(host.commands.lines.contains("kubeadm upgrade node"))
             // The stages have run once their next hour begins.
@@ -136,6 +156,12 @@ struct ActionExecutorTests {
             #expect(host.commands.lines.last == "sh -c hourly")
             group.cancelAll()
         }
+    }
+
+    /// Lets the time pass for which kubelet has to stay active.
+    private func passKubeletCheck(on host: TestHost) async {
+        #expect(await host.time.waitForSleepers(1))
+        host.time.pass(.seconds(5))
     }
 
     /// Creates a control-plane host with a peer that runs 1.35.0. The cluster answers only while `isUp` returns true.
@@ -158,8 +184,13 @@ struct ActionExecutorTests {
             ]
         }
         let (own, other) = (node(TestHost.name, "v1.34.2"), node("host-2", "v1.35.0"))
+        let pods = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"].map { name -> JSONValue in
+            ["metadata": ["name": .string("\(name)-host-1"), "annotations": ["kubernetes.io/config.hash": "1"]]]
+        }
         return try TestHost(files: files, commands: commands) { call in
             guard isUp() else { throw StatusError(.serviceUnavailable, "no response") }
+            if call.url.hasSuffix("/proxy/pods") { return HTTPResponse(["items": .array(pods)]) }
+            if call.url.contains("/kube-system/pods/") { return HTTPResponse(pods[0]) }
             if call.url.hasSuffix("/nodes") { return HTTPResponse(["items": [own, other]]) }
             if call.url.hasSuffix("/member/list") {
                 return HTTPResponse(["members": [["ID": "1", "name": .string(TestHost.name)]]])
@@ -236,11 +267,8 @@ struct ActionExecutorTests {
             files: ["/var/lib/corbel/settings.json": settings.encodedText],
             commands: RecordedCommands(.exited(0), output: "Kubernetes v1.33.7"))
         let target = state("1.33.6")
-        var before = state("1.32.9")
-        before.osDigest = "another system"
         let tasks: [HostAction.Operation] = [
             .applyConfiguration(target, at: .task(restartsKubelet: true)), .runSteps(.bootstrap(target)),
-            .runSteps(.upgradeKubernetes(from: before, to: target)),
             .runSteps(.upgradeKubernetes(from: state("1.33.7"), to: target)),
         ]
         for task in tasks {
@@ -293,12 +321,14 @@ struct ActionExecutorTests {
         let settings: JSONValue = ["distribution": "kubeadm", "cluster": "shop-1", "role": .string(role.rawValue)]
         var files = ["/etc/kubernetes/pki/ca.crt": "authority", "/var/lib/corbel/settings.json": settings.encodedText]
         files["/var/lib/corbel/etcd-members"] = members
-        let host = try TestHost(files: files, commands: commands) { _ in
+        var host = try TestHost(files: files, commands: commands) { _ in
             HTTPResponse(status: isSilent.withLock { $0 } ? 503 : 200)
         }
+        host.skippingTime = SkippingClock()
+        let executor = host.executor
         let failure = await #expect(throws: HostFailure.self) {
             let operation = HostAction.Operation.applyConfiguration(state("1.33.6"), at: .task(restartsKubelet: false))
-            _ = try await host.executor.perform(operation) { _ in }
+            _ = try await executor.perform(operation) { _ in }
         }
         #expect(failure?.kind == kind)
     }

@@ -7,19 +7,20 @@ import Testing
 
 @Suite("Import of the system's container images", .timeLimit(.minutes(1)))
 struct ImageImportTests {
-    /// Answers each question about a service with the next of these states; `nil` stands for an answer that is late.
+    /// Answers each question about a service with the next of these states; `nil` stands for an error.
     private final class ChangingServices: ServiceSupervisor {
+        let started = RecordedRestarts()
         private let states: Mutex<[ServiceState?]>
 
         init(_ states: [ServiceState?]) { self.states = Mutex(states) }
 
-        func start(_ service: String) async throws {}
+        func start(_ service: String) async throws { started.add(service) }
         func stop(_ service: String) async throws {}
         func restart(_ service: String) async throws {}
 
         func state(of service: String) async throws -> ServiceState {
             guard let state = states.withLock({ $0.isEmpty ? .inactive : $0.removeFirst() }) else {
-                throw EffectError(.timeout, "systemctl took too long")
+                throw EffectError(.ioError, "systemctl cannot connect to systemd")
             }
             return state
         }
@@ -39,19 +40,32 @@ struct ImageImportTests {
         try await done
     }
 
-    @Test("They do not wait for longer than an hour after the boot")
+    @Test("They wait for an hour, however long the machine has been up")
     func isLimited() async throws {
-        let host = try TestHost(services: .activating)
-        let images = ImageImport(effects: host.effects, logger: host.logger)
-        async let done: Void = images.waitUntilDone()
-        #expect(await host.time.waitForSleepers(1))
-        host.time.pass(.seconds(3600))
-        try await done
+        var host = try TestHost(services: .activating)
+        let clock = SkippingClock()
+        try await clock.sleep(for: .seconds(10_000))
+        host.skippingTime = clock
+        try await ImageImport(effects: host.effects, logger: host.logger).waitUntilDone()
+        #expect(clock.uptime == .seconds(13_600))
     }
 
-    @Test("They do not wait if there is no import", arguments: [ServiceState.inactive, .active])
-    func nothingToImport(state: ServiceState) async throws {
-        let host = try TestHost(services: state)
-        try await ImageImport(effects: host.effects, logger: host.logger).waitUntilDone()
+    @Test("An import that has not begun is started, and one that has ended is not", arguments: [true, false])
+    func notBegun(hasEnded: Bool) async throws {
+        let host = try TestHost()
+        let services = ChangingServices([hasEnded ? .active : .inactive])
+        var effects = host.effects
+        effects.services = services
+        try await ImageImport(effects: effects, logger: host.logger).waitUntilDone()
+        #expect(services.started.names == (hasEnded ? [] : ["corbel-images"]))
+    }
+
+    @Test("A failed import of the next system's images says why")
+    func failsWithReason() async throws {
+        var host = try TestHost()
+        host.inactiveSlot = RecordedCommands(.exited(1), errorOutput: "ctr: no space left on device")
+        let images = ImageImport(effects: host.effects, logger: host.logger)
+        let message = "the container images of the new system cannot be imported: ctr: no space left on device"
+        await #expect(throws: HostFailure(.commandFailed, message)) { try await images.importFromInactiveSlot() }
     }
 }

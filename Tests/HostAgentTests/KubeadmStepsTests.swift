@@ -33,10 +33,11 @@ struct KubeadmStepsTests {
     }
 
     /// Runs the steps on a host with this disk and this version of kubelet, and returns kubeadm's command lines.
-    /// Power fails in the command that contains `word`. Steps that wait for the cluster are left out.
+    /// Power fails in the command that contains `word`. Steps that wait for the cluster are left out. etcd and the API
+    /// server respond after `startup`.
     private func run(
         _ steps: [HostStep], _ disk: inout [String: String], cutOffAt word: String? = nil, kubelet: String = "1.33.6",
-        services: ServiceState = .active
+        services: ServiceState = .active, startup: Duration = .zero
     ) async throws -> [String] {
         let commands = RecordedCommands { command in
             if command.program == "kubelet" {
@@ -44,16 +45,16 @@ struct KubeadmStepsTests {
             }
             return CommandResult(word.map(command.arguments.contains) ?? false ? .signalled(9) : .exited(0))
         }
-        let host = try TestHost(files: disk, commands: commands, services: services) { call in
+        let clock = SkippingClock()
+        var host = try TestHost(files: disk, commands: commands, services: services) { call in
+            guard clock.uptime >= startup else { throw StatusError(.serviceUnavailable, "connection refused") }
             if call.url.hasSuffix("/member/list") {
                 return HTTPResponse(["members": [["ID": "1", "name": .string(TestHost.name)]]])
             }
             return HTTPResponse(["apiVersion": "v1", "kind": "Node", "metadata": ["name": .string(TestHost.name)]])
         }
-        let runner = StepRunner(
-            effects: host.effects,
-            conditions: ConditionChecker(effects: host.effects, site: host.site, address: TestHost.address),
-            logger: host.logger)
+        host.skippingTime = clock
+        let runner = host.steps
         let own = steps.filter { if case .waitFor = $0.operation { false } else { true } }
         if word == nil {
             try await runner.run(own)
@@ -131,7 +132,6 @@ struct KubeadmStepsTests {
         let (start, next) = ("kubeadm init phase kubelet-start", node(maxPods: 150))
         let lists = [
             try Kubeadm().upgrade(next, from: "1.33.5", isFirst: false), try Kubeadm().configure(next),
-            try Kubeadm().undoUpgrade(next, from: "1.33.7").steps,
         ]
         for steps in lists {
             for (state, isStarted) in [(ServiceState.activating, true), (.active, false)] {
@@ -150,7 +150,6 @@ struct KubeadmStepsTests {
     func rendersLostManifests() async throws {
         let lists = [
             try Kubeadm().upgrade(node(), from: "1.33.5", isFirst: false), try Kubeadm().configure(node()),
-            try Kubeadm().undoUpgrade(node(), from: "1.33.7").steps,
         ]
         let (etcd, scheduler) = ("kubeadm init phase etcd local", "kubeadm init phase control-plane scheduler")
         for steps in lists {
@@ -183,6 +182,32 @@ struct KubeadmStepsTests {
         #expect(lines.first == render, "before anything waits for the cluster")
     }
 
+    @Test("The manifests of components that are only starting are left alone", arguments: [100, 1000])
+    func startingComponents(seconds: Int) async throws {
+        var disk = Self.controlPlane
+        let lines = try await run(try Kubeadm().configure(node()), &disk, startup: .seconds(seconds))
+        let repairs = ["kubeadm init phase etcd local", "kubeadm init phase control-plane all"]
+        #expect(lines == (seconds == 100 ? [] : repairs) + [Self.uploadConfig, Self.upgradeNode])
+    }
+
+    @Test("kubelet returns to its host's API server after an interrupted upgrade", arguments: [true, false])
+    func kubeletServer(rollsBack: Bool) async throws {
+        let path = "/etc/kubernetes/kubelet.conf"
+        func kubeconfig(_ server: String) -> String {
+            "clusters:\n- cluster:\n    server: https://\(server)\n  name: shop-1\n"
+        }
+        var disk = Self.controlPlane
+        _ = try await run(try Kubeadm().initialize(node()), &disk)
+        disk[path] = kubeconfig("192.0.2.11:6443")
+        var next = node()
+        next.kubernetesVersion = "1.34.2"
+        let upgrade = try Kubeadm().upgrade(next, from: "1.33.6", isFirst: true, restartsNode: false)
+        _ = try await run(upgrade, &disk, cutOffAt: "upgrade")
+        #expect(disk[path] == kubeconfig("127.0.0.1:6444"))
+        _ = try await run(rollsBack ? try Kubeadm().configure(node()) : upgrade, &disk)
+        #expect(disk[path] == kubeconfig("192.0.2.11:6443"))
+    }
+
     @Test("A new CPU policy removes the state of the former one, with which kubelet would not start")
     func changesPolicy() async throws {
         let (cpu, memory) = ("/var/lib/kubelet/cpu_manager_state", "/var/lib/kubelet/memory_manager_state")
@@ -205,7 +230,7 @@ struct KubeadmStepsTests {
 
     @Test("A control-plane host removes the state of a former CPU policy before it waits for what kubelet runs")
     func startsKubeletWithFormerPolicy() throws {
-        for steps in [try Kubeadm().configure(node()), try Kubeadm().undoUpgrade(node(), from: "1.33.7").steps] {
+        for steps in [try Kubeadm().configure(node()), try Kubeadm().upgrade(node(), from: "1.33.5", isFirst: false)] {
             let names = steps.prefix { if case .waitFor = $0.operation { false } else { true } }.map(\.name)
             let started = try #require(names.firstIndex(of: "start kubelet with its configuration"))
             let removed = try #require(names.firstIndex(of: "remove the state of kubelet's former cpu policy"))

@@ -61,6 +61,42 @@ struct StepRunnerTests {
         }
     }
 
+    @Test(
+        "A preflight check that depends on other nodes does not count against the host",
+        arguments: [("CreateJob", HostFailure.Kind.unavailable), ("SystemVerification", .commandFailed)])
+    func clusterErrors(_ check: String, _ kind: HostFailure.Kind) async throws {
+        let host = try TestHost(commands: RecordedCommands(.exited(1), errorOutput: "\t[ERROR \(check)]: failed\n"))
+        var upgrade = step
+        upgrade.clusterErrors = ["[ERROR CreateJob]"]
+        let failure = await #expect(throws: HostFailure.self) { try await runner(host).run([upgrade]) }
+        #expect(failure?.kind == kind)
+    }
+
+    @Test(
+        "Mirror pods are current only if they have the hash that the running kubelet gives their manifests",
+        arguments: [("new", "new", true), ("new", "old", false), ("new", nil, false), (nil, nil, false)]
+            as [(String?, String?, Bool)])
+    func mirrorPods(kubelet: String?, mirror: String?, areCurrent: Bool) async throws {
+        let host = try TestHost(files: ["/etc/kubernetes/admin.conf": TestHost.kubeconfig]) { call in
+            let isKubelet = call.url.hasSuffix("/api/v1/nodes/host-1/proxy/pods")
+            guard let hash = isKubelet ? kubelet : mirror else { return HTTPResponse(status: 404) }
+            let pod: JSONValue = [
+                "metadata": ["name": "etcd-host-1", "annotations": ["kubernetes.io/config.hash": .string(hash)]]
+            ]
+            return HTTPResponse(isKubelet ? ["items": [pod]] : pod)
+        }
+        #expect(try await host.steps.conditions.holds(.mirrorPodsCurrent(["etcd"], node: "host-1")) == areCurrent)
+    }
+
+    @Test("The host's own API server is not ready merely because another one is")
+    func localAPIServer() async throws {
+        let host = try TestHost(files: TestHost.controlPlaneFiles) { call in
+            HTTPResponse(status: call.url == "https://192.0.2.11:6443/readyz" ? 500 : 200)
+        }
+        #expect(try await host.steps.conditions.holds(.apiServerReady))
+        #expect(try await !host.steps.conditions.holds(.localAPIServerReady))
+    }
+
     @Test("A host waits for an API server that has just started, and has not read its roles yet")
     func missingRoles() async throws {
         let failure = await #expect(throws: HostFailure.self) {

@@ -35,6 +35,8 @@ struct TestHost {
     ).json.encodedText
 
     let time = ManualClock()
+    /// Replaces `time` in the effects if it is set.
+    var skippingTime: SkippingClock?
     let files: MemoryFiles
     let commands: RecordedCommands
     /// The programs of the slot that is not booted.
@@ -69,7 +71,8 @@ struct TestHost {
             files: files, commands: commands, inactiveSlot: inactiveSlot,
             services: SteadyServices(always: services, restarts: restarts), slots: NoSlots(),
             bootLoader: bootLoader,
-            power: power, time: time, realTime: time, balancer: balancer, announcer: announcer, random: Zeros(),
+            power: power, time: skippingTime ?? time as any TimeSource, realTime: time, balancer: balancer,
+            announcer: announcer, random: Zeros(),
             sender: { [sender] _ in sender })
     }
 
@@ -96,16 +99,27 @@ struct TestHost {
             logger: logger)
     }
 
-    var stages: StageRunner {
-        let steps = StepRunner(
+    var steps: StepRunner {
+        StepRunner(
             effects: effects, conditions: ConditionChecker(effects: effects, site: site, address: Self.address),
             logger: logger)
-        return StageRunner(effects: effects, steps: steps, logger: logger)
     }
+
+    var stages: StageRunner { StageRunner(effects: effects, steps: steps, logger: logger) }
 }
 
 extension HTTPResponse {
     init(_ json: JSONValue, status: Int = 200) { self.init(status: status, body: json.encoded) }
+}
+
+/// A clock whose sleeps end at once, and advance it by their length.
+final class SkippingClock: TimeSource {
+    private let state = Mutex(Duration.zero)
+
+    var uptime: Duration { state.withLock { $0 } }
+    var now: Timestamp { ManualClock.start + uptime }
+
+    func sleep(for duration: Duration) async throws { state.withLock { $0 += duration } }
 }
 
 /// A machine that counts its boots.

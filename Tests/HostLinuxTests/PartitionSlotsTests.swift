@@ -59,6 +59,32 @@ struct PartitionSlotsTests {
         #expect(disk[booted == .a ? "/a" : "/b"] == Self.blank)
     }
 
+    @Test("Programs run from the other slot in a mount namespace of their own, and only once it is complete")
+    func runsPrograms() async throws {
+        let (slots, commands) = (slots(), RecordedCommands(.exited(1)))
+        let runner = InactiveSlotRunner(slots: slots, commands: commands)
+        let command = Command("kubeadm", ["upgrade", "node"])
+        let writer = try await slots.openInactiveSlot(for: image(bytes(100)))
+        #expect(await effectError { try await runner.run(command) }?.code == .ioError)
+        await writer.close()
+        #expect(commands.lines == [])
+        try await write(bytes(100), through: slots)
+        #expect(try await runner.run(command).termination == .exited(1))
+        let line = try #require(commands.lines.first)
+        #expect(
+            line.hasPrefix("unshare --mount ") && line.hasSuffix(" /b /run/corbel-inactive-slot kubeadm upgrade node"))
+    }
+
+    @Test(
+        "A program that the other slot lacks is told from a slot that cannot be mounted",
+        arguments: [(Int32(240), EffectError.Code.ioError), (241, .notFound)])
+    func missingProgram(status: Int32, code: EffectError.Code) async throws {
+        let slots = slots()
+        try await write(bytes(100), through: slots)
+        let runner = InactiveSlotRunner(slots: slots, commands: RecordedCommands(.exited(status)))
+        #expect(await effectError { try await runner.run(Command("kubeadm")) }?.code == code)
+    }
+
     @Test("An image may fill the slot up to its labels, but not beyond")
     func capacity() async throws {
         let content = bytes(Self.capacity)

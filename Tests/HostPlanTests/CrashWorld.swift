@@ -60,6 +60,8 @@ struct CrashWorld {
 
     /// The revision of the last Kubernetes configuration, which both slots share.
     private(set) var configured = old.revision
+    /// The version to which the control plane was last upgraded or rolled back; `nil` after an interruption of that.
+    private(set) var controlPlane: String? = old.kubernetesVersion
     private(set) var occasions: [ConfigurationOccasion] = []
     private(set) var booted = Slot.a
     private(set) var boots = 0
@@ -107,10 +109,19 @@ struct CrashWorld {
             boots += 1
             uptime = .seconds(20)
             if slots[booted]?.digest == Self.newDigest { bootsOfNew += 1 }
+            checkVersionSkew()
             let isCut = slots[booted]?.digest == Self.newDigest && cutBoots.contains(bootsOfNew)
             if behaviour.startsAgent, !isCut { return startAgent() }
         }
         violations.append("no slot came up in 20 boots")
+    }
+
+    private mutating func checkVersionSkew() {
+        guard let task = spec.task, task.type == .repave, let target = task.target,
+            target.kubernetesVersion != Self.old.kubernetesVersion, slots[booted]?.digest == target.osDigest,
+            controlPlane != target.kubernetesVersion
+        else { return }
+        violations.append("the new kubelet started before its control plane was upgraded")
     }
 
     private mutating func startAgent() {
@@ -236,6 +247,13 @@ struct CrashWorld {
             performed.append(operation.word)
             occasions.append(occasion)
             if !isTorn { configured = state.revision }
+            // kubeadm applies a configuration if the booted system has its version.
+            if state.osDigest == slots[booted]?.digest, controlPlane != state.kubernetesVersion {
+                controlPlane = isTorn ? nil : state.kubernetesVersion
+            }
+        case .runSteps(.upgradeKubernetes(_, let state, _)), .runSteps(.undoUpgrade(_, let state)):
+            performed.append(operation.word)
+            controlPlane = isTorn ? nil : state.kubernetesVersion
         case .renewCertificates:
             performed.append(operation.word)
             certificateLifetime = renewedLifetime

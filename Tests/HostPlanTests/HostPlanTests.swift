@@ -57,16 +57,6 @@ struct HostPlanTests {
         #expect(world.occasions.prefix(2) == [.start, .task(restartsKubelet: restarts)])
     }
 
-    @Test("A new system with another Kubernetes version never gets the settings of the revision before")
-    func newSystemWithKubernetes() {
-        var task = CrashWorld.task()
-        task.target?.kubernetesVersion = "1.34.1"
-        var world = CrashWorld(.good, task: task)
-        #expect(run(&world)?.phase == .done)
-        let steps = world.performed.filter { !["bootVariables", "rewriteJournal"].contains($0) }
-        #expect(steps.suffix(4) == ["reboot", "upgrade to 1.34.1", "configure r2", "commit"], "\(world.performed)")
-    }
-
     @Test(
         "A reboot upgrades Kubernetes first if its version changes, and a rollback undoes that",
         arguments: [true, false])

@@ -110,10 +110,10 @@ def test_centre_accepts_pack(site, tmp_path, capsys, version, name, contained):
 
 def archive(path, manifest):
     with tarfile.open(path, "w") as tar:
-        content = json.dumps(manifest).encode()
-        entry = tarfile.TarInfo("manifest.json")
-        entry.size = len(content)
-        tar.addfile(entry, io.BytesIO(content))
+        for name, content in {"manifest.json": json.dumps(manifest).encode(), "image.json": b"{}"}.items():
+            entry = tarfile.TarInfo(name)
+            entry.size = len(content)
+            tar.addfile(entry, io.BytesIO(content))
     return path
 
 
@@ -125,8 +125,8 @@ def test_images_are_named_as_in_containerd(tmp_path):
         "localhost/own:1": "localhost/own:1",
         "registry:5000/own:1": "registry:5000/own:1",
     }
-    file = archive(tmp_path / "images.tar", [{"RepoTags": [name]} for name in names])
-    assert maker.images_in(file) == set(names.values())
+    file = archive(tmp_path / "images.tar", [{"Config": "image.json", "RepoTags": [name]} for name in names])
+    assert maker.images_in(file) == dict.fromkeys(names.values(), f"sha256:{hashlib.sha256(b'{}').hexdigest()}")
 
 
 def test_images_without_names(tmp_path):

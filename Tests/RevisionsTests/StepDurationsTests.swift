@@ -53,6 +53,14 @@ struct StepDurationsTests {
         #expect(upgraded[.validate].observations == 0, "a host that did not restart does not count")
     }
 
+    @Test("With a new system, Kubernetes is upgraded before the reboot")
+    func upgradeBeforeReboot() {
+        let phases = [("Prepared", 10), ("Applying", 20), ("Rebooting", 120), ("Validating", 160), ("Done", 230)]
+        let repave = StepDurations(observedIn: [update("u", [("Writing", 0)] + phases)])
+        #expect(repave[.upgrade] == .init(atLeast: .seconds(80), atMost: .seconds(120), observations: 1))
+        #expect(StepDurations(observedIn: [update("u", phases)])[.upgrade].observations == 0)
+    }
+
     @Test("Few observations get a margin of a fifth on both sides, and outliers do not count")
     func margins() {
         let few = StepDurations(observedIn: [update("u", repave(download: 100))])

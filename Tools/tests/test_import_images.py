@@ -1,0 +1,161 @@
+"""packaging/image/import-images with Debian's containerd, which runs in namespaces of its own. Needs root."""
+
+import hashlib
+import io
+import json
+import os
+import shutil
+import subprocess
+import tarfile
+import tempfile
+import unittest
+from importlib.machinery import SourceFileLoader
+from importlib.util import module_from_spec, spec_from_loader
+from pathlib import Path
+
+from lab import programs
+from lab.cache import CACHE, cached
+
+PACKAGING = Path(__file__).parents[2] / "packaging"
+maker = module_from_spec(spec_from_loader("maker", SourceFileLoader("maker", str(PACKAGING / "make-slot-image"))))
+maker.__loader__.exec_module(maker)
+
+PAUSE, PROXY, NEXT_PROXY = "registry.k8s.io/pause:3.10", "registry.k8s.io/proxy:v1", "registry.k8s.io/proxy:v2"
+IMPORTED, PINNED = "corbel.dev/image-id", "io.cri-containerd.pinned"
+# Gives containerd empty directories in place of the machine's, and the systems a place to be booted at.
+CONTAINERD = """
+for directory in /run /var/lib /opt /etc /usr/share; do mount -n -t tmpfs tmpfs $directory; done
+mkdir /usr/share/corbel /etc/containerd
+printf 'version = 2\n[plugins."io.containerd.grpc.v1.cri".containerd]\nsnapshotter = "native"\n' \\
+    > /etc/containerd/config.toml
+echo ready
+exec containerd > /dev/null 2>&1
+"""
+
+
+class ImportTests(unittest.TestCase):
+    def setUp(self):
+        root = cached(CACHE / "programs/containerd",
+                      lambda root: programs.unpack_debian("bookworm", ["containerd"], root, dependencies=False))
+        self.directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        # Not every file system can be the base of an overlay.
+        self.environment = os.environ | {
+            "PATH": f"{root}/usr/bin:{os.environ['PATH']}", "CONTAINERD_SNAPSHOTTER": "native"}
+        self.containerd = self.enterContext(subprocess.Popen(
+            ["unshare", "--mount", "--net", "sh", "-ec", CONTAINERD], env=self.environment, stdout=subprocess.PIPE))
+        self.addCleanup(self.containerd.kill)
+        self.assertEqual(self.containerd.stdout.readline(), b"ready\n")
+        self.inside("timeout", "60", "sh", "-c", "until ctr version; do sleep 0.1; done")
+
+    def inside(self, *words) -> str:
+        result = subprocess.run(["nsenter", f"--target={self.containerd.pid}", "--mount", "--net", *map(str, words)],
+                                env=self.environment, capture_output=True, text=True)
+        if result.returncode:
+            raise RuntimeError(result.stderr)
+        return result.stdout
+
+    def ctr(self, *words) -> list[str]:
+        return self.inside("ctr", "--namespace", "k8s.io", *words).split()
+
+    def labelled(self, label: str) -> set[str]:
+        return set(self.ctr("images", "list", "--quiet", f'labels."{label}"'))
+
+    def digest(self, name: str) -> str:
+        return next(word for word in self.ctr("images", "list", f'name=="{name}"') if word.startswith("sha256:"))
+
+    def system(self, *archives: dict[str, str]) -> Path:
+        """Makes a system with these archives, each with the content of its images by their names."""
+        root, sources = (Path(tempfile.mkdtemp(dir=self.directory)) for _ in range(2))
+        for index, images in enumerate(archives):
+            write_archive(sources / f"{index}.tar", images)
+        maker.add_images(root, sources)
+        (root / "usr/lib/corbel").mkdir(parents=True)
+        shutil.copy(PACKAGING / "image/import-images", root / "usr/lib/corbel")
+        return root
+
+    def boot(self, system: Path) -> int:
+        """Returns how many images were unpacked, as does `prepare`."""
+        self.inside("mount", "--bind", system / "usr/share/corbel", "/usr/share/corbel")
+        return self.inside(system / "usr/lib/corbel/import-images").count("unpacking")
+
+    def prepare(self, system: Path) -> int:
+        return self.inside(system / "usr/lib/corbel/import-images", "--next").count("unpacking")
+
+    def test_an_image_is_imported_once_whichever_system_brings_it(self):
+        old, new = self.system({PAUSE: "pause", PROXY: "1"}), self.system({NEXT_PROXY: "2", PAUSE: "pause"})
+        self.assertEqual([self.boot(old), self.boot(old), self.prepare(new)], [2, 0, 2])
+        self.assertEqual([self.prepare(new), self.boot(new), self.boot(old), self.boot(new)], [0, 0, 0, 0])
+
+    def test_the_images_of_both_slots_stay_pinned(self):
+        old, new = self.system({PAUSE: "pause", PROXY: "1"}), self.system({PAUSE: "pause"}, {NEXT_PROXY: "2"})
+        self.boot(old)
+        self.prepare(new)
+        for system in [old, new]:
+            self.boot(system)
+            self.assertEqual(self.labelled(PINNED), {PAUSE, PROXY, NEXT_PROXY})
+        self.prepare(self.system({PAUSE: "pause"}))
+        self.assertEqual(self.labelled(PINNED), {PAUSE, NEXT_PROXY})
+
+    def test_a_name_keeps_the_image_of_the_booted_system(self):
+        old, new = self.system({PROXY: "1"}), self.system({PROXY: "rebuilt", PAUSE: "pause"})
+        self.boot(old)
+        before = self.digest(PROXY)
+        self.prepare(new)
+        self.assertEqual((self.digest(PROXY), self.labelled(IMPORTED)), (before, {PROXY, PAUSE}))
+        self.boot(new)
+        self.assertNotEqual(self.digest(PROXY), before)
+
+    def test_a_removed_image_is_imported_again(self):
+        system = self.system({PAUSE: "pause"}, {PROXY: "1"})
+        self.boot(system)
+        self.ctr("images", "remove", PROXY)
+        self.assertEqual(self.boot(system), 1)
+
+    def test_files_that_a_power_cut_has_emptied_are_replaced(self):
+        system = self.system({PAUSE: "pause"})
+        self.boot(system)
+        self.ctr("images", "label", PAUSE, f"{IMPORTED}=")
+        files = ["find", "/var/lib/containerd", "-name", "program", "-exec"]
+        self.inside(*files, "truncate", "--size=0", "{}", "+")
+        self.boot(system)
+        self.assertEqual(self.inside(*files, "cat", "{}", "+"), "pause")
+
+    def test_only_a_boot_deletes_the_leases_of_imports_and_pulls(self):
+        system = self.system({PAUSE: "pause"})
+        self.ctr("leases", "create", "--id", "pull")
+        self.prepare(system)
+        self.assertEqual(self.ctr("leases", "list", "--quiet"), ["pull"])
+        self.boot(system)
+        self.assertEqual(self.ctr("leases", "list", "--quiet"), [])
+
+    def test_a_damaged_archive_fails_the_import(self):
+        system = self.system({PAUSE: "pause"})
+        next(system.glob("usr/share/corbel/images/*.tar")).write_text("no archive")
+        with self.assertRaisesRegex(RuntimeError, "ctr: "):
+            self.prepare(system)
+
+    def test_archives_must_agree_on_a_name(self):
+        with self.assertRaisesRegex(SystemExit, f"another image named {PAUSE}"):
+            self.system({PAUSE: "one"}, {PAUSE: "another"})
+
+
+def write_archive(path: Path, images: dict[str, str]):
+    files, manifest = {}, []
+    for name, content in images.items():
+        layer = tar_of({"program": content.encode()})
+        digest = hashlib.sha256(layer).hexdigest()
+        layers = {"type": "layers", "diff_ids": [f"sha256:{digest}"]}
+        configuration = {"architecture": "amd64", "os": "linux", "rootfs": layers}
+        files |= {f"{digest}.tar": layer, f"{digest}.json": json.dumps(configuration).encode()}
+        manifest.append({"Config": f"{digest}.json", "RepoTags": [name], "Layers": [f"{digest}.tar"]})
+    path.write_bytes(tar_of(files | {"manifest.json": json.dumps(manifest).encode()}))
+
+
+def tar_of(files: dict[str, bytes]) -> bytes:
+    result = io.BytesIO()
+    with tarfile.open(fileobj=result, mode="w") as tar:
+        for name, content in files.items():
+            entry = tarfile.TarInfo(name)
+            entry.size = len(content)
+            tar.addfile(entry, io.BytesIO(content))
+    return result.getvalue()
