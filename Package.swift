@@ -30,6 +30,11 @@ func tests(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
     .testTarget(name: name, dependencies: dependencies, swiftSettings: settings)
 }
 
+// A library for tests.
+func support(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
+    .target(name: name, dependencies: dependencies, path: "Tests/Support/\(name)", swiftSettings: settings)
+}
+
 // Third-party products. Each is owned by exactly one module; `docs/decisions/` explains why it is used.
 let yams = Target.Dependency.product(name: "Yams", package: "Yams")  // for its module CYaml, which is libyaml
 let grdb = Target.Dependency.product(name: "GRDB", package: "GRDB.swift")
@@ -173,6 +178,7 @@ let package = Package(
             ]),
 
         // Tests.
+        support("TestKubernetes", ["CorbelAPI", "Effects", "EffectsLinux", "HTTPTransport", "KubeClient", "PKI"]),
         tests("HouseTests", []),
         tests("CorbelAPITests", ["CorbelAPI", "ScriptedEffects"]),
         tests("YAMLTests", ["CorbelAPI", "YAML"]),
@@ -206,14 +212,14 @@ let package = Package(
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "ScriptedEffects", "APIMachinery", "Revisions", "HostPlan",
                 "Distros", "PKI", "ResourceStore", "ResourceClient", "KubeClient", "APIServer", "HostRegistration",
-                "HostAgent", logging,
+                "HostAgent", "Lifecycle", "Simulator", "TestKubernetes", logging,
             ]),
         tests(
             "ServeTests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "ScriptedEffects", "PKI", "APIMachinery", "HTTPTransport",
                 "ResourceClient", "Revisions", "ResourceStore", "StoreSQLite", "StoreEtcd", "Balancer",
-                "KubeClient", "Audit", "APIServer", "HTTPFront", "corbel", crypto, logging,
+                "KubeClient", "Audit", "APIServer", "HTTPFront", "corbel", "TestKubernetes", crypto, logging,
             ]),
         tests(
             "ControllerRuntimeTests",
@@ -255,7 +261,7 @@ let package = Package(
                 "StoreSQLite",
                 "ResourceClient", "APIMachinery", "Revisions", "YAML", "Profiles",
                 "ClientConformance", "KubeClient", "APIServer", "Audit", "HostRegistration", "Centre", "corbel",
-                crypto, logging,
+                "TestKubernetes", crypto, logging,
             ]),
         tests(
             "AuditTests",

@@ -41,7 +41,6 @@ struct ResourceHandler: Sendable {
         case "approval" where definition.hasApprovalSubresource: return try await respond(to: verb)
         case "finalize" where definition.hasFinalizeSubresource && verb == "update": return try await respond(to: verb)
         case "scale" where definition.scale != nil: return try await scale(verb)
-        case "eviction" where definition.groupKind == Pod.groupKind && verb == "create": return try await evict()
         default: throw APIServer.noSuchPath
         }
     }
@@ -66,7 +65,7 @@ struct ResourceHandler: Sendable {
             let watches = path.subresource.isEmpty && request.flag("watch")
             return watches ? "watch" : isCollection ? "list" : "get"
         case _ where definition.isReadOnly: return nil
-        case "POST" where isCollection || path.subresource == "eviction": return "create"
+        case "POST" where isCollection: return "create"
         case "PUT" where !isCollection: return "update"
         case "PATCH" where !isCollection: return "patch"
         case "DELETE" where isCollection && definition.supportsDeleteCollection: return "deletecollection"
@@ -199,10 +198,10 @@ struct ResourceHandler: Sendable {
         }
         let result = try await service.delete(target, try deleteOptions(), context)
         if !result.isRemoved { return try answer(result) }
-        let details: JSONValue = [
-            "name": .string(path.name), "group": .string(definition.group), "kind": .string(definition.plural),
-            "uid": .string(result.object.uid),
+        var details: JSONValue = [
+            "name": .string(path.name), "kind": .string(definition.plural), "uid": .string(result.object.uid),
         ]
+        if !definition.group.isEmpty { details["group"] = .string(definition.group) }
         return .json(["kind": "Status", "apiVersion": "v1", "metadata": [:], "status": "Success", "details": details])
     }
 
@@ -241,14 +240,6 @@ struct ResourceHandler: Sendable {
             json["gracePeriodSeconds"] = Int(seconds).map { JSONValue($0) } ?? .string(seconds)
         }
         return try DeleteOptions(json: json)
-    }
-
-    /// Deletes a pod if the disruption budgets that cover it allow it.
-    private func evict() async throws -> APIResponse {
-        let eviction = try request.document()
-        let options = try eviction["deleteOptions"].map(DeleteOptions.init(json:)) ?? DeleteOptions()
-        try await service.evict(target, options, try context())
-        return .json(["kind": "Status", "apiVersion": "v1", "metadata": [:], "status": "Success"], status: 201)
     }
 
     private static let success = APIResponse.json([

@@ -20,6 +20,6 @@ public protocol TimeSource: Sendable {
 }
 
 extension TimeSource {
-    /// A simulated time, as in tests and demos, is never suspended.
+    /// A simulated time, as in tests, is never suspended.
     public var countingSuspension: any TimeSource { self }
 }

@@ -1,24 +1,10 @@
 import Dispatch
-import Effects
 import Glibc
-import SystemPackage
 
 /// Ends a child process together with its parent. The child's standard input is a pipe that is never written to, and
 /// closes when the parent ends. Other mechanisms miss a parent that was killed with SIGKILL, or also fire when only
 /// the thread that started the child has ended.
 public enum ParentMonitor {
-    /// The end of the pipe for children. This process alone has the other end: a child with a copy of it would keep
-    /// the other children alive.
-    static let childInput = Result<FileDescriptor, any Error> {
-        try EffectError.mapping("open", "a pipe") {
-            let ends = try FileDescriptor.pipe()
-            for end in [ends.readEnd, ends.writeEnd] {
-                try Errno.check { fcntl(end.rawValue, F_SETFD, FD_CLOEXEC) }
-            }
-            return ends.readEnd
-        }
-    }
-
     /// Makes this process end at once when its standard input closes, with its whole process group if it leads one,
     /// so that no process that it has started stays behind.
     public static func exitWhenInputCloses() {

@@ -102,7 +102,8 @@ struct DeletionTests {
         let marked = await server.send("DELETE", "/api/v1/namespaces/edge")
         #expect(marked.json["status", "phase"] == "Terminating")
         let refused = await server.send("POST", inside, configMap("b"))
-        #expect((refused.status, refused.causes) == (403, ["NamespaceTerminating"]))
+        #expect((refused.status, refused.causes) == (403, ["metadata.namespace"]))
+        #expect(refused.json["details", "causes"]?.arrayValue?.first?["reason"] == "NamespaceTerminating")
         var loose = marked.json
         loose["spec"] = [:]
         loose["metadata", "resourceVersion"] = nil
@@ -172,56 +173,5 @@ struct DeletionTests {
         let server = try await Server()
         let answer = await server.send("DELETE", "/api/v1/namespaces/\(name)")
         #expect((answer.status, answer.reason) == (403, "Forbidden"))
-    }
-
-    private let pods = "/api/v1/namespaces/default/pods"
-
-    /// Creates a running pod.
-    private func run(_ name: String, isReady: Bool = true, on server: Server) async {
-        let pod: JSONValue = [
-            "apiVersion": "v1", "kind": "Pod", "metadata": ["name": .string(name), "labels": ["app": "x"]],
-            "spec": ["containers": []],
-        ]
-        _ = await server.send("POST", pods, pod)
-        let ready: JSONValue = ["type": "Ready", "status": isReady ? "True" : "False"]
-        let status: JSONValue = ["status": ["phase": "Running", "conditions": [ready]]]
-        _ = await server.send("PATCH", pods + "/\(name)/status", status, type: merge)
-    }
-
-    /// Creates a disruption budget for all pods of ``run(_:isReady:on:)``.
-    private func createBudget(_ status: JSONValue, on server: Server) async {
-        let budgets = "/apis/policy/v1/namespaces/default/poddisruptionbudgets"
-        let budget: JSONValue = [
-            "apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": ["name": "b"],
-            "spec": ["selector": ["matchLabels": ["app": "x"]]],
-        ]
-        _ = await server.send("POST", budgets, budget)
-        _ = await server.send("PATCH", budgets + "/b/status", ["status": status], type: merge)
-    }
-
-    private func evict(_ name: String, _ options: JSONValue = [:], on server: Server) async -> Answer {
-        await server.send("POST", pods + "/\(name)/eviction", ["deleteOptions": options])
-    }
-
-    @Test("An eviction uses up a disruption budget; a dry run or a failed precondition does not")
-    func eviction() async throws {
-        let server = try await Server(registry: .site)
-        for name in ["p1", "p2"] { await run(name, on: server) }
-        await createBudget(["disruptionsAllowed": 1], on: server)
-        #expect(await evict("p1", ["dryRun": ["All"]], on: server).status == 201)
-        #expect(await evict("p1", ["preconditions": ["uid": "another"]], on: server).status == 409)
-        #expect(await evict("p1", on: server).status == 201)
-        #expect(await server.send("GET", pods).json.names == ["p2"])
-        let refused = await evict("p2", on: server)
-        #expect((refused.status, refused.causes) == (429, ["DisruptionBudget"]))
-        #expect(await evict("p3", on: server).status == 404)
-    }
-
-    @Test("A pod that is not ready can be evicted while enough others are healthy", arguments: [(1, 429), (2, 201)])
-    func unreadyEviction(healthy: Int, status: Int) async throws {
-        let server = try await Server(registry: .site)
-        await run("p1", isReady: false, on: server)
-        await createBudget(["currentHealthy": JSONValue(healthy), "desiredHealthy": 2], on: server)
-        #expect(await evict("p1", on: server).status == status)
     }
 }

@@ -72,8 +72,7 @@ struct SigningRequestTests {
     @Test("Requests are approved only through /approval, and the decision is final")
     func approvals() async throws {
         let server = try await server()
-        let throughStatus = await server.send("PUT", Self.path + "/csr-1/status", approval("Approved")).json
-        #expect(throughStatus["status", "conditions"] == nil)
+        #expect(await server.send("PUT", Self.path + "/csr-1/status", approval("Approved")).status == 422)
         let approved = await server.send("PUT", Self.path + "/csr-1/approval", approval("Approved"))
         #expect(approved.status == 200)
         let request = CertificateSigningRequest(json: approved.json)
@@ -100,7 +99,7 @@ struct SigningRequestTests {
             (json["status", "conditions"]?.arrayValue ?? []).compactMap { $0["type"]?.stringValue }
         }
         #expect(types(await patch("approval", ["Odd", "Approved"])) == ["Odd", "Approved"])
-        let last = await patch("status", ["Odd", "Approved", "Denied", "Last"])
+        let last = await patch("status", ["Odd", "Approved", "Last"])
         #expect(types(last) == ["Odd", "Approved", "Last"])
         #expect(last["metadata", "annotations"] == ["approval": "yes", "status": "yes"])
         #expect(last["metadata", "labels"] == nil)

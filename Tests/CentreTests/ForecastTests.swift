@@ -234,7 +234,7 @@ struct ForecastServiceTests {
         let service = ForecastService(
             client: server.client(as: ListCounter.service), rehearser: stage.rehearser,
             imageBytes: { _ in throw EffectError(.ioError, "unreadable") },
-            time: ScaledTime(SystemClock(), factor: 30), logger: logger)
+            time: FastClock(), logger: logger)
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await service.run() }
             try await body(stage)
@@ -363,4 +363,14 @@ struct ForecastServiceTests {
             #expect(try await stage.update("first") { _ in true }.forecast == nil)
         }
     }
+}
+
+/// A clock whose uptime and sleeps run thirty times as fast as the system's.
+private struct FastClock: TimeSource {
+    private let clock = SystemClock()
+
+    var now: Timestamp { clock.now }
+    var uptime: Duration { clock.uptime * 30 }
+
+    func sleep(for duration: Duration) async throws { try await clock.sleep(for: duration / 30) }
 }

@@ -4,7 +4,7 @@ import Effects
 import EffectsLinux
 import Testing
 
-/// Stock kubectl, found on the PATH, against a centre over TLS.
+/// Stock kubectl against a centre over TLS.
 @Suite("kubectl", .timeLimit(.minutes(5)))
 struct KubectlTests {
     private static let host = """

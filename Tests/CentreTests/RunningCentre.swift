@@ -8,6 +8,7 @@ import KubeClient
 import Logging
 import ResourceStore
 import ScriptedEffects
+import TestKubernetes
 import Testing
 
 /// A centre that serves over TLS on its own port, and stock programs that connect to it.
@@ -78,7 +79,7 @@ struct RunningCentre: Sendable {
         sourceLocation: SourceLocation = #_sourceLocation
     ) async throws -> String {
         let result = try await run(
-            "kubectl", ["--kubeconfig", kubeconfig] + line.split(separator: " ").map(String.init), input: input,
+            Kubectl.path, ["--kubeconfig", kubeconfig] + line.split(separator: " ").map(String.init), input: input,
             environment: environment)
         #expect(
             result.status == status, "kubectl \(line): \(result.output) \(result.errors)",
@@ -88,7 +89,7 @@ struct RunningCentre: Sendable {
 
     /// Runs kubectl, and returns its output and exit status.
     func run(kubectl line: String) async throws -> CommandOutput {
-        try await run("kubectl", ["--kubeconfig", kubeconfig] + line.split(separator: " ").map(String.init))
+        try await run(Kubectl.path, ["--kubeconfig", kubeconfig] + line.split(separator: " ").map(String.init))
     }
 
     /// Returns the audit log so far.

@@ -88,7 +88,7 @@ def test_other_writers_own_fields_too(managers, api, namespace):
     managers.apply("ada", config_map("site", {"a": "1"}))
     api.patch_namespaced_config_map("site", namespace, {"data": {"a": "2"}}, field_manager="bob")
     [(field, message)] = managers.refused("ada", config_map("site", {"a": "1"}))
-    assert field == ".data.a" and message.startswith('conflict with "bob" using v1 at 20')
+    assert field == ".data.a" and message == 'conflict with "bob" using v1'
 
 
 def test_lists_are_merged_by_their_keys(managers):

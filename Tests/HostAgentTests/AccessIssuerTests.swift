@@ -5,25 +5,32 @@ import Logging
 import PKI
 import ResourceClient
 import ScriptedEffects
+import TestKubernetes
 import Testing
 
 @testable import HostAgent
 
-/// The issuer acts as a control-plane host at the centre and as an administrator at the site.
-@Suite("Access issuer of a site", .timeLimit(.minutes(1)))
+/// The issuer acts as a control-plane host at the centre and as an administrator at the site. It deletes the
+/// site's copies of all requests that it does not know, so the tests run one at a time.
+@Suite("Access issuer of a site", .serialized, .timeLimit(.minutes(3)))
 struct AccessIssuerTests {
     private static let clock = SystemClock()
 
+    private let namespace: String
     private let centreClient: any ResourceClient
     private let site: any ResourceClient
+    private let authority: CertificateAuthority
     private let issuer: AccessIssuer
 
     init() async throws {
         let linked = try await LinkedSite()
         (centreClient, site) = (linked.centre, linked.site)
+        namespace = linked.namespace
+        authority = try await TestControlPlane.site.authority
+        for request in try await site.list(CertificateSigningRequest.self) { try await site.delete(request.key) }
         let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         issuer = AccessIssuer(
-            namespace: "default", site: site, centre: linked.centreOfHost, time: Self.clock, logger: logger)
+            namespace: namespace, site: site, centre: linked.centreOfHost, time: Self.clock, logger: logger)
     }
 
     private func ask(
@@ -31,7 +38,8 @@ struct AccessIssuerTests {
     ) async throws -> (request: CertificateSigningRequest, key: PrivateKey) {
         let key = PrivateKey()
         let subject = CertificateSubject(commonName: name, organizations: [role])
-        var request = CertificateSigningRequest(generateName: "kubeconfig-", atSiteOf: LinkedSite.cluster(cluster))
+        var request = CertificateSigningRequest(
+            generateName: "kubeconfig-", atSiteOf: LinkedSite.cluster(cluster, in: namespace))
         request.request = try SigningRequest(subject, key: key).pem.bytes
         request.usages = ["client auth"]
         request.expiration = .seconds(3600)
@@ -40,6 +48,24 @@ struct AccessIssuerTests {
 
     private func read(_ request: CertificateSigningRequest) async throws -> CertificateSigningRequest {
         CertificateSigningRequest(try await centreClient.get(request.key))
+    }
+
+    @Test("The issuer passes a request to the site's signer, returns the certificate, and cleans up")
+    func issues() async throws {
+        let (request, key) = try await ask()
+        // A pass waits only a few seconds for the signer.
+        try await until {
+            try await issuer.pass()
+            return try await read(request).isFinished
+        }
+        let certificate = try #require(try await read(request).certificate)
+        let info = try CertificateInfo(pem: PEM(bytes: certificate))
+        #expect(info.subject == CertificateSubject(commonName: "ada", organizations: ["kubeadm:cluster-admins"]))
+        #expect(try info.publicKeyDigest == key.publicKeyDigest)
+        #expect(info.rejection(by: authority.info, for: .clientAuthentication, at: Self.clock.now) == nil)
+        #expect(try await site.list(CertificateSigningRequest.self).isEmpty)
+        try await issuer.pass()
+        #expect(try await site.list(CertificateSigningRequest.self).isEmpty)
     }
 
     @Test("A refused request has the reason")
@@ -57,10 +83,10 @@ struct AccessIssuerTests {
 
     @Test("Requests of other clusters, and those for other signers, are left alone")
     func others() async throws {
-        _ = try await centreClient.create(LinkedSite.cluster("other"), by: "test")
+        _ = try await centreClient.create(LinkedSite.cluster("other", in: namespace), by: "test")
         let (foreign, _) = try await ask("other")
         var bare = CertificateSigningRequest(name: "bare")
-        bare.labels = ["cluster.x-k8s.io/cluster-name": "edge", "corbel.dev/namespace": "default"]
+        bare.labels = ["cluster.x-k8s.io/cluster-name": "edge", "corbel.dev/namespace": namespace]
         bare.signerName = CertificateSigningRequest.clientSigner
         bare.request = foreign.request
         bare.usages = ["client auth"]

@@ -2,11 +2,15 @@ import APIServer
 import CorbelAPI
 import EffectsLinux
 import HostRegistration
+import KubeClient
 import ResourceClient
 import ResourceStore
+import TestKubernetes
 
-/// A centre and a site in this process, which both have the cluster `edge`. Its control-plane host `edge-1` links them.
+/// A centre in this process and a real kube-apiserver as its site, which both have the cluster `edge`. Its
+/// control-plane host `edge-1` links them.
 struct LinkedSite {
+    let namespace: String
     /// The centre, as its administrator `ada` sees it.
     let centre: any ResourceClient
     /// The centre, as the host sees it.
@@ -15,7 +19,7 @@ struct LinkedSite {
 
     init(centreKinds: ResourceRegistry = .centre) async throws {
         let (clock, random) = (SystemClock(), SystemRandom())
-        let (centreStore, siteStore) = (MemoryStore(), MemoryStore())
+        let centreStore = MemoryStore()
         func centre(as user: UserInfo, _ authorizer: any Authorizer) -> any ResourceClient {
             APIServer(
                 .init(registry: centreKinds, authorizer: authorizer, version: "1"), store: centreStore, clock: clock,
@@ -23,25 +27,22 @@ struct LinkedSite {
             ).client(as: user)
         }
         let ada = centre(as: UserInfo(name: "ada", groups: [UserInfo.mastersGroup]), MastersAuthorizer())
-        site = APIServer(
-            .init(registry: .site, authorizer: MastersAuthorizer(), version: "1"), store: siteStore, clock: clock,
-            random: random
-        ).client(as: UserInfo(name: "admin", groups: [UserInfo.mastersGroup]))
-        for client in [ada, site] {
-            _ = try await client.create(Namespace(name: "default"), by: "test")
-            _ = try await client.create(Self.cluster("edge"), by: "test")
-        }
-        var host = EdgeHost(namespace: "default", name: "edge-1")
+        let controlPlane = try await TestControlPlane.site
+        site = try controlPlane.client()
+        namespace = try await controlPlane.createNamespace()
+        _ = try await ada.create(Namespace(name: namespace), by: "test")
+        for client in [ada, site] { _ = try await client.create(Self.cluster("edge", in: namespace), by: "test") }
+        var host = EdgeHost(namespace: namespace, name: "edge-1")
         host.isApproved = true
         host.consumerCluster = "edge"
         let uid = try await ada.create(host, by: "test").uid
-        let user = HostIdentity(namespace: "default", name: "edge-1").user(uid: uid)
+        let user = HostIdentity(namespace: namespace, name: "edge-1").user(uid: uid)
         self.centre = ada
         centreOfHost = centre(as: user, HostAuthorizer { try await ada.find($0) })
     }
 
-    static func cluster(_ name: String) -> EdgeCluster {
-        var cluster = EdgeCluster(namespace: "default", name: name)
+    static func cluster(_ name: String, in namespace: String) -> EdgeCluster {
+        var cluster = EdgeCluster(namespace: namespace, name: name)
         cluster.spec = [
             "profiles": [["name": "p", "version": "1.0.0"]],
             "pools": [["name": "control-plane", "role": "control-plane", "hosts": [.string("\(name)-1")]]],

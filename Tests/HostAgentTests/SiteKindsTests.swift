@@ -1,74 +1,65 @@
 import APIMachinery
-import APIServer
 import CorbelAPI
-import EffectsLinux
+import Effects
+import KubeClient
 import Logging
 import ResourceClient
-import ResourceStore
+import ScriptedEffects
+import TestKubernetes
 import Testing
 
 @testable import HostAgent
 
-@Suite("Preparation of a site's API server for a cluster's objects")
+@Suite("Preparation of a site's API server for a cluster's objects", .serialized, .timeLimit(.minutes(3)))
 struct SiteKindsTests {
-    private static let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+    /// No other suite has objects of this kind.
+    private static let packs = CustomResourceDefinition.key(namespace: "", name: "packs.corbel.dev")
 
-    /// A server that does not know Corbel's kinds, like any Kubernetes.
-    private static func site() -> any ResourceClient {
-        var definition = CustomResourceDefinition.definition
-        definition.isReadOnly = false
-        return APIServer(
-            .init(registry: ResourceRegistry([definition]), authorizer: MastersAuthorizer(), version: "test"),
-            store: MemoryStore(), clock: SystemClock(), random: SystemRandom()
-        ).client(as: UserInfo(name: "admin", groups: [UserInfo.mastersGroup]))
+    private let controlPlane: TestControlPlane
+    private let site: any ResourceClient
+
+    init() async throws {
+        controlPlane = try await TestControlPlane.site
+        site = try controlPlane.client()
     }
 
-    private static func define(at site: any ResourceClient) async throws -> [CustomResourceDefinition] {
-        try await SiteKinds(site: site, logger: logger).define()
-        return try await site.list(CustomResourceDefinition.self)
+    /// Runs `define`, and returns the URLs to which it wrote.
+    private func define() async throws -> [String] {
+        let sender = ScriptedSender { [controlPlane] in try await controlPlane.sender.send($0, limit: 1 << 24) }
+        try await SiteKinds(site: try controlPlane.client(through: sender), logger: Logger(label: "test")).define()
+        return sender.calls.filter { $0.method != "GET" }.map(\.url)
     }
 
-    @Test("The server gets a definition of each kind that is not built in, and no second write")
+    private func setPacks(version: JSONValue, shortNames: JSONValue = .null) async throws {
+        let patch: JSONValue = [
+            "metadata": ["annotations": ["corbel.dev/version": version]],
+            "spec": ["names": ["shortNames": shortNames]],
+        ]
+        _ = try await site.patch(Self.packs, .merge, patch, subresource: nil, WriteOptions(fieldManager: "test"))
+    }
+
+    @Test("The server accepts a definition of each kind that is not built in, and gets no second write")
     func defines() async throws {
-        let site = Self.site()
-        let first = try await Self.define(at: site)
-        #expect(first.contains { $0.name == "edgeclusters.corbel.dev" })
-        #expect(first.contains { $0.name == "machines.cluster.x-k8s.io" })
-        #expect(!first.contains { $0.name.hasPrefix("pods.") || $0.name.hasPrefix("secrets.") })
-        #expect(try await Self.define(at: site).map(\.resourceVersion) == first.map(\.resourceVersion))
+        let names = try await site.list(CustomResourceDefinition.self).map(\.name)
+        #expect(names.sorted() == SiteKinds.definitions.map(\.name).sorted())
+        #expect(names.contains("edgeclusters.corbel.dev") && names.contains("machines.cluster.x-k8s.io"))
+        #expect(try await define() == [])
     }
 
     @Test("An older definition is replaced, and a newer one stays", arguments: [("0.0.1", true), ("99.0.0", false)])
     func versions(version: String, isReplaced: Bool) async throws {
-        let site = Self.site()
-        let name = "packs.corbel.dev"
-        var other = try #require(try await Self.define(at: site).first { $0.name == name })
-        other.annotations["corbel.dev/version"] = version
-        other.json["spec", "names", "shortNames"] = ["other"]
-        other = try await site.update(other, by: "test")
-        let after = try #require(try await Self.define(at: site).first { $0.name == name })
-        #expect((after.spec != other.spec) == isReplaced)
+        try await setPacks(version: .string(version), shortNames: ["other"])
+        _ = try await define()
+        let after = try await site.get(Self.packs)
+        #expect((after.spec["names", "shortNames"] == nil) == isReplaced)
         #expect((after.annotations["corbel.dev/version"] != version) == isReplaced)
+        try await setPacks(version: .string(CorbelVersion.current))
     }
 
-    @Test("A definition that belongs to the server itself is not overwritten")
-    func ownOfServer() async throws {
-        let site = Self.site()
-        var own = try #require(try await Self.define(at: site).first)
-        own.annotations["corbel.dev/version"] = nil
-        own = try await site.update(own, by: "test")
-        #expect(try await Self.define(at: site).first?.resourceVersion == own.resourceVersion)
-    }
-
-    @Test("Viewers can read nodes, but not secrets")
-    func viewers() {
-        let policy = AccessPolicy(SiteRoles.objects)
-        func mayRead(_ resource: String, _ groups: [String]) -> Bool {
-            let access = ResourceAccess(verb: "list", group: "", resource: resource)
-            return policy.reason(allowing: access, user: "vera", groups: groups) != nil
-        }
-        #expect(mayRead("nodes", ["corbel:viewers"]))
-        #expect(!mayRead("secrets", ["corbel:viewers"]))
-        #expect(!mayRead("nodes", ["corbel:hosts"]))
+    @Test("A definition without a version is not overwritten if it lacks nothing")
+    func unversioned() async throws {
+        try await setPacks(version: .null)
+        #expect(try await define() == [])
+        try await setPacks(version: .string(CorbelVersion.current))
     }
 }

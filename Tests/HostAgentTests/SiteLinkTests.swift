@@ -9,8 +9,8 @@ import Testing
 
 @testable import HostAgent
 
-/// A centre of the next release, a site of this one, and a control-plane host that links them, all in this process.
-@Suite("Link between a site and its centre")
+/// A centre of the next release, a site of this one, and a control-plane host that links them.
+@Suite("Link between a site and its centre", .timeLimit(.minutes(3)))
 struct SiteLinkTests {
     private static let copiedKinds = [EdgeCluster.groupKind, ClusterRevision.groupKind, ClusterUpdate.groupKind]
 
@@ -27,6 +27,7 @@ struct SiteLinkTests {
             return next
         }, reviews: ResourceRegistry.centre.reviews)
 
+    private let namespace: String
     private let centreClient: any ResourceClient
     private let site: any ResourceClient
     private let centre: WatchedCentre
@@ -34,11 +35,12 @@ struct SiteLinkTests {
 
     init() async throws {
         let linked = try await LinkedSite(centreKinds: Self.nextRelease)
+        namespace = linked.namespace
         (centreClient, site) = (linked.centre, linked.site)
         centre = WatchedCentre(base: linked.centreOfHost)
-        link = SiteLink(namespace: "default", site: site, time: SystemClock())
+        link = SiteLink(namespace: namespace, site: site, time: SystemClock())
         for client in [centreClient, site] {
-            var cluster = EdgeCluster(try await client.get(EdgeCluster.key(namespace: "default", name: "edge")))
+            var cluster = EdgeCluster(try await client.get(EdgeCluster.key(namespace: namespace, name: "edge")))
             cluster.json["status"] = ["plane": "Site", "epoch": 2]
             _ = try await client.updateStatus(cluster, by: "test")
         }
@@ -53,7 +55,7 @@ struct SiteLinkTests {
         _ name: String, distribution: String = "kubeadm", needing secret: String? = nil,
         sign: (ClusterRevision) throws -> [UInt8]? = { _ in nil }
     ) async throws {
-        var revision = ClusterRevision(namespace: "default", name: name)
+        var revision = ClusterRevision(namespace: namespace, name: name)
         revision.spec = [
             "clusterName": "edge", "epoch": 2, "sequence": 1, "distribution": .string(distribution),
             "kubernetesVersion": "1.34.0", "os": ["pack": "os", "version": "1.0.0", "image": "os:1"], "layers": [],
@@ -66,10 +68,10 @@ struct SiteLinkTests {
         revision.spec["novelty"] = "on"
         revision.objectSignature = try sign(revision).map { Base64.encode($0) }
         _ = try await centreClient.create(revision, by: "test")
-        var update = ClusterUpdate(namespace: "default", name: name)
+        var update = ClusterUpdate(namespace: namespace, name: name)
         update.spec = ["clusterName": "edge", "fromRevision": "edge-1", "toRevision": .string(name)]
         _ = try await centreClient.create(update, by: "test")
-        var cluster = EdgeCluster(try await centreClient.get(EdgeCluster.key(namespace: "default", name: "edge")))
+        var cluster = EdgeCluster(try await centreClient.get(EdgeCluster.key(namespace: namespace, name: "edge")))
         cluster.latestRevision = name
         cluster.openUpdates.append(name)
         _ = try await centreClient.updateStatus(cluster, by: "test")
@@ -83,8 +85,8 @@ struct SiteLinkTests {
         #expect(centre.sent.isEmpty)
         try await propose("edge-2")
         try await link.exchange(with: centre)
-        #expect(try await site.find(ClusterRevision.self, namespace: "default", name: "edge-2") != nil)
-        #expect(try await site.find(ClusterUpdate.self, namespace: "default", name: "edge-2") != nil)
+        #expect(try await site.find(ClusterRevision.self, namespace: namespace, name: "edge-2") != nil)
+        #expect(try await site.find(ClusterUpdate.self, namespace: namespace, name: "edge-2") != nil)
         #expect(centre.sent == ["EdgeCluster edge", "ClusterUpdate edge-2", "ClusterRevision edge-2"])
         centre.forget()
         try await link.exchange(with: centre)
@@ -95,7 +97,7 @@ struct SiteLinkTests {
     mutating func reports() async throws {
         try await propose("edge-2")
         try await link.exchange(with: centre)
-        var update = ClusterUpdate(try await site.get(ClusterUpdate.key(namespace: "default", name: "edge-2")))
+        var update = ClusterUpdate(try await site.get(ClusterUpdate.key(namespace: namespace, name: "edge-2")))
         update.phase = .completed
         _ = try await site.updateStatus(update, by: "test")
         try await link.exchange(with: centre)
@@ -107,7 +109,7 @@ struct SiteLinkTests {
         try await propose("edge-2")
         try await link.exchange(with: centre)
         for kind in Self.copiedKinds {
-            let key = ObjectKey(kind, namespace: "default", name: kind == EdgeCluster.groupKind ? "edge" : "edge-2")
+            let key = ObjectKey(kind, namespace: namespace, name: kind == EdgeCluster.groupKind ? "edge" : "edge-2")
             let original = try await centreClient.get(key)
             #expect(original.spec["novelty"] == "on")
             let copy = try await site.get(key)
@@ -132,22 +134,22 @@ struct SiteLinkTests {
         try await propose("edge-2")
         try await link.exchange(with: centre)
         try await propose("edge-3", distribution: "next")
-        var update = ClusterUpdate(try await centreClient.get(ClusterUpdate.key(namespace: "default", name: "edge-2")))
+        var update = ClusterUpdate(try await centreClient.get(ClusterUpdate.key(namespace: namespace, name: "edge-2")))
         update.json["spec", "aborted"] = true
         _ = try await centreClient.update(update, by: "test")
-        let key = EdgeCluster.key(namespace: "default", name: "edge")
+        let key = EdgeCluster.key(namespace: namespace, name: "edge")
         var cluster = EdgeCluster(try await centreClient.get(key))
         cluster.json["status", "pools"] = [["name": "workers", "role": "worker", "hosts": ["edge-2"]]]
         _ = try await centreClient.updateStatus(cluster, by: "test")
         for _ in 0..<3 { #expect(try await refusal()?.reason == .invalid) }
         #expect(try await site.get(key).json["status", "pools"]?.arrayValue?.first?["name"] == "workers")
         #expect(ClusterUpdate(try await site.get(update.key)).isAborted)
-        #expect(try await site.find(ClusterUpdate.self, namespace: "default", name: "edge-3") == nil)
+        #expect(try await site.find(ClusterUpdate.self, namespace: namespace, name: "edge-3") == nil)
     }
 
     @Test("A site that refuses the cluster's spec gets updates all the same, and the centre shows what it waits for")
     mutating func goesOnAfterRefusedCluster() async throws {
-        let key = EdgeCluster.key(namespace: "default", name: "edge")
+        let key = EdgeCluster.key(namespace: namespace, name: "edge")
         func renew(_ policy: JSONValue) async throws {
             var cluster = EdgeCluster(try await centreClient.get(key))
             cluster.json["spec", "certificates"] = ["renewal": policy]
@@ -159,7 +161,7 @@ struct SiteLinkTests {
         try await renew("Next")
         try await propose("edge-2")
         for _ in 0..<3 { #expect(try await refusal()?.reason == .invalid) }
-        #expect(try await site.find(ClusterUpdate.self, namespace: "default", name: "edge-2") != nil)
+        #expect(try await site.find(ClusterUpdate.self, namespace: namespace, name: "edge-2") != nil)
         let held = EdgeCluster(try await site.get(key))
         #expect(held.latestRevision == "edge-2" && held.spec["certificates"] == nil)
         let wait = try #require(try await waits().first)
@@ -173,14 +175,14 @@ struct SiteLinkTests {
 
     @Test("A site that refuses a Secret still gets pauses and updates that do not need it, until it accepts the Secret")
     mutating func continuesAfterRefusedSecret() async throws {
-        let key = EdgeCluster.key(namespace: "default", name: "edge")
+        let key = EdgeCluster.key(namespace: namespace, name: "edge")
         func hasUpdate(_ name: String) async throws -> Bool {
-            try await site.exists(ClusterUpdate.key(namespace: "default", name: name))
+            try await site.exists(ClusterUpdate.key(namespace: namespace, name: name))
         }
         func waits() async throws -> [JSONValue] {
             try await centreClient.get(key).json["status", "waits"]?.arrayValue ?? []
         }
-        var secret = Secret(namespace: "default", name: "registry")
+        var secret = Secret(namespace: namespace, name: "registry")
         secret.json["data"] = ["token": "bmV3"]
         _ = try await centreClient.create(secret, by: "test")
         secret.json["data"] = ["token": "b2xk"]
@@ -214,7 +216,7 @@ struct SiteLinkTests {
         link.revisionKey = try signer.verifier
         try await propose("edge-2") { try signer.sign($0.signedBytes(as: $0.key)) }
         try await link.exchange(with: centre)
-        #expect(try await site.find(ClusterRevision.self, namespace: "default", name: "edge-2") != nil)
+        #expect(try await site.find(ClusterRevision.self, namespace: namespace, name: "edge-2") != nil)
         try await propose("edge-3") { revision in
             var key = revision.key
             switch forgery {
@@ -227,14 +229,14 @@ struct SiteLinkTests {
             return try signer.sign(revision.signedBytes(as: key))
         }
         for _ in 0..<2 { #expect(try await refusal()?.message.contains("edge-3 is not signed") == true) }
-        #expect(try await site.find(ClusterRevision.self, namespace: "default", name: "edge-3") == nil)
-        #expect(try await site.find(ClusterUpdate.self, namespace: "default", name: "edge-3") == nil)
+        #expect(try await site.find(ClusterRevision.self, namespace: namespace, name: "edge-3") == nil)
+        #expect(try await site.find(ClusterUpdate.self, namespace: namespace, name: "edge-3") == nil)
     }
 
     @Test("An object of another kind in the place of a revision does not reach the site")
     mutating func impostor() async throws {
         try await propose("edge-2")
-        let key = ClusterRevision.key(namespace: "default", name: "edge-2")
+        let key = ClusterRevision.key(namespace: namespace, name: "edge-2")
         var impostor = try await centreClient.get(key)
         impostor.json["apiVersion"] = "v1"
         impostor.json["kind"] = "ConfigMap"
@@ -249,7 +251,7 @@ struct SiteLinkTests {
     @Test("The cluster's waits at the centre show what the site refuses, until it accepts it")
     mutating func showsRefusals() async throws {
         func waits() async throws -> [JSONValue] {
-            try await centreClient.get(EdgeCluster.key(namespace: "default", name: "edge")).json["status", "waits"]?
+            try await centreClient.get(EdgeCluster.key(namespace: namespace, name: "edge")).json["status", "waits"]?
                 .arrayValue ?? []
         }
         link.revisionKey = try Signer().verifier
@@ -266,13 +268,13 @@ struct SiteLinkTests {
 
     @Test("A centre that another one has replaced changes nothing at the site, and shows why")
     mutating func outdatedCentre() async throws {
-        let key = EdgeCluster.key(namespace: "default", name: "edge")
+        let key = EdgeCluster.key(namespace: namespace, name: "edge")
         var held = EdgeCluster(try await site.get(key))
         held.json["status", "epoch"] = 3
         _ = try await site.updateStatus(held, by: "test")
         try await propose("edge-2")
         for _ in 0..<2 { try await link.exchange(with: centre) }
-        #expect(try await site.find(ClusterUpdate.self, namespace: "default", name: "edge-2") == nil)
+        #expect(try await site.find(ClusterUpdate.self, namespace: namespace, name: "edge-2") == nil)
         let waits = try await centreClient.get(key).json["status", "waits"]?.arrayValue ?? []
         #expect(waits.map { $0["reason"] } == ["CentreOutdated"])
     }
@@ -280,29 +282,29 @@ struct SiteLinkTests {
     @Test("The centre learns the cluster's health even while the site refuses an update")
     mutating func reportsDespiteRefusals() async throws {
         try await propose("edge-2", distribution: "next")
-        let key = EdgeCluster.key(namespace: "default", name: "edge")
+        let key = EdgeCluster.key(namespace: namespace, name: "edge")
         var held = EdgeCluster(try await site.get(key))
         held.json["status", "health"] = ["level": "Red"]
         _ = try await site.updateStatus(held, by: "test")
         #expect(try await refusal()?.reason == .invalid)
         #expect(try await centreClient.get(key).json["status", "health", "level"] == "Red")
-        #expect(try await site.find(ClusterUpdate.self, namespace: "default", name: "edge-2") == nil)
+        #expect(try await site.find(ClusterUpdate.self, namespace: namespace, name: "edge-2") == nil)
     }
 
     @Test("The EdgeCluster at a site resists deletion, and is created again after a forced one")
     mutating func keepsCopy() async throws {
-        var head = Cluster(namespace: "default", name: "edge")
+        var head = Cluster(namespace: namespace, name: "edge")
         head.spec = ["paused": false]
         head.annotations["corbel.dev/revision"] = "edge-1"
         _ = try await site.create(head, by: "test")
         try await link.exchange(with: centre)
-        let key = EdgeCluster.key(namespace: "default", name: "edge")
+        let key = EdgeCluster.key(namespace: namespace, name: "edge")
         try await site.delete(key)
         var held = EdgeCluster(try await site.get(key))
         #expect(held.isDeleting)
         held.finalizers = []
         _ = try await site.update(held, by: "test")
-        #expect(try await site.find(EdgeCluster.self, namespace: "default", name: "edge") == nil)
+        #expect(try await site.find(EdgeCluster.self, namespace: namespace, name: "edge") == nil)
         try await link.exchange(with: centre)
         let made = EdgeCluster(try await site.get(key))
         #expect(made.isAtSite && made.epoch == 2 && !made.isDeleting)

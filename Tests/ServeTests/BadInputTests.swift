@@ -5,6 +5,7 @@ import Glibc
 import KubeClient
 import ResourceClient
 import ScriptedEffects
+import TestKubernetes
 import Testing
 
 /// Common mistakes, all sent to one server. `corbel` and kubectl name the place, and nothing is written.
@@ -73,7 +74,7 @@ struct BadInputTests {
                 }
                 guard let parts = mistake.kubectl else { continue }
                 let kubectl = Command(
-                    "kubectl", ["apply"] + file, workingDirectory: directory, timeout: .seconds(60))
+                    try Kubectl.path, ["apply"] + file, workingDirectory: directory, timeout: .seconds(60))
                 let result = Corbel.CommandOutput(try await SubprocessRunner().run(kubectl))
                 expect(result, parts, about: mistake.text)
             }

@@ -108,7 +108,7 @@ public enum ManagedFields {
     }
 
     private static let unownedMetadata =
-        (ServerFields.metadata + ["name", "namespace", "generateName", "managedFields"]).map(PathElement.field)
+        (ServerFields.metadata + ["name", "namespace", "managedFields"]).map(PathElement.field)
 
     /// Returns the object with these entries, without those that own nothing.
     static func setting(_ entries: [ManagedFieldsEntry], in object: Unstructured) -> Unstructured {

@@ -113,7 +113,7 @@ private struct ApplyOperation {
             ApplyConflict(owner: $0, fields: $0.fields.intersection(contested))
         }.filter { !$0.fields.isEmpty }
         guard force || conflicts.isEmpty else {
-            throw ApplyConflict.error(conflicts, definition, name: merged.name)
+            throw ApplyConflict.error(conflicts)
         }
         if let live, isUnchanged(merged, live) { return live }
         let others = otherEntries.map { entry in

@@ -11,7 +11,7 @@ extension MessageShape {
 
     private static let kinds: [String: MessageShape] = [
         "v1 Namespace": namespace, "v1 Secret": secret, "v1 ConfigMap": configMap, "v1 Event": event,
-        "coordination.k8s.io/v1 Lease": lease, "policy/v1 Eviction": eviction,
+        "coordination.k8s.io/v1 Lease": lease,
         "certificates.k8s.io/v1 CertificateSigningRequest": signingRequest, "autoscaling/v1 Scale": scale,
         "events.k8s.io/v1 Event": newerEvent, "v1 Service": service,
     ]
@@ -137,10 +137,6 @@ extension MessageShape {
         ),
         3: ("orphanDependents", .optionalBoolean), 4: ("propagationPolicy", .optionalString),
         5: ("dryRun", .list(.string)),
-    ])
-
-    private static let eviction = MessageShape([
-        1: ("metadata", .message(objectMeta)), 2: ("deleteOptions", .message(deleteOptions)),
     ])
 
     // MARK: Parts

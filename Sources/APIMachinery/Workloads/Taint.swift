@@ -40,9 +40,6 @@ public struct Taint: Sendable, Hashable {
         json["timeAdded"] = timeAdded.map { .string($0.rfc3339) }
         return json
     }
-
-    /// Whether the node lifecycle controller sets and removes the taint.
-    public var isConditionTaint: Bool { key == Self.notReady || key == Self.unreachable }
 }
 
 /// A permission for a pod to run on a tainted node, or to stay there for a while (core/v1 Toleration).

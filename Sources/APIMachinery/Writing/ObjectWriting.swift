@@ -136,9 +136,8 @@ public enum ObjectWriting {
     }
 
     /// Whether anything holds the object. A namespace has further finalizers in its spec, which hold it until it is
-    /// empty. A terminating pod is held until its kubelet reports that it has terminated.
+    /// empty.
     private static func isHeld(_ object: Unstructured) -> Bool {
-        if object.isDeleting, TerminationGrace.left(object) > 0 { return true }
         let isNamespace = object.groupKind == GroupKind(APIGroup.core, "Namespace")
         let contentFinalizers = isNamespace ? object.json["spec", "finalizers"]?.arrayValue ?? [] : []
         return !object.finalizers.isEmpty || !contentFinalizers.isEmpty
@@ -158,14 +157,10 @@ public enum ObjectWriting {
         if let policy = options.propagationPolicy {
             result.finalizers = PropagationPolicy.finalizers(old.finalizers, for: policy)
         }
-        let grace = TerminationGrace.seconds(old, options)
-        if old.isDeleting {
-            TerminationGrace.shorten(&result, to: grace)
-            return outcome(of: result)
-        }
-        guard grace > 0 || isHeld(result) else { return .remove(result) }
-        result.json["metadata", "deletionTimestamp"] = .string((now + .seconds(grace)).rfc3339)
-        result.json["metadata", "deletionGracePeriodSeconds"] = JSONValue(grace)
+        if old.isDeleting { return outcome(of: result) }
+        guard isHeld(result) else { return .remove(result) }
+        result.json["metadata", "deletionTimestamp"] = .string(now.rfc3339)
+        result.json["metadata", "deletionGracePeriodSeconds"] = 0
         if definition.hasGeneration { result.generation = old.generation + 1 }
         return .store(result)
     }

@@ -17,7 +17,7 @@ struct ConfigurationAdmission: AdmissionPlugin {
         object = withoutLineBreaks(object)
         let problems =
             entryProblems(of: object) + [encodingProblem(of: object), typeProblem(request)].compactMap { $0 }
-            + SecretTypeRules.problems(of: object)
+            + duplicateKeys(of: object) + SecretTypeRules.problems(of: object)
         guard problems.isEmpty else { throw StatusError.invalid(object.groupKind, object.name, problems) }
         if let old = request.old, old.json["immutable"]?.boolValue == true {
             // Earlier releases stored line breaks.
@@ -50,6 +50,12 @@ struct ConfigurationAdmission: AdmissionPlugin {
             problems.append(FieldError(.tooLong, "data", "may not be more than \(Self.sizeLimit) bytes"))
         }
         return problems
+    }
+
+    /// Returns up to a hundred keys that a ConfigMap has both as text and as binary data.
+    private func duplicateKeys(of object: Unstructured) -> [FieldError] {
+        let keys = (object.json["binaryData"]?.objectValue ?? [:]).map(\.key).filter { object.json["data", $0] != nil }
+        return keys.prefix(100).map { .invalid("data[\($0)]", .string($0), "duplicate of key present in binaryData") }
     }
 
     private static func isEntryKey(_ key: String) -> Bool {

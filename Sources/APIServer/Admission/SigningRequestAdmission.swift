@@ -33,7 +33,8 @@ struct SigningRequestAdmission: AdmissionPlugin {
         if request.subresource == "approval" { try await requireApprover(of: old, request) }
         object.status = merged(request.object.status, into: old, through: request.subresource)
         stamp(&object, over: old, now: request.now)
-        try check(object, Self.changeProblems(from: old, to: object))
+        let added = request.subresource == "approval" ? [] : Self.addedApprovals(in: request.object.status, over: old)
+        try check(object, added + Self.changeProblems(from: old, to: object))
         return Unstructured(object)
     }
 
@@ -86,6 +87,14 @@ struct SigningRequestAdmission: AdmissionPlugin {
             return approvals.firstIndex { $0["type"] == condition["type"] }.map { approvals.remove(at: $0) }
         }
         return approvals + said
+    }
+
+    /// Returns a problem for each Approved or Denied condition that a write through `/status` would add.
+    private static func addedApprovals(in status: JSONValue, over old: Kind) -> [FieldError] {
+        let types = Set(conditions(of: status).compactMap { $0["type"]?.stringValue })
+        return types.intersection(approvals).sorted().filter { old.condition($0) == nil }.map {
+            .forbidden("status.conditions", "a condition of type \"\($0)\" can only be added through /approval")
+        }
     }
 
     private static func isApproval(_ condition: JSONValue) -> Bool {

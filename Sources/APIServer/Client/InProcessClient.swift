@@ -61,10 +61,8 @@ struct InProcessClient: ResourceClient {
         _ = try await service.delete(target, options, context(WriteOptions(fieldManager: user.name), nil))
     }
 
-    func evict(_ pod: ObjectKey, _ options: DeleteOptions) async throws {
-        let target = try await target(pod, "create", part: "eviction")
-        try await service.evict(target, options, context(WriteOptions(fieldManager: user.name), nil))
-    }
+    /// This server has no pods.
+    func evict(_ pod: ObjectKey, _ options: DeleteOptions) async throws { throw APIServer.noSuchPath }
 
     // MARK: Requests
 

@@ -148,10 +148,6 @@ struct Discovery: Sendable {
             let version = GroupVersion("autoscaling", "v1")
             parts.append(Part(name: "scale", kind: "Scale", groupVersion: version, verbs: ["get", "patch", "update"]))
         }
-        if definition.groupKind == Pod.groupKind {
-            let version = GroupVersion("policy", "v1")
-            parts.append(Part(name: "eviction", kind: "Eviction", groupVersion: version, verbs: ["create"]))
-        }
         return parts
     }
 }

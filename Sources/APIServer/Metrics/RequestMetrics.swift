@@ -39,7 +39,7 @@ public final class RequestMetrics: Sendable {
         "get", "list", "watch", "create", "update", "patch", "delete", "deletecollection", "post", "put", "head",
         "options",
     ]
-    private static let subresources: Set<String> = ["", "status", "scale", "approval", "eviction", "finalize"]
+    private static let subresources: Set<String> = ["", "status", "scale", "approval", "finalize"]
 
     private let registry: ResourceRegistry
     private let state = Mutex(State())

@@ -29,7 +29,9 @@ extension ResourceService {
                 definition.groupResource, object.name,
                 "unable to create new content in namespace \(object.namespace) because it is being terminated")
             refusal.causes = [
-                .init(reason: "NamespaceTerminating", message: "namespace \(object.namespace) is being terminated")
+                .init(
+                    reason: "NamespaceTerminating", message: "namespace \(object.namespace) is being terminated",
+                    field: "metadata.namespace")
             ]
             throw refusal
         }

@@ -71,10 +71,20 @@ final class ResourceService: Sendable {
             switch try await putNew(tracked, definition, context) {
             case .stored(let stored, let entry): return result.with(stored, entry)
             case .mismatch where object.name.isEmpty: continue
-            case .mismatch: throw StatusError.alreadyExists(definition.groupResource, prepared.name)
+            case .mismatch: throw await alreadyExists(prepared, definition)
             }
         }
         throw StatusError(.alreadyExists, "no free name was found for generateName", retryAfter: .seconds(1))
+    }
+
+    /// Returns the error for a name that is taken. It says if the object of that name is being deleted.
+    private func alreadyExists(_ object: Unstructured, _ definition: ResourceDefinition) async -> StatusError {
+        let target = Target(definition: definition, namespace: object.namespace, name: object.name)
+        var error = target.alreadyExists
+        if let present = try? await get(target), present.isDeleting {
+            error.message = "object is being deleted: \(error.message)"
+        }
+        return error
     }
 
     // MARK: Changing

@@ -50,12 +50,9 @@ final class WatchHandler: Sendable {
     private func validate() throws {
         let hasInitialEvents = sendsInitialEvents != nil
         if hasInitialEvents, query.match != .notOlderThan {
-            throw StatusError(
-                .invalid, "sendInitialEvents requires setting resourceVersionMatch to NotOlderThan",
-                causes: [
-                    .init(
-                        reason: "FieldValueRequired", message: "must be NotOlderThan", field: "resourceVersionMatch")
-                ])
+            throw ListQuery.invalidMatch(
+                .forbidden(
+                    "resourceVersionMatch", "sendInitialEvents requires setting resourceVersionMatch to NotOlderThan"))
         }
         if !hasInitialEvents, query.match != nil {
             throw ListQuery.invalidMatch(

@@ -44,7 +44,7 @@ extension ResourceRegistry {
     public static let centre = ResourceRegistry(
         coreKinds + accessKinds + corbelKinds + clusterKinds + forGuidance, reviews: AccessReviews.definitions)
 
-    /// The kinds that Corbel reads and writes at a site. The demo's stand-in for kube-apiserver serves exactly these.
+    /// The kinds that Corbel reads and writes at a site.
     public static let site = ResourceRegistry(
         coreKinds + accessKinds + workloadKinds + (corbelKinds + clusterKinds).map(\.acrossReleases)
             + [CustomResourceDefinition.definition])

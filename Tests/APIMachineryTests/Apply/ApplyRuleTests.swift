@@ -24,7 +24,7 @@ struct ApplyRuleTests {
                 == [.init(reason: "FieldManagerConflict", message: "conflict with \"a\"", field: ".spec.color")])
     }
 
-    @Test("Conflicts with an updater name its API version and time")
+    @Test("Conflicts with an updater name its API version")
     func manyConflicts() throws {
         let live = ManagedFields.trackUpdate(
             from: nil, to: Widget.object(["spec": ["color": "red", "replicas": 1]]),
@@ -32,7 +32,7 @@ struct ApplyRuleTests {
         let error = failure { try Self.apply(Widget.object(["spec": ["color": "blue", "replicas": 2]]), to: live) }
         #expect(
             error?.message
-                == "Apply failed with 2 conflicts: conflicts with \"u\" using example.dev/v1 at \(moment(0)):\n"
+                == "Apply failed with 2 conflicts: conflicts with \"u\" using example.dev/v1:\n"
                 + "- .spec.color\n- .spec.replicas")
     }
 

@@ -160,7 +160,7 @@ struct ProtobufBodyTests {
         #expect(try decoded("v1", "Event", object) == expected)
     }
 
-    @Test("Delete options, alone and within an eviction")
+    @Test("Delete options")
     func deletion() throws {
         let options = Message().number(1, 0).message(2, Message().text(1, "u1")).text(4, "Foreground").text(5, "All")
         let expected: JSONValue = [
@@ -168,9 +168,6 @@ struct ProtobufBodyTests {
             "dryRun": ["All"],
         ]
         #expect(try decoded("v1", "DeleteOptions", options) == expected)
-        let eviction = Message().message(1, Message().text(1, "p")).message(2, options)
-        let whole: JSONValue = ["metadata": ["name": "p"], "deleteOptions": expected]
-        #expect(try decoded("policy/v1", "Eviction", eviction) == whole)
     }
 
     @Test("Unknown fields of any type are skipped")

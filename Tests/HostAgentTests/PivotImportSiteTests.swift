@@ -1,0 +1,67 @@
+import APIMachinery
+import CorbelAPI
+import Effects
+import KubeClient
+import Lifecycle
+import ScriptedEffects
+import TestKubernetes
+import Testing
+
+@testable import HostAgent
+@testable import Simulator
+
+@Suite("Import of a pivot into kube-apiserver", .timeLimit(.minutes(3)))
+struct PivotImportSiteTests {
+    private static let namespace = SimulatedWorld.namespace
+
+    /// Returns a cluster and its bundle as the reconcilers seal them, with the defaults that the centre's server adds.
+    private static func sealed() -> (cluster: EdgeCluster, bundle: PivotBundle) {
+        func withDefaults(_ object: Unstructured) -> Unstructured {
+            ResourceRegistry.centre[object.groupKind]?.applyDefaults(to: object) ?? object
+        }
+        var world = SimulatedWorld(seed: 1, configuration: .one)
+        while PivotStatus(of: world.clusterAtCentre(0)) == nil, world.step() {}
+        var cluster = world.clusterAtCentre(0)
+        let plain = PivotBundle(of: cluster, in: world.centre.snapshot)
+        let bundle = PivotBundle(moved: plain.moved.map(withDefaults), copied: plain.copied.map(withDefaults))
+        cluster.json["status", "pivot", "digest"] = .string(bundle.digest)
+        return (cluster, bundle)
+    }
+
+    /// Returns a host whose requests reach a real site, and a centre that has sealed `bundle`.
+    private func host(of cluster: EdgeCluster, sealing bundle: PivotBundle) async throws -> TestHost {
+        let site = try await TestControlPlane.site
+        var files = TestHost.registeredFiles
+        files[SiteAccess.administratorPath] = site.kubeconfig.json.encodedText
+        files["/var/lib/corbel/identity/registration.json"] =
+            #"{"namespace": "\#(Self.namespace)", "name": "host-1", "authority": "hosts"}"#
+        var edgeHost = EdgeHost(namespace: Self.namespace, name: TestHost.name)
+        edgeHost.resourceVersion = "1"
+        edgeHost.consumerCluster = cluster.name
+        let status = try #require(PivotStatus(of: cluster))
+        let sealed: JSONValue = ["cluster": cluster.json, "bundle": bundle.json(status)]
+        return try TestHost(files: files) { [edgeHost] call in
+            if call.url.hasPrefix(site.kubeconfig.server) { return try await site.sender.send(call, limit: 1 << 24) }
+            if call.url.contains("/pivot/") { return HTTPResponse(sealed) }
+            return HTTPResponse(call.url.contains("/edgeclusters/") ? cluster.json : edgeHost.json)
+        }
+    }
+
+    @Test("The server stores every object unchanged, so the host reports the digest that the centre has sealed")
+    func imports() async throws {
+        let (cluster, bundle) = Self.sealed()
+        #expect(bundle.moved.contains { $0.groupKind == HostMachine.groupKind })
+        let host = try await host(of: cluster, sealing: bundle)
+        let (centre, log) = (host.centre, RecordedLog())
+        let machine = MachineLink(
+            hostName: TestHost.name, address: TestHost.address, namespace: Self.namespace, planes: { [] },
+            time: host.time, logger: host.logger)
+        let importer = PivotImporter(
+            registration: try await centre.register(), configuration: host.configuration, effects: host.effects,
+            centre: centre, machine: machine, access: host.site, logger: log.logger)
+        try await runTogether([importer.run, { [time = host.time] in await time.waitForSleeper() }])
+        let report = try #require(
+            host.sender.calls.first { $0.method == "POST" && $0.url.contains("/pivot/") }, "\(log.messages)")
+        #expect(try JSONValue(parsing: report.body)["importedDigest"]?.stringValue == bundle.digest)
+    }
+}

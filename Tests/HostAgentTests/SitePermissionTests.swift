@@ -1,0 +1,69 @@
+import APIMachinery
+import CorbelAPI
+import KubeClient
+import ResourceClient
+import ScriptedEffects
+import TestKubernetes
+import Testing
+
+@testable import HostAgent
+@testable import Lifecycle
+
+@Suite("Permissions at a site, as kube-apiserver enforces them", .timeLimit(.minutes(3)))
+struct SitePermissionTests {
+    private let controlPlane: TestControlPlane
+    private let namespace: String
+
+    init() async throws {
+        controlPlane = try await TestControlPlane.site
+        namespace = try await controlPlane.createNamespace()
+    }
+
+    /// The server authorizes a request before it looks for the object.
+    private func isAllowed(_ request: () async throws -> some Sendable) async throws -> Bool {
+        do {
+            _ = try await request()
+            return true
+        } catch let error as StatusError where [.forbidden, .notFound].contains(error.reason) {
+            return error.reason == .notFound
+        }
+    }
+
+    @Test("Viewers read nodes, workloads and Corbel's kinds, but no Secrets, and write nothing")
+    func viewers() async throws {
+        try await SiteRoles.write(to: try controlPlane.client())
+        let viewer = try controlPlane.client(as: "vera", groups: ["corbel:viewers"])
+        for kind in [Node.groupKind, Pod.groupKind, EdgeCluster.groupKind, Machine.groupKind, HostMachine.groupKind] {
+            // Roles are aggregated, and take effect, shortly after they are written.
+            try await until { try await isAllowed { try await viewer.list(kind, ListOptions()) } }
+        }
+        #expect(try await !isAllowed { try await viewer.list(Secret.self, namespace: namespace) })
+        #expect(try await !isAllowed { try await viewer.delete(EdgeCluster.key(namespace: namespace, name: "edge")) })
+        let other = try controlPlane.client(as: "eve", groups: ["corbel:hosts"])
+        #expect(try await !isAllowed { try await other.list(Node.self) })
+    }
+
+    @Test("A host writes only the status of its own machine, and reads only its own Secret")
+    func hosts() async throws {
+        var machine = Machine(namespace: namespace, name: "own")
+        machine.uid = "machine-uid"
+        machine.clusterName = "edge"
+        machine.annotations[Annotation.host] = "edge-1"
+        let (access, admin) = (HostAccess(machine), try controlPlane.client())
+        _ = try await admin.create(access.role, by: "test")
+        _ = try await admin.create(access.binding, by: "test")
+        let host = try controlPlane.client(as: EdgeHost.userName(namespace: namespace, name: "edge-1"))
+        try await until { try await isAllowed { try await host.list(HostMachine.self, namespace: namespace) } }
+        for name in ["own", "other"] {
+            let secret = Secret.key(namespace: namespace, name: ObjectName.bootstrapSecret(name))
+            let readsSecret = try await isAllowed { try await host.get(secret) }
+            let key = HostMachine.key(namespace: namespace, name: name)
+            let options = WriteOptions(fieldManager: "test")
+            let writesStatus = try await isAllowed {
+                try await host.patch(key, .merge, [:], subresource: .status, options)
+            }
+            let writesSpec = try await isAllowed { try await host.patch(key, .merge, [:], subresource: nil, options) }
+            #expect([readsSecret, writesStatus, writesSpec] == [name == "own", name == "own", false])
+        }
+    }
+}
