@@ -175,6 +175,19 @@ struct RolloutCommandTests {
         }
     }
 
+    @Test("A resumed update is shown as resuming until its site reports again", arguments: ["Halted", "Paused"])
+    func resuming(phase: String) async throws {
+        try await withUpdate(Samples.update()) { centre, update in
+            _ = try await centre.corbel("rollout", "pause", "site", "--no-wait")
+            let wait: JSONValue = ["reason": .string(phase), "message": "it has stopped"]
+            try await report(["phase": .string(phase), "attempt": 1, "waits": [wait]], on: update, centre)
+            let before = try await centre.corbel("rollout", "status", "site", "--no-wait")
+            #expect(before.results.contains(" of site: \(phase)\n"), "\(before)")
+            let resumed = try await centre.corbel("rollout", "resume", "site", "--no-wait")
+            #expect(resumed.results.contains(" of site: Resuming\n"), "\(resumed)")
+        }
+    }
+
     @Test("A decision about an update of an unreachable site comes with the remark that it takes effect later")
     func silentSite() async throws {
         try await withUpdate(Samples.update()) { centre, _ in

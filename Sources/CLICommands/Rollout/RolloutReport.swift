@@ -37,7 +37,7 @@ struct RolloutReport: Sendable {
 
     var text: String {
         let header = """
-            Update \(update.name) of \(update.clusterName): \(update.standing)
+            Update \(update.name) of \(update.clusterName): \(update.displayedPhase)
             \(update.fromRevision) -> \(update.toRevision), impact \(update.plannedImpact.rawValue)
 
             """

@@ -5,8 +5,16 @@ import Revisions
 extension ClusterUpdate {
     /// A sentence with the phase and the number of updated hosts.
     public var sentence: String {
-        let state = "\(standing); \(updatedHosts) of \(totalHosts) hosts are done"
+        let state = "\(displayedPhase); \(updatedHosts) of \(totalHosts) hosts are done"
         return "the update \(name) of \(clusterName) is \(state)"
+    }
+
+    /// The phase as users see it: `Resuming` from `corbel rollout resume` until the site reports on the update again.
+    public var displayedPhase: String { (awaitsRetry || awaitsResumption) && !isAborted ? "Resuming" : standing }
+
+    /// Whether a user has resumed a paused update, and its site still reports the pause.
+    private var awaitsResumption: Bool {
+        phase == .paused && !isPaused && WaitReason.all(of: self).contains { $0.reason == "Paused" }
     }
 
     /// The number of hosts that have finished the update.

@@ -35,7 +35,7 @@ public struct RolloutJudgement: Sendable {
             .map { "\($0.name) \($0.phase)" }
         let hosts = underWay.isEmpty ? "" : "; " + underWay.joined(separator: ", ")
         let wait = UpdateWaits(update: update).all.first.map { "; waiting: \($0.message)" } ?? ""
-        return "\(update.name): \(update.standing), \(done) hosts done\(hosts)\(wait)"
+        return "\(update.name): \(update.displayedPhase), \(done) hosts done\(hosts)\(wait)"
     }
 
     private var haltMessage: String { update.condition("Halted")?.message ?? "the rollout has halted" }
