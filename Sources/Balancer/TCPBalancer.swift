@@ -15,7 +15,7 @@ public struct TCPBalancer: ConnectionBalancer {
         /// The time for which a failed backend is tried last.
         public var penalty = Duration.seconds(10)
         /// The interval at which the list of backends is refreshed, in addition to every new connection.
-        public var refreshInterval = Duration.seconds(5)
+        public var refreshInterval = Duration.milliseconds(500)
 
         public init() {}
     }
@@ -29,12 +29,13 @@ public struct TCPBalancer: ConnectionBalancer {
     }
 
     public func forward(
-        from listener: SocketEndpoint, to backends: @escaping @Sendable () async -> [SocketEndpoint],
+        from listener: SocketEndpoint, isVirtual: Bool = false,
+        to backends: @escaping @Sendable () async -> [SocketEndpoint],
         onListening: @escaping @Sendable (Int) async -> Void
     ) async throws {
         let table = ConnectionTable(limit: limits.connections)
         let connector = BackendConnector(table: table, time: time, limits: limits, backends: backends)
-        let server = try await listen(at: listener, table)
+        let server = try await listen(at: listener, isVirtual: isVirtual, table)
         try await server.executeThenClose { clients in
             await onListening(server.channel.localAddress?.port ?? listener.port)
             try await withTaskCancellationHandler {
@@ -79,12 +80,17 @@ public struct TCPBalancer: ConnectionBalancer {
     }
 
     private func listen(
-        at endpoint: SocketEndpoint, _ table: ConnectionTable
+        at endpoint: SocketEndpoint, isVirtual: Bool, _ table: ConnectionTable
     ) async throws -> NIOAsyncChannel<any Channel, Never> {
+        let reusePort = ChannelOptions.Types.SocketOption(level: .socket, name: .init(rawValue: SO_REUSEPORT))
+        // Linux applies this option to IPv6 sockets too.
+        let freeBind = ChannelOptions.Types.SocketOption(level: .ip, name: .init(rawValue: IP_FREEBIND))
         do {
             return try await ServerBootstrap(group: .singletonMultiThreadedEventLoopGroup)
                 .serverChannelOption(.backlog, value: 256)
                 .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+                .serverChannelOption(reusePort, value: isVirtual ? 1 : 0)
+                .serverChannelOption(freeBind, value: isVirtual ? 1 : 0)
                 .childChannelOption(.allowRemoteHalfClosure, value: true)
                 .bind(host: endpoint.host, port: endpoint.port) { client in
                     guard table.admit(client) else {

@@ -8,6 +8,7 @@ public import CorbelAPI
 ///
 ///     state       event                          next        action
 ///     waiting     tick, attempt due              reading     read
+///     waiting     vacated                        reading     read
 ///     reading     lease held by another, alive   waiting     -
 ///     reading     lease free, own or expired     writing     write (create or update with its resourceVersion)
 ///     writing     written                        leading     startLeading with the lease's transitions, once
@@ -17,7 +18,9 @@ public import CorbelAPI
 ///     renewing    refused or failed              renewing    read, after the retry period
 ///     any leading renew deadline has passed      waiting     stopLeading
 ///     any leading release                        releasing   stopLeading, read
+///     writing     release                        releasing   read
 ///     releasing   lease still held               stopped     write an empty holder
+///     stopped     that write conflicts           releasing   read, at most three times
 public struct LeaderElection: Sendable {
     public struct Configuration: Sendable, Hashable {
         public var identity: String
@@ -55,6 +58,8 @@ public struct LeaderElection: Sendable {
         case written(Lease)
         /// The last `read` or `write` failed, or was never answered.
         case failed(StatusError)
+        /// A watch has shown that the holder has released the lease, so the next attempt is due at once.
+        case vacated
         /// The process is about to exit and releases the lease, so that another candidate can take it immediately.
         case release
     }
@@ -81,6 +86,7 @@ public struct LeaderElection: Sendable {
     private var nextAttempt = Timestamp(microseconds: .min)
     private var lastRenewal = Timestamp(microseconds: 0)
     private var hasEnded = false
+    private var releaseRetries = 3
     /// Whether the observed lease may be written without reading it first.
     private var isObservationFresh = false
     public private(set) var isLeading = false
@@ -106,6 +112,9 @@ public struct LeaderElection: Sendable {
         var actions = stepDownIfOverdue(now: now)
         switch event {
         case .tick: actions += attempt(now: now, wallClock: wallClock, random: random)
+        case .vacated:
+            nextAttempt = now
+            actions += attempt(now: now, wallClock: wallClock, random: random)
         case .read(let lease): actions += take(read: lease, now: now, wallClock: wallClock)
         case .written(let lease): actions += take(written: lease, now: now)
         case .failed: takeFailure()
@@ -188,11 +197,17 @@ public struct LeaderElection: Sendable {
 
     private mutating func release() -> [Action] {
         hasEnded = true
-        // A renewal that was interrupted may have changed the lease, so it is read first.
-        return isLeading ? stop("the process is stopping") + [.read(configuration.lease)] : []
+        // A write that was interrupted may have renewed or acquired the lease, so it is read first.
+        if isLeading { return stop("the process is stopping") + [.read(configuration.lease)] }
+        return request == .writing ? [.read(configuration.lease)] : []
     }
 
-    private func giveBack(after event: Event, wallClock: Timestamp) -> [Action] {
+    private mutating func giveBack(after event: Event, wallClock: Timestamp) -> [Action] {
+        // The server may carry out the interrupted write only after the read.
+        if case .failed(let error) = event, error.reason == .conflict, releaseRetries > 0 {
+            releaseRetries -= 1
+            return [.read(configuration.lease)]
+        }
         guard case .read(var lease?) = event, lease.holder == configuration.identity else { return [] }
         lease.holder = ""
         lease.duration = .seconds(1)

@@ -32,7 +32,8 @@ public struct LeaderElector: Sendable {
     /// the work of the last one has ended.
     ///
     /// Once the work has ended, the lease is released at once. After a cancellation or an error, the lease expires
-    /// instead, because a cancelled task can no longer write.
+    /// instead, because a cancelled task can no longer write. The other candidates watch the lease, and acquire a
+    /// released one without waiting for their next attempt.
     public func run(
         until ending: Signal? = nil, _ lead: @escaping @Sendable (_ transitions: Int) async throws -> Void
     ) async throws {
@@ -66,8 +67,9 @@ public struct LeaderElector: Sendable {
         try await withThrowingDiscardingTaskGroup { group in
             // An error of a child cancels the group's children, but not this loop.
             while !Task.isCancelled, term?.isOver != true {
+                var last = LeaderElection.Event.tick
                 while let event = pending.first {
-                    pending.removeFirst()
+                    last = pending.removeFirst()
                     for action in handle(event, as: candidate) {
                         switch action {
                         case .startLeading(let transitions):
@@ -86,10 +88,37 @@ public struct LeaderElector: Sendable {
                     }
                 }
                 let wake = candidate.election.withLock(\.nextWake).map { $0 - time.moment } ?? .seconds(1)
-                try await time.sleep(for: max(.zero, wake))
-                pending.append(.tick)
+                pending.append(try await pause(for: max(.zero, wake), after: last))
             }
         }
+    }
+
+    /// Waits for the next attempt. If the last attempt ended with reading the lease, another process holds it, and
+    /// its release ends the wait early.
+    private func pause(for duration: Duration, after last: LeaderElection.Event) async throws -> LeaderElection.Event {
+        let tick: @Sendable () async throws -> LeaderElection.Event = {
+            try await time.sleep(for: duration)
+            return .tick
+        }
+        guard case .read(let lease?) = last else { return try await tick() }
+        let release: @Sendable () async throws -> LeaderElection.Event = {
+            // Without a watch, the next attempt finds the released lease.
+            if (try? await watchForRelease(of: lease)) == true { return .vacated }
+            await Signal().wait()
+            throw CancellationError()
+        }
+        return try await firstResult(of: [tick, release])
+    }
+
+    /// Returns `true` once the lease has been released, and `false` if the watch ends before.
+    private func watchForRelease(of lease: Lease) async throws -> Bool {
+        var options = ListOptions(namespace: lease.namespace)
+        options.fieldSelector = "metadata.name=\(lease.name)"
+        options.resourceVersion = lease.resourceVersion
+        for try await event in try await client.watch(Lease.groupKind, options) {
+            if case .modified(let changed) = event, Lease(changed).holder.isEmpty { return true }
+        }
+        return false
     }
 
     /// Returns the response to a request, or a failure as soon as a response would be of no use: a leader that kept

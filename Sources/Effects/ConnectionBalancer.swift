@@ -10,13 +10,16 @@ public protocol ConnectionBalancer: Sendable {
     ///
     /// - Parameters:
     ///   - listener: The address to listen on; port 0 takes a free port.
+    ///   - isVirtual: Whether the address is a virtual IP. This machine need not have it yet (`IP_FREEBIND`), and a
+    ///     server may listen on the same port of all addresses if it sets `SO_REUSEPORT` and runs as the same user.
+    ///     Connections to the virtual IP then still come here.
     ///   - backends: Returns the servers in order of preference. Called for each connection and at regular intervals.
     ///   - onListening: Called with the port once clients can connect.
     /// - Throws: `busy` if the port is in use, `permission` if the process may not take it, `invalid` if the address
     ///   is malformed or not this machine's, `ioError` if the listener breaks later, and `CancellationError` at the
     ///   end.
     func forward(
-        from listener: SocketEndpoint, to backends: @escaping @Sendable () async -> [SocketEndpoint],
+        from listener: SocketEndpoint, isVirtual: Bool, to backends: @escaping @Sendable () async -> [SocketEndpoint],
         onListening: @escaping @Sendable (Int) async -> Void
     ) async throws
 

@@ -84,6 +84,9 @@ public struct SenderIdentity: Sendable, Hashable {
     /// Where to connect for the host names in URLs, if they are not to be looked up: addresses, or other names. The
     /// server still has to prove the name in the URL.
     public var hosts: [String: String]
+    /// Whether a failed connection attempt is repeated. The pause between attempts grows to a minute, and later
+    /// requests wait for it too, so a health check would notice late that a server is back.
+    public var retriesConnections = true
 
     public init(
         authorities: [UInt8] = [], certificate: [UInt8] = [], privateKey: [UInt8] = [], proxy: SocketEndpoint? = nil,

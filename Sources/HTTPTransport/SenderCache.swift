@@ -17,7 +17,7 @@ public final class SenderCache: Sendable {
     public func sender(for identity: SenderIdentity) throws -> TLSHTTPSender {
         try senders.withLock { senders in
             if let known = senders.first(where: { $0.identity == identity }) { return known.sender }
-            let sender = try TLSHTTPSender(identity)
+            let sender = try TLSHTTPSender(identity, isPatient: identity.retriesConnections)
             senders = Array(([(identity, sender)] + senders).prefix(Self.limit))
             return sender
         }

@@ -1,5 +1,5 @@
 import CorbelAPI
-import Effects
+public import Effects
 import HostPlan
 public import Logging
 import ResourceClient
@@ -18,8 +18,26 @@ public struct Agent: Sendable {
         self.logger = logger
     }
 
-    /// Runs until it is cancelled or the machine goes down.
-    public func run() async throws {
+    /// Runs until it is cancelled, the machine goes down, or `ending` is sent. In the last case, a host that leads its
+    /// site hands over first, which takes up to five seconds.
+    public func run(until ending: Signal = Signal()) async throws {
+        let isStarted = Signal()
+        try await runTogether([
+            {
+                let (services, facts) = try await start()
+                isStarted.send()
+                try await services.run(from: facts, until: ending)
+            },
+            {
+                await ending.wait()
+                // Once the services run, they end by themselves.
+                if isStarted.isSent { await Signal().wait() }
+            },
+        ])
+    }
+
+    /// Reads the state of the host and registers it, which may wait for the centre indefinitely.
+    private func start() async throws -> (AgentServices, HostFacts) {
         let record = HostRecordFiles(directory: configuration.dataDirectory, files: effects.files)
         try await record.prepare()
         let facts = try await HostFactsReader(effects: effects, record: record, address: configuration.address).facts()
@@ -28,15 +46,15 @@ public struct Agent: Sendable {
         let centre = CentreLink(configuration, effects: effects, logger: logger)
         let registration = try await centre.register()
         logger.notice("registered as \(registration.namespace)/\(registration.name)")
-        try await AgentServices(
+        let services = AgentServices(
             configuration: configuration, effects: effects, record: record, centre: centre, registration: registration,
-            logger: logger
-        ).run(from: facts)
+            logger: logger)
+        return (services, facts)
     }
 
-    /// Releases the site's endpoint address, so that another host can take it. Call it after ``run()`` was cancelled,
-    /// from a task that is not cancelled itself.
-    public func handOver() async {
+    /// Releases the site's endpoint address, if the host still has it. Call it after ``run(until:)`` has ended, from a
+    /// task that is not cancelled.
+    public func releaseEndpoint() async {
         let address = HeldAddress(ownAddress: configuration.address, effects: effects, logger: logger)
         if let failure = await address.release() { logger.warning("cannot release the site's endpoint: \(failure)") }
     }
@@ -53,18 +71,24 @@ private struct AgentServices: Sendable {
     let directory: SiteDirectory
     let access: SiteAccess
     let link: MachineLink
+    let handover: SiteHandover
 
     init(
         configuration: AgentConfiguration, effects: HostEffects, record: HostRecordFiles, centre: CentreLink,
         registration: HostRegistrationRecord, logger: Logger
     ) {
         self.configuration = configuration
-        self.effects = effects
         self.record = record
         self.centre = centre
         self.registration = registration
         self.logger = logger
         let directory = SiteDirectory(configuration, files: effects.files)
+        let handover = SiteHandover(
+            hostName: configuration.name, leadership: SiteLeadership(), directory: directory, time: effects.realTime)
+        self.handover = handover
+        var wrapped = effects
+        wrapped.power = HandoverPower(machine: effects.power, handover: handover)
+        self.effects = wrapped
         let access = SiteAccess(
             effects: effects, directory: directory, centre: centre,
             balancer: SocketEndpoint(host: "127.0.0.1", port: configuration.balancerPort))
@@ -75,27 +99,50 @@ private struct AgentServices: Sendable {
             planes: { await Planes(access: access, centre: centre).inOrder() }, time: effects.time, logger: logger)
     }
 
-    /// Runs until it is cancelled or the machine goes down.
-    func run(from facts: HostFacts) async throws {
+    /// Runs until it is cancelled, the machine goes down, or `ending` is sent and the host has handed over.
+    func run(from facts: HostFacts, until ending: Signal) async throws {
+        let prober = APIServerProber(access: access, time: effects.realTime)
+        let leader = SiteLeader(
+            registration: registration, effects: effects, centre: centre, access: access,
+            leadership: handover.leadership,
+            holder: EndpointHolder(
+                namespace: registration.namespace, ownAddress: configuration.address, effects: effects,
+                directory: directory, leadership: handover.leadership, logger: logger),
+            logger: logger)
+        try await runTogether([
+            { try await keep("the balancer", balance) },
+            { try await keep("the probes of the API servers", prober.run) },
+            { try await keep("the site leader", leader.run) },
+            {
+                // The handover needs the parts above. The others stop at once: systemd ends the programs that they
+                // run, which must not count as failures.
+                try await runTogether([{ try await manageHost(from: facts) }, ending.wait])
+                if ending.isSent { await Signal().wait() }
+            },
+            {
+                await ending.wait()
+                try Task.checkCancellation()
+                try await handover.shutDown {}
+            },
+        ])
+    }
+
+    /// Carries out tasks, reports, and answers users, until it is cancelled.
+    private func manageHost(from facts: HostFacts) async throws {
         let (events, continuation) = AsyncStream<HostEvent>.makeStream()
         let send: @Sendable (HostEvent) -> Void = { continuation.yield($0) }
         // One for all, since it makes tasks and the hourly stages take turns.
         let executor = self.executor
         let driver = HostDriver(
-            effects: effects, executor: executor, facts: facts, report: { [link] in await link.take($0) },
-            deliver: { [link] in await link.deliverIfPossible() }, logger: logger)
+            effects: effects, executor: executor, handover: handover, facts: facts,
+            report: { [link] in await link.take($0) }, deliver: { [link] in await link.deliverIfPossible() },
+            logger: logger)
         let finder = SiteFinder(
             registration: registration, effects: effects, centre: centre, directory: directory, access: access,
             logger: logger)
         let importer = PivotImporter(
             registration: registration, configuration: configuration, effects: effects, centre: centre, machine: link,
             access: access, logger: logger)
-        let leader = SiteLeader(
-            registration: registration, effects: effects, centre: centre, access: access,
-            holder: EndpointHolder(
-                namespace: registration.namespace, ownAddress: configuration.address, effects: effects,
-                directory: directory, logger: logger),
-            logger: logger)
         let introduction = HostIntroduction(
             registration: registration, facts: facts, effects: effects, record: record, centre: centre)
         let requests = HostRequests(
@@ -105,10 +152,8 @@ private struct AgentServices: Sendable {
             namespace: registration.namespace, effects: effects, centre: centre, access: access, logger: logger)
         let connect: @Sendable () async throws -> Void = { try await keep("users' connections", connections.run) }
         try await runTogether([
-            { try await keep("the balancer", balance) },
             { try await keep("the site finder", finder.run) },
             { try await keep("the pivot importer", importer.run) },
-            { try await keep("the site leader", leader.run) },
             {
                 try await ImageImport(effects: effects, logger: logger).waitUntilDone()
                 try await driver.run(events, send: send)
@@ -177,10 +222,10 @@ private struct AgentServices: Sendable {
             site: access, logger: logger)
     }
 
-    /// Forwards this host's connections to its site to an API server that is up.
+    /// Forwards this host's connections to its site to an API server that is ready.
     private func balance() async throws {
         try await effects.balancer.forward(
-            from: access.balancer, to: { [directory] in await directory.servers() },
+            from: access.balancer, isVirtual: false, to: { [directory] in await directory.backends() },
             onListening: { [logger] port in logger.info("the balancer is listening on port \(port)") })
     }
 

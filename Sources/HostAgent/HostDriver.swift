@@ -9,6 +9,7 @@ import Logging
 struct HostDriver: Sendable {
     let effects: HostEffects
     let executor: ActionExecutor
+    let handover: SiteHandover
     let facts: HostFacts
     /// Accepts the newest report and returns at once. Reports are level-based, and are delivered when a plane can be
     /// reached.
@@ -78,8 +79,12 @@ struct HostDriver: Sendable {
                     mustDeliver = false
                     await deliver()
                 }
-                let result = try await executor.perform(action.operation, isLeavingCluster: isLeavingCluster) {
-                    send(.progressed(action.id, percent: $0))
+                let result = try await HostFailure.mapping {
+                    try await handover.perform(action.operation) {
+                        try await executor.perform(action.operation, isLeavingCluster: isLeavingCluster) {
+                            send(.progressed(action.id, percent: $0))
+                        }
+                    }
                 }
                 // Report before the plan learns of the result, since the plan's next report is newer.
                 if case .report(let report)? = rest.first?.operation {

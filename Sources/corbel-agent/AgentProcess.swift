@@ -89,8 +89,15 @@ struct AgentProcess {
         try await LinuxFiles().makeDirectory(agent.dataDirectory, mode: 0o700)
         try await FileLock(directory: agent.dataDirectory).hold {
             let agent = Agent(agent, effects: Self.effects(on: host), logger: logger)
-            try await SignalCancellation.run { try await runTogether([agent.run, releaseUnusedCode]) }
-            await agent.handOver()
+            let ending = Signal()
+            try await SignalCancellation.run {
+                try await GracefulShutdown.run {
+                    try await runTogether([{ try await agent.run(until: ending) }, releaseUnusedCode])
+                } end: {
+                    ending.send()
+                }
+            }
+            await agent.releaseEndpoint()
         }
     }
 

@@ -31,15 +31,20 @@ enum Loopback {
     }
 
     /// Runs a server while `body` runs.
+    ///
+    /// - Parameter sharesPort: Whether it listens as `kube-apiserver --permit-port-sharing` does: on all addresses,
+    ///   with `SO_REUSEPORT`.
     static func serve(
-        port: Int = 0, _ handle: @escaping @Sendable (Socket) async throws -> Void,
+        port: Int = 0, sharesPort: Bool = false, _ handle: @escaping @Sendable (Socket) async throws -> Void,
         during body: (SocketEndpoint) async throws -> Void
     ) async throws {
+        let reusePort = ChannelOptions.Types.SocketOption(level: .socket, name: .init(rawValue: SO_REUSEPORT))
         let server = try await ServerBootstrap(group: .singletonMultiThreadedEventLoopGroup)
+            .serverChannelOption(reusePort, value: sharesPort ? 1 : 0)
             .serverChannelOption(.backlog, value: 1024)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .childChannelOption(.allowRemoteHalfClosure, value: true)
-            .bind(host: "127.0.0.1", port: port, childChannelInitializer: accepted)
+            .bind(host: sharesPort ? "0.0.0.0" : "127.0.0.1", port: port, childChannelInitializer: accepted)
         let endpoint = SocketEndpoint(host: "127.0.0.1", port: server.channel.localAddress?.port ?? 0)
         try await server.executeThenClose { sockets in
             try await withThrowingTaskGroup(of: Void.self) { group in
@@ -62,10 +67,10 @@ enum Loopback {
 
     /// Runs a server that sends its name, and then echoes its input until that ends.
     static func serve(
-        _ name: String, port: Int = 0, during body: (SocketEndpoint) async throws -> Void
+        _ name: String, port: Int = 0, sharesPort: Bool = false, during body: (SocketEndpoint) async throws -> Void
     ) async throws {
         try await serve(
-            port: port,
+            port: port, sharesPort: sharesPort,
             { socket in
                 try await socket.executeThenClose { inbound, outbound in
                     try await outbound.write(ByteBuffer(string: name))

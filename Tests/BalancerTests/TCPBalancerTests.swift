@@ -14,22 +14,23 @@ struct TCPBalancerTests {
 
     /// Runs a balancer while `body` runs, and returns when it has ended.
     private func balance(
-        _ backends: @escaping @Sendable () -> [SocketEndpoint], port: Int = 0,
+        _ backends: @escaping @Sendable () -> [SocketEndpoint], port: Int = 0, virtualIP: String? = nil,
         limits: TCPBalancer.Limits = TCPBalancer.Limits(), during body: (SocketEndpoint) async throws -> Void
     ) async throws {
         let balancer = TCPBalancer(time: time, limits: limits)
+        let host = virtualIP ?? "127.0.0.1"
         let (ports, continuation) = AsyncStream<Int>.makeStream()
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask {
                 defer { continuation.finish() }
                 do {
                     try await balancer.forward(
-                        from: SocketEndpoint(host: "127.0.0.1", port: port), to: { backends() },
+                        from: SocketEndpoint(host: host, port: port), isVirtual: virtualIP != nil, to: { backends() },
                         onListening: { continuation.yield($0) })
                 } catch is CancellationError {}
             }
             for await port in ports {
-                try await body(SocketEndpoint(host: "127.0.0.1", port: port))
+                try await body(SocketEndpoint(host: host, port: port))
                 break
             }
             group.cancelAll()
@@ -284,6 +285,42 @@ struct TCPBalancerTests {
             }
             // Clients that came too late were refused.
             for attempt in attempts { try? await attempt.get().close() }
+        }
+    }
+
+    @Test("A virtual IP is served beside a server that shares the port on all addresses, which can also restart")
+    func sharedPort() async throws {
+        try await Loopback.serve("B") { b in
+            try await Loopback.withUnusedEndpoint { own in
+                func expectBoth(_ virtual: SocketEndpoint) async throws {
+                    // The kernel spreads connections among listeners that are equally specific.
+                    for _ in 0..<20 { try await expect("B", at: virtual) }
+                    try await expect("A", at: own)
+                }
+                try await Loopback.serve("A", port: own.port, sharesPort: true) { _ in
+                    try await balance({ [b] }, port: own.port, virtualIP: "127.0.0.9") { try await expectBoth($0) }
+                }
+                try await balance({ [b] }, port: own.port, virtualIP: "127.0.0.9") { virtual in
+                    try await Loopback.serve("A", port: own.port, sharesPort: true) { _ in
+                        try await expectBoth(virtual)
+                    }
+                }
+            }
+        }
+    }
+
+    @Test("A balancer listens on a virtual IP before the machine has it")
+    func absentVirtualIP() async throws {
+        try await balance({ [] }, virtualIP: "192.0.2.1", during: { #expect($0.port > 0) })
+    }
+
+    @Test("Nothing else can listen on an address that is no virtual IP")
+    func exclusive() async throws {
+        let none: @Sendable () -> [SocketEndpoint] = { [] }
+        try await balance(none) { balancer in
+            await #expect(throws: IOError.self) {
+                try await Loopback.serve("A", port: balancer.port, sharesPort: true) { _ in }
+            }
         }
     }
 

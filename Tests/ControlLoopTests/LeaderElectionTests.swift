@@ -179,6 +179,29 @@ private struct LeaseServer {
         #expect(step(&b, &server, at: 4) == [.startLeading(transitions: 1)])
     }
 
+    @Test("A release is repeated if an interrupted renewal changes the lease after it was read")
+    func releasesAfterConflict() {
+        var server = LeaseServer()
+        var a = candidate("a")
+        _ = step(&a, &server, at: 0)
+        let renewals = a.handle(.tick, now: second(3), wallClock: second(3), random: 0)
+        _ = a.handle(.release, now: second(3), wallClock: second(3), random: 0)
+        let stale = server.lease
+        for renewal in renewals { _ = server.answer(renewal) }
+        _ = step(&a, &server, at: 3, event: .read(stale))
+        #expect(server.lease?.holder == "")
+    }
+
+    @Test("A candidate that exits while it acquires the lease releases it")
+    func releasesDuringAcquisition() {
+        var server = LeaseServer()
+        var a = candidate("a")
+        _ = a.handle(.tick, now: second(0), wallClock: second(0), random: 0)
+        for write in a.handle(.read(nil), now: second(0), wallClock: second(0), random: 0) { _ = server.answer(write) }
+        #expect(step(&a, &server, at: 0, event: .release) == [])
+        #expect(server.lease?.holder == "")
+    }
+
     @Test("A leader that exits leaves a lease alone that another process holds by now")
     func releasesNothing() {
         var server = LeaseServer()

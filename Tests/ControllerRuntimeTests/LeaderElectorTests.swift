@@ -112,6 +112,22 @@ struct LeaderElectorTests {
         }
     }
 
+    @Test("A candidate acquires a released lease without any time passing")
+    func watches() async throws {
+        let client = try await FaultyClient(time: time.pauses)
+        let ending = Signal()
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            let (one, two) = (elector(client), elector(client, as: "two"))
+            group.addTask { try await one.run(until: ending) { await lead($0) } }
+            try await ScriptedEffects.until { history.recorded == ["begins 0"] }
+            group.addTask { try await two.run { await lead($0) } }
+            try #require(await time.pauses.waitForSleepers(2))
+            ending.send()
+            try await ScriptedEffects.until { history.recorded == ["begins 0", "ends 0", "begins 1"] }
+            group.cancelAll()
+        }
+    }
+
     @Test("A leader that cannot renew stops before another one can begin, and then stands for election again")
     func loses() async throws {
         let client = try await FaultyClient(time: time.pauses)

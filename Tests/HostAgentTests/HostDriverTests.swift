@@ -26,7 +26,7 @@ struct HostDriverTests {
         var facts = Self.facts
         facts.hasEtcdMember = hasEtcdMember
         let driver = HostDriver(
-            effects: host.effects, executor: host.executor, facts: facts,
+            effects: host.effects, executor: host.executor, handover: host.handover, facts: facts,
             report: { report in
                 guard let task = report.task else { return }
                 let journal = host.files.texts["/var/lib/corbel/journal"] ?? ""
@@ -67,7 +67,7 @@ struct HostDriverTests {
         facts.hasEtcdMember = true
         let (events, continuation) = AsyncStream<HostEvent>.makeStream()
         let driver = HostDriver(
-            effects: host.effects, executor: host.executor, facts: facts,
+            effects: host.effects, executor: host.executor, handover: host.handover, facts: facts,
             report: { if $0.task?.phase == .done { continuation.finish() } }, deliver: {}, logger: host.logger)
         do {
             try await driver.run(events) { continuation.yield($0) }
@@ -82,7 +82,7 @@ struct HostDriverTests {
         let host = try TestHost()
         let reports = Mutex(0)
         let driver = HostDriver(
-            effects: host.effects, executor: host.executor, facts: Self.facts,
+            effects: host.effects, executor: host.executor, handover: host.handover, facts: Self.facts,
             report: { _ in reports.withLock { $0 += 1 } }, deliver: {}, logger: host.logger)
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.cancelAll()

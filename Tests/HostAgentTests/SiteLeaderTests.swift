@@ -34,13 +34,7 @@ struct SiteLeaderTests {
     @Test("A site that refuses the roles of its users is still led")
     func refusedRoles() async throws {
         let host = try TestHost(files: Self.files) { try await Self.answer(to: $0) }
-        let centre = host.centre
-        let leader = SiteLeader(
-            registration: try await centre.register(), effects: host.effects, centre: centre, access: host.site,
-            holder: EndpointHolder(
-                namespace: "default", ownAddress: TestHost.address, effects: host.effects, directory: host.directory,
-                logger: host.logger),
-            logger: host.logger)
+        let leader = try await host.leader()
         let isCalled: @Sendable (String) -> Bool = { [sender = host.sender] part in
             sender.calls.contains { $0.url.contains(part) }
         }

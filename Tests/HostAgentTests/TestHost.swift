@@ -45,6 +45,7 @@ struct TestHost {
     let power = ScriptedPower()
     let balancer = RecordedBalancer()
     let announcer = RecordedAnnouncer()
+    let leadership = SiteLeadership()
     let configuration: AgentConfiguration
     var bootLoader: any BootLoader = NoBootLoader()
     /// The state of every service, whatever is done to it.
@@ -86,6 +87,39 @@ struct TestHost {
         SiteAccess(
             effects: effects, directory: directory, centre: centre,
             balancer: SocketEndpoint(host: "127.0.0.1", port: configuration.balancerPort))
+    }
+
+    var handover: SiteHandover {
+        SiteHandover(hostName: Self.name, leadership: leadership, directory: directory, time: time)
+    }
+
+    func holder(logger: Logger) -> EndpointHolder {
+        EndpointHolder(
+            namespace: "default", ownAddress: Self.address, effects: effects, directory: directory,
+            leadership: leadership, logger: logger)
+    }
+
+    func leader() async throws -> SiteLeader {
+        let centre = centre
+        return SiteLeader(
+            registration: try await centre.register(), effects: effects, centre: centre, access: site,
+            leadership: leadership, holder: holder(logger: logger), logger: logger)
+    }
+
+    /// The commands that added or removed an address, without immediate repetitions.
+    var addressChanges: [String] {
+        commands.lines.filter { $0.hasPrefix("ip address") }.reduce(into: []) { changes, line in
+            if changes.last != line { changes.append(line) }
+        }
+    }
+
+    /// Lets time pass until a condition is met.
+    func passTime(until isMet: () async throws -> Bool) async throws {
+        try await until {
+            if try await isMet() { return true }
+            time.pass(.milliseconds(100))
+            return false
+        }
     }
 
     var executor: ActionExecutor {
@@ -137,13 +171,20 @@ final class RecordedBalancer: ConnectionBalancer {
     /// The servers to which connections were forwarded, and what each connection received first.
     let forwarded = Mutex<[(server: SocketEndpoint, bytes: [UInt8])]>([])
 
+    /// For each attempt to listen, whether the address was a virtual IP.
+    let attempts = Mutex<[Bool]>([])
+    /// Whether another process has every port.
+    let isBusy = Mutex(false)
+
     /// The endpoints that it currently listens on.
     var listeners: [SocketEndpoint] { state.withLock { $0 } }
 
     func forward(
-        from listener: SocketEndpoint, to backends: @escaping @Sendable () async -> [SocketEndpoint],
+        from listener: SocketEndpoint, isVirtual: Bool, to backends: @escaping @Sendable () async -> [SocketEndpoint],
         onListening: @escaping @Sendable (Int) async -> Void
     ) async throws {
+        attempts.withLock { $0.append(isVirtual) }
+        if isBusy.withLock({ $0 }) { throw EffectError(.busy, "cannot listen on \(listener)") }
         state.withLock { $0.append(listener) }
         // Waits until the task is cancelled.
         for await _ in AsyncStream<Never>.makeStream().stream {}

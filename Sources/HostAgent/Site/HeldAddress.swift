@@ -47,6 +47,17 @@ struct HeldAddress: Sendable {
         }
     }
 
+    /// Repeats the announcement for five seconds. The previous holder keeps the address until this host has it, and
+    /// its ARP packets lead neighbours back to it in the meantime.
+    func repeatAnnouncement(of address: String) async throws {
+        // `take` reports a failure of either call.
+        guard let interface = try? await interface(with: ownAddress) else { return }
+        for milliseconds in [200, 200, 200, 400, 500, 500, 1000, 1000, 1000] {
+            try await effects.realTime.sleep(for: .milliseconds(milliseconds))
+            try? await effects.announcer.announce(address, on: interface)
+        }
+    }
+
     /// Releases the address that this agent or an earlier one has taken. Returns what has prevented that; the record
     /// then stays for the next attempt.
     func release() async -> String? {

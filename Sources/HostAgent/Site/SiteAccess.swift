@@ -65,13 +65,15 @@ struct SiteAccess: Sendable {
     }
 
     /// Whether an API server reports that it is ready: the one at this endpoint, or by default any of the site's.
-    func isReady(at endpoint: String? = nil) async throws -> Bool {
+    func isReady(at endpoint: String? = nil, timeout: Duration = .seconds(3)) async throws -> Bool {
         guard let authority = try await directory.authority() else { return false }
-        let sender = try effects.sender(SenderIdentity(authorities: authority))
+        var identity = SenderIdentity(authorities: authority)
+        identity.retriesConnections = false
+        let sender = try effects.sender(identity)
         let server = endpoint ?? balancer.description
         do {
             let reply = try await sender.send(
-                HTTPRequest("GET", "https://\(server)/readyz", timeout: .seconds(3)), limit: 1 << 16)
+                HTTPRequest("GET", "https://\(server)/readyz", timeout: timeout), limit: 1 << 16)
             return reply.status == 200
         } catch is StatusError {
             return false

@@ -2,9 +2,10 @@ import CorbelAPI
 import Distros
 import Effects
 
-/// What this host knows of its site: the addresses of the API servers, and their authority.
+/// What this host knows of its site: the addresses of the API servers, their authority, and which are ready.
 ///
-/// It is saved to disk, so that a host that boots without a link to the centre finds its site again.
+/// Addresses and authority are saved to disk, so that a host that boots without a link to the centre finds its site
+/// again.
 actor SiteDirectory {
     private static let clusterAuthority = "/etc/kubernetes/pki/ca.crt"
 
@@ -12,6 +13,9 @@ actor SiteDirectory {
     private let files: any FileStore
     private var known: SiteAddress?
     private var isLoaded = false
+    private var readiness = APIServerReadiness()
+    /// Whether the agent is doing something that may restart this host's API server or etcd member.
+    private var mayRestartOwnServer = false
 
     init(_ configuration: AgentConfiguration, files: any FileStore) {
         self.configuration = configuration
@@ -43,7 +47,29 @@ actor SiteDirectory {
         return [ownServer] + others.filter { $0 != ownServer }
     }
 
-    private func servesAPI() async -> Bool { (try? await files.exists(SiteAccess.administratorPath)) ?? false }
+    /// Returns the API servers of the other hosts.
+    func otherServers() async -> [SocketEndpoint] { await servers().filter { $0 != ownServer } }
+
+    /// Returns the API servers that the balancer forwards to, in order of preference.
+    func backends() async -> [SocketEndpoint] {
+        let all = await servers()
+        guard mayRestartOwnServer, all.first == ownServer else { return readiness.backends(among: all) }
+        return readiness.backends(among: all.dropFirst() + [ownServer])
+    }
+
+    /// Records one round of probes: for each server, whether it is ready.
+    func record(_ probes: [SocketEndpoint: Bool]) { readiness.record(probes) }
+
+    /// Prefers the other hosts' API servers for new connections while `body` runs. An API server reports the loss of
+    /// its etcd member only after up to three seconds, and requests hang until then.
+    func preferringOtherServers<Value: Sendable>(_ body: @Sendable () async throws -> Value) async rethrows -> Value {
+        mayRestartOwnServer = true
+        defer { mayRestartOwnServer = false }
+        return try await body()
+    }
+
+    /// Whether this host has an API server.
+    func servesAPI() async -> Bool { (try? await files.exists(SiteAccess.administratorPath)) ?? false }
 
     /// Returns the value of `HostMachine.status.apiServer`; `nil` on a host without an API server.
     func ownAPIServer() async throws -> APIServerAddress? {

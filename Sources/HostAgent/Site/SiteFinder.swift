@@ -6,9 +6,12 @@ import ResourceClient
 /// Keeps the host's ``SiteDirectory`` up to date: from the site itself, or from the centre if the site does not
 /// answer. A host that has yet to join can find the site only through the centre.
 struct SiteFinder: Sendable {
-    /// The time between two requests while no API server of the site is known. Once one is, it is ``interval``.
-    private static let impatience = Duration.seconds(3)
-    private static let interval = Duration.seconds(30)
+    /// The time between two requests while no API server of the site is known.
+    private static let searchInterval = Duration.seconds(3)
+    /// The time between two requests while the site answers, which is how soon a new API server is used.
+    private static let interval = Duration.seconds(5)
+    /// The time between two requests while only the centre answers, which serves a whole fleet.
+    private static let fallbackInterval = Duration.seconds(30)
 
     let registration: HostRegistrationRecord
     let effects: HostEffects
@@ -20,13 +23,16 @@ struct SiteFinder: Sendable {
     /// Runs until it is cancelled.
     func run() async throws {
         while true {
+            var siteAnswers = false
             do {
-                if try await !learnFromSite() { try await learnFromCentre() }
+                siteAnswers = try await learnFromSite()
+                if !siteAnswers { try await learnFromCentre() }
             } catch let error as StatusError {
                 logger.debug("the site's address: \(error.message)")
             }
             let isKnown = await !directory.servers().isEmpty
-            try await effects.time.sleep(for: isKnown ? Self.interval : Self.impatience)
+            let interval = siteAnswers ? Self.interval : Self.fallbackInterval
+            try await effects.time.sleep(for: isKnown ? interval : Self.searchInterval)
         }
     }
 

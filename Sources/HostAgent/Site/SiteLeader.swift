@@ -15,20 +15,21 @@ struct SiteLeader: Sendable {
     let effects: HostEffects
     let centre: CentreLink
     let access: SiteAccess
+    let leadership: SiteLeadership
     let holder: EndpointHolder
     let logger: Logger
 
     /// Runs until it is cancelled. Does nothing while the host is no control-plane host.
-    func run() async throws {
-        let leadership = SiteLeadership()
-        try await runTogether([{ try await holder.run(leadership) }, { try await standForElection(leadership) }])
-    }
+    func run() async throws { try await runTogether([holder.run, standForElection]) }
 
-    /// Takes part in the leader election whenever the host is a control-plane host.
-    private func standForElection(_ leadership: SiteLeadership) async throws {
+    /// Takes part in the leader election whenever the host is a control-plane host and has not withdrawn.
+    private func standForElection() async throws {
         while true {
-            if let site = try? await access.administrator() {
-                try await runTogether([{ try await elect(site, leadership) }, untilHostLeaves])
+            if let site = try? await access.administrator(),
+                let withdrawal = leadership.enterElection(at: effects.realTime.uptime)
+            {
+                defer { leadership.leaveElection() }
+                try await runTogether([{ try await elect(site, until: withdrawal) }, untilHostLeaves])
             }
             try await effects.time.sleep(for: .seconds(5))
         }
@@ -39,19 +40,14 @@ struct SiteLeader: Sendable {
         while try await access.isControlPlaneHost() { try await effects.time.sleep(for: .seconds(5)) }
     }
 
-    private func elect(_ site: any ResourceClient, _ leadership: SiteLeadership) async throws {
+    private func elect(_ site: any ResourceClient, until withdrawal: Signal) async throws {
         let election = LeaderElector(
             LeaderElection.Configuration(identity: registration.name, lease: Self.lease), client: site,
             time: effects.realTime, random: effects.random, logger: logger)
-        try await election.run { transitions in
-            await leadership.begin(site, term: transitions)
-            do {
-                try await lead(site, LeadershipTerm(transitions: transitions))
-            } catch {
-                await leadership.end(term: transitions)
-                throw error
-            }
-            await leadership.end(term: transitions)
+        try await election.run(until: withdrawal) { transitions in
+            leadership.begin(SiteLeadership.Term(number: transitions, site: site))
+            defer { leadership.endTerm() }
+            try await lead(site, LeadershipTerm(transitions: transitions))
         }
     }
 

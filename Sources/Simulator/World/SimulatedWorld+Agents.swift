@@ -182,7 +182,17 @@ extension SimulatedWorld {
         stop(.site(host: host))
     }
 
-    private mutating func elect(_ host: Int, _ first: LeaderElection.Event) {
+    /// Has a leader that is about to reboot release the lease, unless it is the only control-plane host. Returns the
+    /// hosts whose watches report that.
+    mutating func releaseLease(of host: Int) -> [Int] {
+        guard machines[host].agent.election?.isLeading == true else { return [] }
+        let others = sites[machines[host].site].hosts.filter { $0 != host && machines[$0].disk.hasEtcdMember }
+        if !others.isEmpty { elect(host, .release) }
+        return others
+    }
+
+    /// Passes an event to a host's election, if it takes part in one, and carries out what follows.
+    mutating func elect(_ host: Int, _ first: LeaderElection.Event) {
         // An election has one request in flight at a time.
         var next: LeaderElection.Event? = first
         while let event = next {

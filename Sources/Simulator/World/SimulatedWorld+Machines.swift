@@ -80,9 +80,11 @@ extension SimulatedWorld {
 
     mutating func reboot(_ host: Int) {
         tell("\(machines[host].name) reboots")
+        let successors = releaseLease(of: host)
         observe(.goesDown(host: host))
         goDown(host, isVoluntary: true)
         applyRehearsedPowerLoss(host)
+        for successor in successors { elect(successor, .vacated) }
         if lostWhenDisrupted[host] != host { boot(host) }
     }
 

@@ -1,0 +1,38 @@
+import Effects
+
+/// Probes `/readyz` of the site's API servers, for the balancer. An API server without its etcd member still accepts
+/// connections, but its requests hang.
+struct APIServerProber: Sendable {
+    private static let timeout = Duration.seconds(1)
+    /// The time between two rounds on a control-plane host. If it leads, its connection has to move to another server
+    /// before the deadline for renewing the lease.
+    private static let interval = Duration.seconds(1)
+    /// The time between two rounds on a worker, of which a site may have a hundred.
+    private static let workerInterval = Duration.seconds(5)
+
+    let access: SiteAccess
+    let time: any TimeSource
+
+    /// Runs until it is cancelled.
+    func run() async throws {
+        while true {
+            let start = time.uptime
+            await access.directory.record(await probe(access.directory.servers()))
+            let interval = await access.directory.servesAPI() ? Self.interval : Self.workerInterval
+            try await time.sleep(for: max(.zero, start + interval - time.uptime))
+        }
+    }
+
+    private func probe(_ servers: [SocketEndpoint]) async -> [SocketEndpoint: Bool] {
+        // With one server there is nothing to choose.
+        guard servers.count > 1 else { return [:] }
+        return await withTaskGroup(of: (SocketEndpoint, Bool).self) { group in
+            for server in servers {
+                group.addTask { (server, (try? await access.isReady(at: "\(server)", timeout: Self.timeout)) ?? false) }
+            }
+            var probes: [SocketEndpoint: Bool] = [:]
+            for await (server, isReady) in group { probes[server] = isReady }
+            return probes
+        }
+    }
+}

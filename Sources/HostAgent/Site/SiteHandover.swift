@@ -1,0 +1,61 @@
+import Effects
+import HostPlan
+
+/// Moves the site's leadership and its endpoint to another host before this one goes down, and new connections before
+/// its API server may restart.
+struct SiteHandover: Sendable {
+    /// The longest time that a handover delays anything.
+    static let timeout = EndpointHolder.successorTimeout + .seconds(1)
+    /// The time for which a host that is going down stays out of the election. If it still runs then, its shutdown
+    /// has failed.
+    static let shutdownTimeout = Duration.seconds(120)
+
+    let hostName: String
+    let leadership: SiteLeadership
+    let directory: SiteDirectory
+    let time: any TimeSource
+
+    /// Runs `body`, which carries out an operation, after what that operation requires. ``HandoverPower`` covers
+    /// reboots, since not all of them are operations.
+    func perform<Value: Sendable>(
+        _ operation: HostAction.Operation, _ body: @Sendable () async throws -> Value
+    ) async throws -> Value {
+        switch operation {
+        case .resetHost, .removeEtcdMember(_, of: hostName): try await handOver(stayingOutFor: .zero, then: body)
+        case .runSteps, .applyConfiguration, .renewCertificates: try await directory.preferringOtherServers(body)
+        default: try await body()
+        }
+    }
+
+    /// Hands over, and runs `body`, which begins the shutdown of the agent or the machine. If it throws, the host
+    /// takes part in the election again.
+    func shutDown(_ body: @Sendable () async throws -> Void) async throws {
+        try await handOver(stayingOutFor: Self.shutdownTimeout, then: body)
+    }
+
+    /// The host stays out of the election while `body` runs and, if it succeeds, for `duration` after it.
+    private func handOver<Value: Sendable>(
+        stayingOutFor duration: Duration, then body: @Sendable () async throws -> Value
+    ) async throws -> Value {
+        // The only control-plane host has no successor, and serves the endpoint for as long as it can.
+        if await directory.otherServers().isEmpty { return try await body() }
+        var notBefore = Duration.zero
+        leadership.withdraw()
+        defer { leadership.rejoin(notBefore: notBefore) }
+        try await runTogether([{ await leadership.untilHandedOver() }, { try await time.sleep(for: Self.timeout) }])
+        try Task.checkCancellation()
+        let value = try await body()
+        notBefore = time.uptime + duration
+        return value
+    }
+}
+
+/// The power control of a host that hands over before every reboot.
+struct HandoverPower: MachinePower {
+    let machine: any MachinePower
+    let handover: SiteHandover
+
+    func bootID() async throws -> String { try await machine.bootID() }
+
+    func reboot() async throws { try await handover.shutDown { try await machine.reboot() } }
+}

@@ -1,0 +1,144 @@
+import CorbelAPI
+import Effects
+import HostPlan
+import ScriptedEffects
+import Synchronization
+import Testing
+
+@testable import HostAgent
+
+@Suite("The handover of a site's leader", .timeLimit(.minutes(1)))
+struct SiteHandoverTests {
+    private let site = ScriptedSite(endpoint: "192.0.2.9")
+    private let taken = "ip address replace 192.0.2.9/32 dev eth0"
+    private let deleted = "ip address delete 192.0.2.9/32 dev eth0"
+
+    private func makeHost(_ name: String, knowing servers: [String] = ["192.0.2.12:6443"]) throws -> TestHost {
+        var files = TestHost.registeredFiles.mapValues { $0.replacing("host-1", with: name) }
+        files[SiteAccess.administratorPath] = TestHost.kubeconfig
+        files["/var/lib/corbel/site.json"] = SiteAddress(endpoints: servers, authority: "pem").json.encodedText
+        return try TestHost(files: files, commands: ScriptedSite.commands()) { [site] in try await site.reply(to: $0) }
+    }
+
+    /// Runs `body` once the host leads and has the address. `body` may start more tasks, which end with it.
+    private func whileLeading(
+        _ host: TestHost, _ body: (inout ThrowingTaskGroup<Void, any Error>) async throws -> Void
+    ) async throws {
+        let leader = try await host.leader()
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask { try await leader.run() }
+            try await until { site.lease.annotations[EndpointHolder.termAnnotation] != nil }
+            try await body(&group)
+            group.cancelAll()
+        }
+    }
+
+    /// Returns once the host has released the lease and sleeps between two checks for a successor.
+    private func untilWaitingForSuccessor(_ host: TestHost) async throws {
+        try await until { site.lease.holder != "host-1" }
+        // The first three reads precede acquiring the lease, taking the address, and releasing the lease.
+        try await until { host.sender.calls.count { $0.url.contains("/leases/") && $0.method == "GET" } >= 4 }
+        // The other sleepers are the timeouts of the handover and of that wait, and the pause before the next election.
+        try #require(await host.time.waitForSleepers(4))
+    }
+
+    @Test("A leader serves the address until its successor has it, and only then reboots")
+    func makesBeforeBreaking() async throws {
+        let (old, new) = (try makeHost("host-1"), try makeHost("host-2"))
+        let successor = try await new.leader()
+        let power = HandoverPower(machine: old.power, handover: old.handover)
+        try await whileLeading(old) { group in
+            let gate = Signal()
+            site.patchGate.withLock { $0 = gate }
+            group.addTask { try await successor.run() }
+            try await until { new.sender.calls.contains { $0.url.contains("watch=true") } }
+            group.addTask { try await power.reboot() }
+            // No time passes on the successor.
+            try await until { new.addressChanges == [taken] }
+            try await untilWaitingForSuccessor(old)
+            #expect(site.lease.holder == "host-2")
+            #expect(old.addressChanges == [taken] && old.balancer.listeners.count == 1)
+            #expect(try await power.bootID() == "boot-1")
+            gate.send()
+            try await until { site.lease.annotations[EndpointHolder.termAnnotation] == "\(site.lease.transitions)" }
+            old.time.pass(.milliseconds(100))
+            try await until { try await power.bootID() == "boot-2" }
+            #expect(old.addressChanges == [taken, deleted])
+        }
+    }
+
+    @Test("Without a successor, a leader goes down after four seconds, and stays out of the election meanwhile")
+    func withoutSuccessor() async throws {
+        let host = try makeHost("host-1")
+        let power = HandoverPower(machine: host.power, handover: host.handover)
+        try await whileLeading(host) { group in
+            group.addTask { try await power.reboot() }
+            try await untilWaitingForSuccessor(host)
+            host.time.pass(.seconds(4))
+            try await group.next()
+            #expect(host.addressChanges == [taken, deleted])
+            let rebooted = host.time.uptime
+            try await host.passTime { site.lease.holder == "host-1" }
+            #expect(host.time.uptime - rebooted >= SiteHandover.shutdownTimeout)
+        }
+    }
+
+    @Test("A host whose reboot fails takes part in the election again")
+    func failedReboot() async throws {
+        let host = try makeHost("host-1")
+        await #expect(throws: EffectError.self) {
+            try await host.handover.shutDown { throw EffectError(.ioError, "cannot reboot") }
+        }
+        #expect(host.leadership.enterElection(at: host.time.uptime) != nil)
+    }
+
+    @Test("The only control-plane host reboots at once, and keeps the address until it is down")
+    func alone() async throws {
+        let host = try makeHost("host-1", knowing: ["\(TestHost.address):6443"])
+        try await whileLeading(host) { _ in
+            try await HandoverPower(machine: host.power, handover: host.handover).reboot()
+            #expect(site.lease.holder == "host-1" && host.addressChanges == [taken])
+        }
+    }
+
+    @Test(
+        "A host is out of the election while it leaves the control plane, and only then",
+        arguments: [
+            (HostAction.Operation.resetHost, true), (.removeEtcdMember("a1", of: "host-1"), true),
+            (.removeEtcdMember("a2", of: "host-2"), false), (.confirmEtcdQuorum, false),
+        ])
+    func operations(operation: HostAction.Operation, withdraws: Bool) async throws {
+        let host = try makeHost("host-1")
+        let leadership = host.leadership
+        #expect(try await host.handover.perform(operation) { leadership.isWithdrawn } == withdraws)
+        #expect(leadership.enterElection(at: host.time.uptime) != nil)
+    }
+
+    @Test("New connections go to another API server while the host's own may restart")
+    func restartingOwnServer() async throws {
+        let handover = try makeHost("host-1").handover
+        let state = HostState(revision: "r2", osVersion: "1", osImage: "", osDigest: "", kubernetesVersion: "")
+        let during = try await handover.perform(.renewCertificates(state, within: nil)) {
+            await handover.directory.backends()
+        }
+        #expect(during.map(\.host) == ["192.0.2.12", TestHost.address])
+        #expect(await handover.directory.backends().map(\.host) == [TestHost.address, "192.0.2.12"])
+    }
+
+    @Test("An agent that is stopped releases the lease, and its balancer runs until it has handed over")
+    func stopping() async throws {
+        let host = try makeHost("host-1")
+        let agent = Agent(host.configuration, effects: host.effects, logger: host.logger)
+        let ending = Signal()
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask { try await agent.run(until: ending) }
+            try await until { site.lease.annotations[EndpointHolder.termAnnotation] != nil }
+            try await until { host.balancer.listeners.count == 2 }
+            ending.send()
+            try await until { site.lease.holder.isEmpty }
+            #expect(host.balancer.listeners.count == 2 && host.addressChanges == [taken])
+            try await host.passTime { host.balancer.listeners.isEmpty }
+            try await group.waitForAll()
+        }
+    }
+}
