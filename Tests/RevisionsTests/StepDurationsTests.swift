@@ -55,7 +55,9 @@ struct StepDurationsTests {
 
     @Test("With a new system, Kubernetes is upgraded before the reboot")
     func upgradeBeforeReboot() {
-        let phases = [("Prepared", 10), ("Applying", 20), ("Rebooting", 120), ("Validating", 160), ("Done", 230)]
+        let phases: [(String, Int64)] = [
+            ("Prepared", 10), ("Applying", 20), ("Rebooting", 120), ("Validating", 160), ("Done", 230),
+        ]
         let repave = StepDurations(observedIn: [update("u", [("Writing", 0)] + phases)])
         #expect(repave[.upgrade] == .init(atLeast: .seconds(80), atMost: .seconds(120), observations: 1))
         #expect(StepDurations(observedIn: [update("u", phases)])[.upgrade].observations == 0)
