@@ -185,8 +185,10 @@ struct EndpointHolder: Sendable {
                     onListening: { _ in })
             } catch let error as EffectError where error.code == .busy {
                 logger.warning(
-                    "\(error.message); only this host's API server serves the site's endpoint, unless it runs with "
-                        + "--permit-port-sharing=true")
+                    """
+                    \(error.message); only this host's API server serves the site's endpoint, unless it runs with \
+                    --permit-port-sharing=true
+                    """)
                 // Another attempt would succeed while that API server restarts, and then keep it from starting.
                 return await Signal().wait()
             } catch let error as EffectError {
