@@ -35,7 +35,7 @@ struct APIServerReadinessTests {
         }
         let prober = APIServerProber(access: host.site, time: host.time)
         func backends() async -> [String] { await prober.access.directory.backends().map(\.host) }
-        try await withThrowingTaskGroup(of: Void.self) { group in
+        await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await prober.run() }
             await host.time.waitForSleeper()
             #expect(await backends() == ["192.0.2.12", "192.0.2.11"])
@@ -63,7 +63,7 @@ struct APIServerReadinessTests {
         let finder = SiteFinder(
             registration: try await access.centre.register(), effects: host.effects, centre: access.centre,
             directory: access.directory, access: access, logger: host.logger)
-        try await withThrowingTaskGroup(of: Void.self) { group in
+        await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await finder.run() }
             await host.time.waitForSleeper()
             endpoints.withLock { $0.append("192.0.2.13:6443") }
