@@ -1,4 +1,5 @@
 import Effects
+import HostPlan
 import ScriptedEffects
 import Synchronization
 import Testing
