@@ -24,8 +24,9 @@ def check_cluster(test: Scenario, hosts, version: str = programs.KUBERNETES):
         test.expect(f"the web application answers through {host.name}", lambda: ("web-" in fetch(host.address), ""))
 
     pod = name(site.items("/api/v1/namespaces/web/pods?fieldSelector=status.phase%3DRunning")[0])
-    test.expect("a pod reaches the Service by its DNS name, in `kubectl exec`", lambda: (
-        "web-" in site.kubectl("exec", "-n", "web", pod, "--", "wget", "-qO-", "-T5", "web.web.svc.cluster.local"), ""))
+    request = ["exec", "-n", "web", pod, "--", "wget", "-qO-", "web.web.svc.cluster.local"]
+    test.expect("in `kubectl exec`, a pod reaches the Service by its DNS name",
+                lambda: ("web-" in site.kubectl(*request, timeout=20), ""))
     test.expect("`kubectl logs` shows a request", lambda: ("GET /" in site.kubectl("logs", "-n", "web", pod), ""))
 
     def scrapes():
