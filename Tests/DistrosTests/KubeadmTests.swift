@@ -258,6 +258,8 @@ struct KubeadmTests {
         #expect(
             waits.map { String($0.dropFirst("wait ".count).prefix { $0 != "(" }) } == local
                 + (applies ? ["nodeReady"] : []) + ["apiServerReady"])
+        let afterwards = commands(steps).drop { !$0.hasPrefix("kubeadm upgrade") }
+        #expect(afterwards.contains("wait localAPIServerReady") == (role == .controlPlane))
         let back = try Kubeadm().upgrade(Self.node(role), from: "1.33.7", isFirst: isFirst)
         #expect(back == steps, "a downgrade to an earlier patch takes the same steps")
     }

@@ -97,7 +97,11 @@ extension Kubeadm {
             HostStep(
                 "wait for the mirror pods of the control plane", .waitFor(mirrorPods, timeout: Self.patience),
                 mayFail: !requiresMirrorPods),
-            HostStep("wait for this host's API server", .waitFor(.localAPIServerReady, timeout: Self.patience)),
+            waitForLocalAPIServer,
         ]
+    }
+
+    var waitForLocalAPIServer: HostStep {
+        HostStep("wait for this host's API server", .waitFor(.localAPIServerReady, timeout: Self.patience))
     }
 }

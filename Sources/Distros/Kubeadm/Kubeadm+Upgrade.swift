@@ -97,7 +97,8 @@ extension Kubeadm {
                 clusterErrors: Self.clusterChecks),
         ]
         steps += try removeFormerPolicies(node)
-        if isControlPlane { steps += pointKubelet(at: node.localAPIServer) }
+        // kubeadm only waits until the new API server's pod runs.
+        if isControlPlane { steps += [waitForLocalAPIServer] + pointKubelet(at: node.localAPIServer) }
         if restartsKubelet { steps.append(restartKubelet) }
         let isApplied = HostCondition.fileIs(try applied(node))
         return steps.map { step in
