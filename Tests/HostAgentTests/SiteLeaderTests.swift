@@ -1,6 +1,7 @@
 import CorbelAPI
 import Effects
 import ScriptedEffects
+import Synchronization
 import Testing
 
 @testable import HostAgent
@@ -29,6 +30,19 @@ struct SiteLeaderTests {
             return HTTPResponse(["metadata": ["annotations": ["corbel.dev/version": "99.0.0"]]])
         }
         return HTTPResponse(["metadata": ["resourceVersion": "1"], "items": []])
+    }
+
+    @Test("A request that fails does not end the term, with which the site's endpoint would go")
+    func failedRequest() async throws {
+        let attempts = Atomic(0)
+        let host = try TestHost(files: Self.files) { call in
+            guard call.url.contains("/customresourcedefinitions/") else { return try await Self.answer(to: call) }
+            attempts.add(1, ordering: .relaxed)
+            throw StatusError(.internalError, "the API server is shutting down")
+        }
+        let leader = try await host.leader()
+        // An error that ended the term would end `leader.run` too.
+        try await runTogether([leader.run, { try await host.passTime { attempts.load(ordering: .relaxed) >= 2 } }])
     }
 
     @Test("A site that refuses the roles of its users is still led")

@@ -47,7 +47,10 @@ struct SiteLeader: Sendable {
         try await election.run(until: withdrawal) { transitions in
             leadership.begin(SiteLeadership.Term(number: transitions, site: site))
             defer { leadership.endTerm() }
-            try await lead(site, LeadershipTerm(transitions: transitions))
+            // Only the lease ends a term. Otherwise one failed request would take the site's endpoint down.
+            try await keepRunning("the site's controllers", time: effects.time, logger: logger) {
+                try await lead(site, LeadershipTerm(transitions: transitions))
+            }
         }
     }
 
