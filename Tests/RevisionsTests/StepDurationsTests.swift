@@ -63,6 +63,13 @@ struct StepDurationsTests {
         #expect(StepDurations(observedIn: [update("u", phases)])[.upgrade].observations == 0)
     }
 
+    @Test("A restart lasts until the host validates, also if it reports that it applies its configuration")
+    func restartWithConfiguration() {
+        let phases: [(String, Int64)] = [("Rebooting", 0), ("Applying", 18), ("Validating", 20), ("Done", 110)]
+        let durations = StepDurations(observedIn: [update("u", phases)])
+        #expect(durations[.restart] == .init(atLeast: .seconds(16), atMost: .seconds(24), observations: 1))
+    }
+
     @Test("Few observations get a margin of a fifth on both sides, and outliers do not count")
     func margins() {
         let few = StepDurations(observedIn: [update("u", repave(download: 100))])

@@ -103,13 +103,17 @@ extension StepDurations {
 
     /// Returns the steps of a host whose update succeeded.
     private static func steps(of host: JSONValue) -> [(Step, Duration)] {
-        let phases = (host["phases"]?.arrayValue ?? []).compactMap { entry -> (HostTaskStatus.Phase, Timestamp)? in
+        var phases = (host["phases"]?.arrayValue ?? []).compactMap { entry -> (HostTaskStatus.Phase, Timestamp)? in
             guard let phase = entry["phase"]?.stringValue.flatMap(HostTaskStatus.Phase.init),
                 let since = entry["since"]?.stringValue.flatMap(Timestamp.init(rfc3339:))
             else { return nil }
             return (phase, since)
         }
         guard phases.last?.0 == .done else { return [] }
+        // After its reboot a host applies its configuration, which a leader sees only if it takes long enough.
+        if let reboot = phases.lastIndex(where: { $0.0 == .rebooting }), phases[reboot + 1].0 == .applying {
+            phases.remove(at: reboot + 1)
+        }
         let restarts = phases.contains { $0.0 == .rebooting }
         let writes = phases.contains { $0.0 == .writing }
         return zip(phases, phases.dropFirst()).compactMap { begin, end in
