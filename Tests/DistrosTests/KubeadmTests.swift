@@ -322,9 +322,9 @@ struct KubeadmTests {
         #expect(!steps.contains { if case .waitFor = $0.operation { true } else { false } })
         #expect(!steps.contains { $0.name.contains("etcd") })
         #expect(commands(steps).count { $0.contains("ctr tasks kill") && !$0.contains("crictl") } == 3)
-        // kubelet renews its own certificate. These steps only apply if it has failed to.
+        // If kubelet's certificate stayed, it would still expire first, and the renewal would be repeated forever.
         let own = steps.filter { $0.name.contains("kubelet") }
-        #expect(own.count == 5 && own.allSatisfy { $0.unless.count == 1 || $0.mayFail })
+        #expect(own.count == 5 && own.allSatisfy { $0.unless.isEmpty && $0.onlyIf.isEmpty })
         // kubelet prefers its stored certificate to the one in its kubeconfig.
         #expect(commands(own).contains("remove /var/lib/kubelet/pki/kubelet-client-current.pem"))
         let rendered = try Kubeadm().configuration(Self.node()).text

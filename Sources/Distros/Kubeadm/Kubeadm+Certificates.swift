@@ -60,21 +60,17 @@ extension Kubeadm {
         """
     }
 
-    /// Replaces kubelet's own certificate if kubelet has not renewed it because the host was off for too long. Until it
-    /// expires, the certificate that kubelet has stored takes precedence over the one in its kubeconfig.
+    /// Replaces kubelet's certificate, which `kubeadm certs renew` leaves alone. A renewal counts as done only when the
+    /// host's first expiry has moved, so it has to cover every certificate. Until it expires, the certificate that
+    /// kubelet has stored takes precedence over the one in its kubeconfig.
     private var renewKubelet: [HostStep] {
-        let restart = HostStep(
-            "restart kubelet", .restartService(Self.kubeletService),
-            unless: [.certificateLasts([Self.kubeletFile], longerThan: Self.minimumKubeletValidity)])
-        return [
-            HostStep(
-                "remove kubelet's kubeconfig", .remove(path: Self.kubeletKubeconfig), unless: kubeletCertificateLasts),
-            HostStep("remove kubelet's certificate", .remove(path: Self.kubeletFile), unless: kubeletCertificateLasts),
+        [
+            HostStep("remove kubelet's kubeconfig", .remove(path: Self.kubeletKubeconfig)),
+            HostStep("remove kubelet's certificate", .remove(path: Self.kubeletFile)),
             HostStep(
                 "create kubelet's kubeconfig",
-                kubeadm("init", "phase", "kubeconfig", "kubelet", timeout: Self.patience),
-                unless: kubeletCertificateLasts),
-            restart, finalizeKubelet,
+                kubeadm("init", "phase", "kubeconfig", "kubelet", timeout: Self.patience)),
+            HostStep("restart kubelet", .restartService(Self.kubeletService)), finalizeKubelet,
         ]
     }
 

@@ -1,4 +1,4 @@
-"""A user requests new certificates. The control plane restarts with them, and etcd and kubelet keep running."""
+"""A user requests new certificates. Kubernetes restarts with them, and etcd and all workloads keep running."""
 
 import json
 import ssl
@@ -13,7 +13,7 @@ from lab.network import API_PORT
 from scenario import Scenario
 from scenarios.provision import check_cluster
 
-RESTARTED = {"kube-apiserver", "kube-controller-manager", "kube-scheduler"}
+RESTARTED = {"kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet"}
 
 
 def run(test: Scenario):
@@ -38,7 +38,7 @@ def run(test: Scenario):
         "the API server presents a new certificate",
         ssl.get_server_certificate((host.address, API_PORT), timeout=10) != served)
     restarted = before.restarted()
-    test.check("only API server, controller manager and scheduler have restarted", restarted == RESTARTED, restarted)
+    test.check("only API server, controller manager, scheduler and kubelet have restarted", restarted == RESTARTED, restarted)
     test.expect("the hub reports a later expiry", lambda: (expiry() > expired, expiry()))
     failures = checks.waits(test.lab.cluster(), "CertificateRenewalFailed")
     test.check("the cluster reports no failed renewal", not failures, failures or "")
