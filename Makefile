@@ -22,8 +22,9 @@ help:
 	@echo 'make e2e          scenarios on real Kubernetes; SCENARIO=name runs one, SCENARIO=--list lists them'
 	@echo 'make check        formatting, layering and style rules, as tests'
 	@echo 'make test         everything that needs no cluster, no virtual machine and no browser'
+	@echo 'make lab-test     tests of the lab itself: downloads, image import, cleanup'
 	@echo 'make store-test-long  kills a server two hundred times in the middle of writes'
-	@echo 'make conformance  kubectl, the Python client and schemathesis against `corbel serve`'
+	@echo 'make conformance  stock clients against `corbel serve`, and a comparison with kube-apiserver'
 	@echo 'make browser-test the console in a real browser, over the demo'
 	@echo 'make vm-test      hosts as virtual machines: real boot loader, kernel and disk'
 	@echo 'make format       formats the Swift sources in place'
@@ -215,6 +216,11 @@ SCENARIO ?=
 .PHONY: e2e
 e2e: lab
 	@$(AS_ROOT) python3 Tests/EndToEnd/run.py $(SCENARIO)
+
+# The lab's own tests, and those of the scripts that need root and containerd.
+.PHONY: lab-test
+lab-test: lab
+	$(AS_ROOT) python3 -m unittest discover --start-directory Tools/tests
 
 # Checks the machine, then installs and builds what the lab needs. The debug build is the one that the tests use too.
 .PHONY: lab
