@@ -42,7 +42,7 @@ class ControlPlane:
                 f"--controllers={','.join(controllers)}")
 
     def _write_certificates(self):
-        self._write_certificate("ca", "/CN=kubernetes")
+        self._write_certificate("ca", "/CN=kubernetes", "-addext", "keyUsage=critical,keyCertSign")
         leaf = ["-CA", "ca.crt", "-CAkey", "ca.key", "-addext", "basicConstraints=critical,CA:FALSE"]
         self._write_certificate("server", "/CN=kube-apiserver", *leaf, "-addext", "subjectAltName=IP:127.0.0.1")
         self._write_certificate("admin", "/O=system:masters/CN=admin", *leaf)
