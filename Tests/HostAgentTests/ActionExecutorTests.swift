@@ -325,6 +325,8 @@ struct ActionExecutorTests {
             HTTPResponse(status: isSilent.withLock { $0 } ? 503 : 200)
         }
         host.skippingTime = SkippingClock()
+        // Soon after a boot, an etcd member that does not respond may only be starting.
+        try await host.effects.time.sleep(for: EtcdDowntimeCheck.startupGracePeriod)
         let executor = host.executor
         let failure = await #expect(throws: HostFailure.self) {
             let operation = HostAction.Operation.applyConfiguration(state("1.33.6"), at: .task(restartsKubelet: false))
