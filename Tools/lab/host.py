@@ -1,6 +1,7 @@
 """A host: a set of namespaces that boots from its disk, with systemd as its first process."""
 
 import fcntl
+import functools
 import os
 import pty
 import signal
@@ -27,6 +28,11 @@ class Boot:
     #: By `time.monotonic()`.
     started: float
     ended: float | None = None
+
+
+@functools.cache
+def _first_child(process: subprocess.Popen) -> int:
+    return int(run("pgrep", "--oldest", "--parent", process.pid))
 
 
 class Host:
@@ -88,7 +94,7 @@ class Host:
         process = self._process
         with suppress(LabError):
             if process:
-                return int(run("pgrep", "--oldest", "--parent", process.pid))
+                return _first_child(process)
         raise LabError(f"{self.name} is down")
 
     def _drop_unsynced_writes(self):

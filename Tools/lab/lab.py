@@ -192,7 +192,7 @@ def health(cluster: dict) -> str:
 def first_wait(resource: dict) -> str:
     """Returns what an EdgeCluster or a ClusterUpdate waits for; its phase if nothing."""
     waits = field(resource, "status", "waits", default=[])
-    return waits[0]["message"] if waits else field(resource, "status", "phase", default="")
+    return waits[0]["message"] if waits else field(resource, "status", "phase", default="no status yet")
 
 
 #: Whether a condition holds, and what was seen.
