@@ -27,7 +27,8 @@ def check_cluster(test: Scenario, hosts, version: str = programs.KUBERNETES):
     request = ["exec", "-n", "web", pod, "--", "wget", "-qO-", "web.web.svc.cluster.local"]
     test.expect("in `kubectl exec`, a pod reaches the Service by its DNS name",
                 lambda: ("web-" in site.kubectl(*request, timeout=20), ""))
-    test.expect("`kubectl logs` shows a request", lambda: ("GET /" in site.kubectl("logs", "-n", "web", pod), ""))
+    logs = ["logs", "-n", "web", "--selector", "app.kubernetes.io/name=web", "--tail", "-1"]
+    test.expect("`kubectl logs` shows the request", lambda: ("Wget" in site.kubectl(*logs), ""))
 
     def scrapes():
         results = json.loads(fetch(hosts[0].address, PROMETHEUS_PORT, "/api/v1/query?query=up"))["data"]["result"]
