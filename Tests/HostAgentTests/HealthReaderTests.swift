@@ -135,7 +135,7 @@ struct HealthReaderTests {
         // Three concurrent requests, each with its own timeout: the API server, the member's health and its status.
         try #require(await time.waitForSleepers(3))
         try #require(await host.time.waitForSleepers(3))
-        host.time.pass(.seconds(2))
+        host.time.pass(.seconds(5))
         let observation = await read
         #expect(observation.health.kubelet == .healthy)
         #expect(observation.health.apiServer == .failing("it does not answer"))
@@ -158,7 +158,7 @@ struct HealthReaderTests {
         async let read = reader.read()
         try #require(await time.waitForSleepers(2))
         try #require(await host.time.waitForSleepers(2))
-        host.time.pass(.seconds(2))
+        host.time.pass(.seconds(5))
         let observation = await read
         #expect(observation.health.apiServer == .healthy)
         #expect(observation.health.etcdMember == .failing("it does not answer"))

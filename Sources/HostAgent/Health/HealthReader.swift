@@ -24,8 +24,9 @@ struct HealthReader: Sendable {
     let site: SiteAccess
     let record: HostRecordFiles
 
-    /// The timeout of each check in real time, whatever the speed of the cluster's clock.
-    private static let patience = Duration.seconds(2)
+    /// The timeout of each check. One that times out restarts the probation of a new system, so a host that is only
+    /// busy must be able to meet it.
+    private static let timeout = Duration.seconds(5)
 
     private var etcd: EtcdClient { EtcdClient(effects: effects, address: address) }
 
@@ -54,7 +55,7 @@ struct HealthReader: Sendable {
     }
 
     private func readAPI() async -> (apiServer: HealthSignal, node: NodeObservation, systemPods: HealthSignal) {
-        let isReady = await answer { try await site.isReady() } ?? false
+        let isReady = await answer { try await site.isReady(timeout: Self.timeout) } ?? false
         guard isReady else { return (.failing("it does not answer"), NodeObservation(), .unknown) }
         async let node = answer { try await readNode() }
         async let systemPods = signal { try await readSystemPods() }
@@ -71,7 +72,7 @@ struct HealthReader: Sendable {
     /// else shows it, and an update that broke it would go on to the next host.
     private func readControlPlane() async -> [HealthReport.Probe] {
         guard let server = await apiServer() else { return [] }
-        async let isReady = answer { try await site.isReady(at: server.endpoint) }
+        async let isReady = answer { try await site.isReady(at: server.endpoint, timeout: Self.timeout) }
         // Without an API server to ask, the others are unknown, and the cluster is not healthy anyway.
         async let pods = answer {
             try await site.administrator()?.find(
@@ -153,7 +154,7 @@ struct HealthReader: Sendable {
         try? await firstResult(of: [
             { try await body() },
             {
-                try await effects.realTime.sleep(for: Self.patience)
+                try await effects.realTime.sleep(for: Self.timeout)
                 return nil
             },
         ])
