@@ -61,6 +61,15 @@ import Testing
         }
     }
 
+    @Test("A system pod that is not ready is reported, even if none of its containers says why")
+    func systemPod() {
+        var pod = Pod.failingKubeProxy(on: "a")
+        pod.json["status", "containerStatuses"] = []
+        #expect(level { $0.site.put(pod) }.reasons == ["SystemPodNotReady"])
+        pod.becomeReady()
+        #expect(level { $0.site.put(pod) }.level == "Green")
+    }
+
     @Test("A host that has fallen back to its previous system after an update is reported")
     func fellBack() {
         let health = level { world in

@@ -160,11 +160,16 @@ struct ClusterHealth {
 
     private static func pods(_ scope: ClusterScope) -> [HealthFinding] {
         guard scope.plane == .site else { return [] }
+        // The pods of a node that is not Ready are covered by that node's finding.
+        let system = scope.unreadySystemPods.filter { scope.node(ofHost: $0.host)?.isReady == true }
         return scope.snapshot.list(Pod.self).compactMap { pod in
             let containers = ["initContainerStatuses", "containerStatuses"].flatMap {
                 pod.json["status", $0]?.arrayValue ?? []
             }
-            return containers.lazy.compactMap { stuck($0, in: pod) }.first
+            if let finding = containers.lazy.compactMap({ stuck($0, in: pod) }).first { return finding }
+            return system.first { $0.pod.key == pod.key }.map {
+                HealthFinding(severity: .yellow, reason: "SystemPodNotReady", message: $0.message)
+            }
         }
     }
 
