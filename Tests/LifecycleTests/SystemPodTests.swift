@@ -163,7 +163,7 @@ import Testing
 }
 
 extension Pod {
-    fileprivate static func failingKubeProxy(on host: String) -> Pod {
+    static func failingKubeProxy(on host: String) -> Pod {
         var pod = Pod(namespace: "kube-system", name: "kube-proxy-\(host)")
         pod.spec = ["nodeName": .string(host), "priorityClassName": "system-node-critical"]
         pod.json["status", "containerStatuses"] = [["state": ["waiting": ["reason": "ErrImagePull"]]]]
