@@ -176,7 +176,7 @@ extension Pod {
         ownerReferences = []
     }
 
-    fileprivate mutating func becomeReady() {
+    mutating func becomeReady() {
         json["status"] = ["phase": "Running"]
         set(Condition("Ready", .isTrue, reason: "Test"), now: Timestamp(seconds: 0))
     }
