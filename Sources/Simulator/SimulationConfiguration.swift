@@ -38,8 +38,11 @@ public struct SimulationConfiguration: Sendable {
     var image = SlotContent(
         version: SimulatedProfiles.firstSystem,
         digest: SimulatedProfiles.digest(ofSystem: SimulatedProfiles.firstSystem))
-    /// How long steps take, from the shortest to the longest.
-    var durations = StepDurations.defaults
+    /// How long steps take, from the shortest to the longest. A rehearsal sets those of its cluster. Scripts place
+    /// their faults at fixed times, so this value does not follow ``StepDurations/defaults``.
+    var durations = StepDurations(seconds: [
+        .download: 20...120, .write: 20...60, .restart: 17...50, .validate: 65...65, .upgrade: 10...40,
+    ])
     /// The pools of the cluster, if it is a user's.
     var pools: JSONValue?
     /// How updates roll through the cluster, if a user has configured that: `spec.update`.

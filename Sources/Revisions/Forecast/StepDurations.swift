@@ -36,15 +36,19 @@ public struct StepDurations: Sendable, Hashable {
     /// The steps observed on individual hosts, by name: the machines of a cluster may differ.
     private var own: [String: [Step: Entry]] = [:]
 
-    private init(entries: [Step: Entry]) { self.entries = entries }
+    /// Creates durations that were not observed.
+    ///
+    /// - Parameter seconds: The range of each step.
+    public init(seconds: [Step: ClosedRange<Int>]) {
+        entries = seconds.mapValues {
+            Entry(atLeast: .seconds($0.lowerBound), atMost: .seconds($0.upperBound), observations: 0)
+        }
+    }
 
-    /// The durations assumed for a cluster without history.
-    public static let defaults = StepDurations(entries: [
-        .download: Entry(atLeast: .seconds(20), atMost: .seconds(120), observations: 0),
-        .write: Entry(atLeast: .seconds(20), atMost: .seconds(60), observations: 0),
-        .restart: Entry(atLeast: .seconds(17), atMost: .seconds(50), observations: 0),
-        .validate: Entry(atLeast: .seconds(65), atMost: .seconds(65), observations: 0),
-        .upgrade: Entry(atLeast: .seconds(10), atMost: .seconds(40), observations: 0),
+    /// The durations assumed for a cluster without history. They are the ranges measured on real Kubernetes
+    /// (docs/benchmarks.md), with time added to `restart` for the firmware and the kernel.
+    public static let defaults = StepDurations(seconds: [
+        .download: 20...120, .write: 10...90, .restart: 17...50, .validate: 75...110, .upgrade: 120...165,
     ])
 
     /// How long the step takes any host of the cluster.
