@@ -202,8 +202,12 @@ final class ResourceService: Sendable {
             context.subresource == "status" || (context.subresource == "approval" && definition.hasApprovalSubresource)
             ? try ObjectWriting.prepareStatusUpdate(from: old, to: wanted, definition: definition)
             : try ObjectWriting.prepareUpdate(from: old, to: wanted, definition: definition)
-        let (finished, warnings) = try await finish(prepared, over: old, definition, context)
-        if change.isTracked { return (finished, warnings) }
+        var (finished, warnings) = try await finish(prepared, over: old, definition, context)
+        if change.isTracked {
+            // A status update has kept the old metadata.
+            finished.json["metadata", "managedFields"] = change.object.json["metadata", "managedFields"]
+            return (finished, warnings)
+        }
         return (
             ManagedFields.trackUpdate(from: old, to: finished, by: writer(context), definition: definition), warnings
         )
