@@ -56,6 +56,15 @@ struct SiteKindsTests {
         try await setPacks(version: .string(CorbelVersion.current))
     }
 
+    @Test("Several hosts can define the kinds at the same time")
+    func concurrently() async throws {
+        try await setPacks(version: "0.0.1")
+        async let first = define()
+        async let second = define()
+        _ = try await (first, second)
+        #expect(try await site.get(Self.packs).annotations["corbel.dev/version"] == CorbelVersion.current)
+    }
+
     @Test("A definition without a version is not overwritten if it lacks nothing")
     func unversioned() async throws {
         try await setPacks(version: .null)

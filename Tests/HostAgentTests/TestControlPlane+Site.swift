@@ -1,3 +1,4 @@
+import APIMachinery
 import CorbelAPI
 import Effects
 import EffectsLinux
@@ -19,10 +20,21 @@ extension TestControlPlane {
         let controlPlane = try await TestControlPlane.shared
         let client = try controlPlane.client()
         try await SiteKinds(site: client, logger: Logger(label: "test")).define()
-        try await until {
-            try await client.list(CustomResourceDefinition.self).allSatisfy { $0.isTrue("Established") }
+        for definition in ResourceRegistry.site.definitions {
+            try await until { try await isServed(definition.groupKind, by: client) }
         }
         return controlPlane
+    }
+
+    /// A new kind is unknown until its definition is established. The first list then starts its watch cache, and
+    /// lists are refused until that is filled.
+    private static func isServed(_ kind: GroupKind, by client: KubeClient) async throws -> Bool {
+        do {
+            _ = try await client.list(kind, ListOptions())
+            return true
+        } catch let error as StatusError where [.notFound, .tooManyRequests].contains(error.reason) {
+            return false
+        }
     }
 
     /// Creates a namespace for one test, and returns its name.

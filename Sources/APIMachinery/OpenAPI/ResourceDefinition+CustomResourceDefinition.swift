@@ -81,10 +81,9 @@ extension ResourceDefinition.PrinterColumn {
             .hostState, .readyHosts:
             return nil
         }
-        var form: JSONValue = [
-            "name": .string(name), "type": .string(type), "jsonPath": .string(path),
-            "priority": JSONValue(priority),
-        ]
+        var form: JSONValue = ["name": .string(name), "type": .string(type), "jsonPath": .string(path)]
+        // kube-apiserver drops a priority of 0, and the stored definition would never equal this one.
+        if priority != 0 { form["priority"] = JSONValue(priority) }
         if !description.isEmpty { form["description"] = .string(description) }
         return form
     }

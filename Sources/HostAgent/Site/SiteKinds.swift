@@ -7,6 +7,7 @@ import ResourceClient
 struct SiteKinds {
     /// The annotation with the version of Corbel that a definition is from.
     private static let versionAnnotation = "corbel.dev/version"
+    private static let attempts = 5
 
     static let definitions = ResourceRegistry.site.definitions.filter { !$0.isBuiltIn }.map { kind in
         var definition = kind.customResourceDefinition
@@ -31,7 +32,20 @@ struct SiteKinds {
         }
     }
 
+    /// Writes a definition, again if another client was faster: the server's own controllers write the status of
+    /// a new definition, and other hosts may be defining the same kinds.
     private func define(_ definition: Unstructured) async throws {
+        for _ in 1..<Self.attempts {
+            do {
+                return try await write(definition)
+            } catch let error as StatusError where [.conflict, .alreadyExists].contains(error.reason) {
+                continue
+            }
+        }
+        try await write(definition)
+    }
+
+    private func write(_ definition: Unstructured) async throws {
         let options = WriteOptions(fieldManager: "corbel-agent")
         guard var present = try await site.find(CustomResourceDefinition.self, name: definition.name) else {
             _ = try await site.create(definition, options)
