@@ -6,7 +6,7 @@ import ResourceClient
 
 /// The host agent: registers the host, carries out its tasks, reports, and monitors its health.
 ///
-/// Only the agent has side effects on a host. The same code runs on Linux and on the simulated host.
+/// Only the agent has side effects on a host.
 public struct Agent: Sendable {
     private let configuration: AgentConfiguration
     private let effects: HostEffects

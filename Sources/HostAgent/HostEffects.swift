@@ -1,8 +1,7 @@
 import CorbelAPI
 public import Effects
 
-/// All side effects of the agent. Linux and the simulated host each provide their own; the agent's code is the same
-/// for both.
+/// All side effects of the agent. Linux provides them, or a test.
 public struct HostEffects: Sendable {
     public var files: any FileStore
     public var commands: any CommandRunner
@@ -14,7 +13,7 @@ public struct HostEffects: Sendable {
     public var bootLoader: any BootLoader
     public var power: any MachinePower
     public var time: any TimeSource
-    /// The clock of certificates and leases, which stays at real speed in a demo that speeds up ``time``.
+    /// The clock of certificates and leases. On a host, it is the same as ``time``.
     public var realTime: any TimeSource
     public var balancer: any ConnectionBalancer
     public var announcer: any AddressAnnouncer
