@@ -150,6 +150,7 @@ format:
 clean:
 	swift package clean
 	rm -rf bin dist
+	[ ! -e .build/lab ] || $(SUDO) rm -rf .build/lab .build/e2e corbel-demo
 
 # No program loads these as libraries. Without the table of exported symbols they are a tenth smaller, also in memory.
 # Debug information would be a large part of each, and of every system that hosts download.
@@ -202,7 +203,8 @@ bench-rehearsal: build
 	python3 Tests/Bench/rehearsal.py bin/corbel
 
 # The lab runs as root: docs/lab.md. It keeps the caller's PATH, for micromamba, and the variables that name mirrors.
-AS_ROOT := $(if $(SUDO),sudo --preserve-env) env PATH="$$PATH" PYTHONPATH=$(CURDIR)/Tools PYTHONDONTWRITEBYTECODE=1
+LAB_PYTHON := PYTHONPATH=$(CURDIR)/Tools PYTHONDONTWRITEBYTECODE=1
+AS_ROOT := $(if $(SUDO),sudo --preserve-env --set-home) env PATH="$$PATH:/usr/sbin:/sbin" $(LAB_PYTHON)
 
 # `make demo DIRECTORY=/big/disk/demo` keeps the demo's files there.
 DIRECTORY ?= corbel-demo
@@ -214,8 +216,13 @@ demo: lab
 SCENARIO ?=
 
 .PHONY: e2e
+ifeq ($(SCENARIO),--list)
+e2e:
+	@$(LAB_PYTHON) python3 Tests/EndToEnd/run.py --list
+else
 e2e: lab
 	@$(AS_ROOT) python3 Tests/EndToEnd/run.py $(SCENARIO)
+endif
 
 # The lab's own tests, and those of the scripts that need root and containerd.
 .PHONY: lab-test
@@ -229,6 +236,8 @@ lab:
 	@$(AS_ROOT) python3 -m lab.requirements
 	@$(MAKE) install-packages PACKAGES="$(BUILD_PACKAGES) $$($(AS_ROOT) python3 -m lab.requirements packages)"
 	@for program in $(PROGRAMS); do swift build --product "$$program"; done
+	@# `make tools` adds programs to the same cache, without root.
+	@mkdir -p .build/lab/programs; touch .build/lab/programs/.lock
 
 BUILD_PACKAGES := libsqlite3-dev zlib1g-dev
 

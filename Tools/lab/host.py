@@ -50,6 +50,7 @@ class Host:
         self._thread: threading.Thread | None = None
         # Keeps `cut_power` from meeting a boot that is only half prepared or half cleaned up.
         self._lock = threading.Lock()
+        self._failure: Exception | None = None
         self.has_power = False
 
     def __repr__(self) -> str:
@@ -58,7 +59,7 @@ class Host:
     def power_on(self):
         assert not self.has_power, f"{self.name} is on already"
         self.has_power = True
-        self._thread = threading.Thread(target=self._keep_booting, daemon=True)
+        self._thread = threading.Thread(target=self._run, daemon=True)
         self._thread.start()
 
     def cut_power(self):
@@ -108,6 +109,17 @@ class Host:
         finally:
             os.close(data)
 
+    def check(self):
+        """Raises a LabError if the host cannot boot on this machine, so that nobody waits for it."""
+        if self._failure:
+            raise LabError(f"{self.name} cannot boot: {self._failure}")
+
+    def _run(self):
+        try:
+            self._keep_booting()
+        except (LabError, OSError) as error:
+            self._failure = error
+
     def _keep_booting(self):
         while True:
             with self._lock:
@@ -117,8 +129,15 @@ class Host:
             self._process.wait()
             with self._lock:
                 self._clean_up()
+            if self._is_boot_looping():
+                screen = (self.directory / "console.log").read_text(errors="replace")
+                raise LabError("\n".join(["its system ends at once:", *screen.splitlines()[-5:]]))
             # The firmware's turn. It also slows down a system that ends at once.
             time.sleep(1)
+
+    def _is_boot_looping(self) -> bool:
+        last = self.boots[-5:]
+        return len(last) == 5 and all(boot.ended - boot.started < 5 for boot in last)
 
     def _boot(self):
         slot = self.disk.choose_slot()

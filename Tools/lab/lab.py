@@ -76,6 +76,15 @@ class Lab:
             "machine/etc/systemd/network/10-static.network": network.networkd_configuration(host.address),
         }
 
+    def wait_until(self, observe: Callable[[], "Observation"], seconds: float, show) -> "Observation":
+        """Like the function `wait_until`, but raises a LabError as soon as a host cannot boot."""
+        def check_and_show(seen):
+            for host in self.hosts.values():
+                host.check()
+            show(seen)
+
+        return wait_until(observe, seconds, check_and_show)
+
     def registered_hosts(self) -> list[str]:
         return sorted(name(host) for host in self.hub.api.items(f"{CORBEL_API}/edgehosts"))
 

@@ -55,6 +55,12 @@ def _kernel():
                "Enable them on the kernel's command line, with cgroup_enable=NAME")
     if os.geteuid() == 0 and not all(os.access(parent, os.W_OK) for parent in cgroups.parents()):
         yield f"{cgroups.ROOT} is read-only. In a container, the lab needs --privileged"
+    # Only the real root group lacks this file.
+    if (cgroups.ROOT / "cgroup.type").exists():
+        yield "the root of the cgroup tree is not visible. In a container, the lab needs --cgroupns=host"
+    configurations = ["/proc/config.gz", f"/boot/config-{platform.release()}"]
+    if not any(Path(file).exists() for file in configurations):
+        yield f"kubeadm checks the kernel's configuration, which is in neither {' nor '.join(configurations)}"
     if not Path("/proc/self/ns/time").exists():
         yield "the kernel has no time namespaces. Use Linux 5.6 or later"
     for module, path in MODULES.items():
