@@ -15,7 +15,6 @@ from lab.checklist import Checklist, LiveLines
 from lab.hub import CORBEL, documents
 from lab.isolation import INTERRUPTED, isolated
 from lab.lab import CLUSTER, FIRST_VERSION, Lab, claim_directory, control_plane, edge_cluster, first_wait, health
-from lab.lab import wait_until
 from lab.network import PortForward
 from lab.shell import LabError
 from lab.traffic import PROMETHEUS_PORT, WEB_PORT, Traffic, fetch
@@ -68,25 +67,25 @@ class Demo:
                 show_status(lab, traffic)
 
     def _provision(self, lab: Lab):
+        def wait(observe):
+            holds, seen = lab.wait_until(observe, STEP_SECONDS, self.checklist.show)
+            if not holds:
+                raise LabError(f"the step did not finish within {STEP_SECONDS // 60} minutes: {seen}")
+
         with self.checklist.step():
             lab.start_hub()
         with self.checklist.step():
             hosts = [lab.add_host() for _ in range(HOSTS)]
-            self._wait(lambda: (len(found := lab.registered_hosts()) == HOSTS, " ".join(found)))
+            wait(lambda: (len(found := lab.registered_hosts()) == HOSTS, " ".join(found)))
         with self.checklist.step():
             lab.hub.apply(edge_cluster([control_plane(hosts)]))
-            self._wait(lambda: (field(cluster := lab.cluster(), "status", "plane") == "Site", first_wait(cluster)))
+            wait(lambda: (field(cluster := lab.cluster(), "status", "plane") == "Site", first_wait(cluster)))
             lab.connect()
         with self.checklist.step():
-            self._wait(lambda: (sum(map(is_ready, lab.nodes())) == HOSTS, first_wait(lab.cluster())))
+            wait(lambda: (sum(map(is_ready, lab.nodes())) == HOSTS, first_wait(lab.cluster())))
         with self.checklist.step():
-            self._wait(lambda: (health(cluster := lab.cluster()) == "Green", health(cluster)))
-            self._wait(lambda: (all(fetch(host.address) for host in hosts), ""))
-
-    def _wait(self, observe):
-        holds, seen = wait_until(observe, STEP_SECONDS, self.checklist.show)
-        if not holds:
-            raise LabError(f"the step did not finish within {STEP_SECONDS // 60} minutes: {seen}")
+            wait(lambda: (health(cluster := lab.cluster()) == "Green", health(cluster)))
+            wait(lambda: (all(fetch(host.address) for host in hosts), ""))
 
     def _forward_ports(self, traffic: Traffic):
         self.hub_port.start(lambda: [("127.0.0.1", self.hub_port.port)])

@@ -10,7 +10,7 @@ from contextlib import contextmanager
 from lab.api import field, is_ready, name
 from lab.host import Host
 from lab.hub import documents
-from lab.lab import CLUSTER, CORBEL_API, Lab, Observation, control_plane, edge_cluster, first_wait, health, wait_until
+from lab.lab import CLUSTER, CORBEL_API, Lab, Observation, control_plane, edge_cluster, first_wait, health
 from lab.systems import System
 from lab.traffic import Traffic
 
@@ -83,7 +83,7 @@ class Scenario:
                 due = time.monotonic() + PROGRESS_INTERVAL
                 self.say(textwrap.shorten(str(seen), 160), "…")
 
-        self.require(what, *wait_until(observe, seconds, show))
+        self.require(what, *self.lab.wait_until(observe, seconds, show))
 
     # Clusters
 
