@@ -3,6 +3,7 @@
 import http.client
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
 
 from .api import API, field, is_ready, name
@@ -10,7 +11,9 @@ from .shell import LabError
 
 WEB_PORT = 30080
 PROMETHEUS_PORT = 30090
+# In seconds.
 INTERVAL = 0.2
+API_INTERVAL = 0.5
 REQUEST_TIMEOUT = 5
 
 
@@ -43,12 +46,13 @@ class Traffic:
         #: The addresses of the nodes that get requests, by their names.
         self.nodes: dict[str, str] = {}
         self._site = site
-        self._last_response = time.monotonic()
+        self._last_response = self._nodes_requested = time.monotonic()
+        self._lock = threading.Lock()
         self._stop = threading.Event()
-        self._threads = [
-            threading.Thread(target=self._repeat, args=[step], daemon=True)
-            for step in [self._list_nodes, self._request_pages]
-        ]
+        # API requests overlap, or one that is lost would count as an outage as long as its timeout.
+        self._api_requests = ThreadPoolExecutor(max_workers=int(REQUEST_TIMEOUT / API_INTERVAL) + 1)
+        steps = [(lambda: self._api_requests.submit(self._list_nodes), API_INTERVAL), (self._request_pages, INTERVAL)]
+        self._threads = [threading.Thread(target=self._repeat, args=step, daemon=True) for step in steps]
 
     def __enter__(self) -> "Traffic":
         for thread in self._threads:
@@ -59,23 +63,27 @@ class Traffic:
         self._stop.set()
         for thread in self._threads:
             thread.join()
+        self._api_requests.shutdown()
         self._record_api_gap()
 
-    def _repeat(self, step):
-        while not self._stop.wait(INTERVAL):
+    def _repeat(self, step, interval: float):
+        while not self._stop.wait(interval):
             step()
 
     def _list_nodes(self):
+        requested = time.monotonic()
         try:
-            # The timeout is short, since a lost packet would otherwise count as an outage of its length.
-            nodes = self._site.items("/api/v1/nodes", timeout=2)
+            nodes = self._site.items("/api/v1/nodes", timeout=REQUEST_TIMEOUT)
         except LabError:
             return
-        self._record_api_gap()
-        self.nodes = {
-            name(node): node["status"]["addresses"][0]["address"]
-            for node in nodes if is_ready(node) and not field(node, "spec", "unschedulable")
-        }
+        with self._lock:
+            self._record_api_gap()
+            if requested > self._nodes_requested:
+                self._nodes_requested = requested
+                self.nodes = {
+                    name(node): node["status"]["addresses"][0]["address"]
+                    for node in nodes if is_ready(node) and not field(node, "spec", "unschedulable")
+                }
 
     def _record_api_gap(self):
         now = time.monotonic()
