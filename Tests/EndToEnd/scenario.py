@@ -1,6 +1,7 @@
 """Expectations, and the steps that several scenarios share."""
 
 import json
+import os
 import textwrap
 import time
 import traceback
@@ -19,7 +20,7 @@ SOON = 240
 PROVISIONING = 1200
 ROLLOUT = 2400
 # The longest time for which the API's virtual IP may be unanswered during an update.
-API_GAP = 5
+API_GAP = int(os.environ.get("API_GAP", 5))
 # How often a long wait says what it sees.
 PROGRESS_INTERVAL = 30
 

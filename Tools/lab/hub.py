@@ -14,6 +14,9 @@ from .systems import System
 
 CORBEL = Path(os.environ.get("CORBEL", PROJECT / ".build/debug/corbel")).absolute()
 START_SECONDS = 60
+# The site's link, in Mbit/s. Without a limit, downloads of a system take all of the processor time, and with it that
+# of etcd and the API servers. For the same reason the hub, which has a machine of its own elsewhere, runs with `nice`.
+LINK_RATE = 200
 
 
 class Hub:
@@ -24,8 +27,6 @@ class Hub:
         self.kubeconfig = self.data / "admin.kubeconfig"
         self.ca = self.data / "pki/ca.pem"
         self.log = directory / "hub.log"
-        #: Further options of `corbel serve`, from the next start on.
-        self.options: list[str] = []
         self.api: API | None = None
         self._process: subprocess.Popen | None = None
 
@@ -34,8 +35,8 @@ class Hub:
         with open(self.log, "a") as log:
             start = log.tell()
             self._process = subprocess.Popen(
-                [CORBEL, "serve", "--data-dir", self.data, "--listen", f"0.0.0.0:{self.port}",
-                 "--tls-san", HUB_ADDRESS, *self.options],
+                ["nice", CORBEL, "serve", "--data-dir", self.data, "--listen", f"0.0.0.0:{self.port}",
+                 "--tls-san", HUB_ADDRESS, "--image-rate-per-site", str(LINK_RATE)],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
         deadline = time.monotonic() + START_SECONDS
         # This line appears once the kubeconfig exists.
