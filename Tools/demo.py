@@ -64,7 +64,10 @@ class Demo:
                 self._forward_ports(traffic)
                 self._write_files(lab)
                 print(self._next_steps(lab), flush=True)
-                show_status(lab, traffic)
+                try:
+                    show_status(lab, traffic)
+                finally:
+                    print("\nStopping the hosts and deleting their disks", file=sys.stderr, flush=True)
 
     def _provision(self, lab: Lab):
         def wait(observe):
@@ -93,14 +96,18 @@ class Demo:
         self.web_port.start(lambda: [(address, WEB_PORT) for address in traffic.nodes.values()])
         self.prometheus_port.start(lambda: [(address, PROMETHEUS_PORT) for address in traffic.nodes.values()])
 
+    def _forwarded(self, text: str) -> str:
+        """Replaces addresses in the lab, which mean something else outside of it, with the ports that lead there."""
+        text = text.replace(f"{network.HUB_ADDRESS}:{self.hub_port.port}", f"127.0.0.1:{self.hub_port.port}")
+        return text.replace(f"{network.VIRTUAL_IP}:{network.API_PORT}", f"127.0.0.1:{self.api_port.port}")
+
     def _write_files(self, lab: Lab):
         """Writes what the user needs in another terminal. The files belong to the user who has called sudo."""
         hub, site = self.directory / "hub.kubeconfig", self.directory / f"{CLUSTER}.kubeconfig"
         path = f"{CORBEL.parent}:{programs.kubernetes(programs.KUBERNETES)}"
         files = {
-            hub: lab.hub.kubeconfig.read_text(),
-            site: lab.site.kubeconfig.read_text().replace(
-                f"{network.VIRTUAL_IP}:{network.API_PORT}", f"127.0.0.1:{self.api_port.port}"),
+            hub: self._forwarded(lab.hub.kubeconfig.read_text()),
+            site: self._forwarded(lab.site.kubeconfig.read_text()),
             self.directory / "os-upgrade.yaml": documents(lab.system_change(systems.system(NEXT_VERSION))),
             self.directory / "env": (
                 f"export PATH={shlex.quote(path)}:$PATH\n"
@@ -113,7 +120,7 @@ class Demo:
             os.chown(file, int(os.environ.get("SUDO_UID", 0)), int(os.environ.get("SUDO_GID", 0)))
 
     def _next_steps(self, lab: Lab) -> str:
-        console = lab.hub.corbel("console", "--data-dir", lab.hub.data, "--ttl", "24h").strip()
+        console = self._forwarded(lab.hub.corbel("console", "--data-dir", lab.hub.data, "--ttl", "24h").strip())
         directory = shlex.quote(min(os.path.relpath(self.directory), str(self.directory), key=len))
         return f"""
 The cluster {CLUSTER} is green.
@@ -132,7 +139,7 @@ Three things to try in another terminal, after `source {directory}/env`:
   2. See what a new operating system would do to each host.
        corbel plan -f {directory}/os-upgrade.yaml --rehearse
 
-  3. Install it, and watch the request counter below while the hosts reboot.
+  3. Install it, and watch the request counter below while the hosts reboot. It takes about eight minutes.
        corbel apply -f {directory}/os-upgrade.yaml --no-wait
        corbel approve {CLUSTER}
 
@@ -170,7 +177,7 @@ def main() -> int:
         code = isolated(demo.run)
     if code != INTERRUPTED:
         return code
-    print(f"\nStopped. The logs are in {directory}", file=sys.stderr)
+    print(f"Stopped. The logs are in {directory}", file=sys.stderr)
     return 0
 
 

@@ -27,6 +27,7 @@ def hidden_on_a_phone(browser):
 
 
 def test_the_web_application_opens_at_the_address_that_the_demo_prints(browser, demo):
+    assert all("://127.0.0.1:" in address for address in demo.addresses.values())
     browser.get(demo.addresses["Web application"])
     pod, node = texts(browser, "dd")
     assert pod.startswith("web-") and node.startswith("host-")
