@@ -45,7 +45,7 @@ struct HouseSampleTests {
 
     @Test("A directory without a target, and an import without a dependency")
     func strays() {
-        let file = SourceFile(path: "Sources/Distros/A.swift", text: "import CorbelAPI\nimport HostPlan")
+        let file = SourceFile(path: "Sources/Host/Distros/A.swift", text: "import CorbelAPI\nimport HostPlan")
         let found = Self.manifest(#"module("Distros", ["CorbelAPI"])"#, sources: [file], modules: ["Distros", "Attic"])
         #expect(found == ["Sources/Attic is not a target", "Distros imports HostPlan without depending on it"])
     }
@@ -75,10 +75,10 @@ struct HouseSampleTests {
     @Test(
         "Paths of a particular machine in code",
         arguments: [
-            ("Sources/HostPlan/A.swift", "let root = \"/workspace/corbel\"", 1),
-            ("Sources/HostPlan/A.swift", "let root = \"/run/overlay/workspace/etc\"", 0),
-            ("Sources/HostPlan/A.swift", "let root = \"/tmp/corbel\"", 1),
-            ("Tests/HostPlanTests/A.swift", "let root = \"/tmp/corbel\"", 0),
+            ("Sources/Host/HostPlan/A.swift", "let root = \"/workspace/corbel\"", 1),
+            ("Sources/Host/HostPlan/A.swift", "let root = \"/run/overlay/workspace/etc\"", 0),
+            ("Sources/Host/HostPlan/A.swift", "let root = \"/tmp/corbel\"", 1),
+            ("Tests/Host/HostPlanTests/A.swift", "let root = \"/tmp/corbel\"", 0),
         ])
     func places(path: String, code: String, count: Int) {
         let house = House(sources: [SourceFile(path: path, text: code)])

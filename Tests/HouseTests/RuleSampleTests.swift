@@ -19,11 +19,11 @@ struct RuleSampleTests {
         var file: SourceFile { SourceFile(path: path, text: code) }
     }
 
-    private static let pure = "Sources/HostPlan/Sample.swift"
-    private static let shell = "Sources/APIServer/Sample.swift"
-    private static let effects = "Sources/EffectsLinux/Sample.swift"
-    private static let command = "Sources/CLICommands/Sample.swift"
-    private static let test = "Tests/HostPlanTests/Sample.swift"
+    private static let pure = "Sources/Host/HostPlan/Sample.swift"
+    private static let shell = "Sources/Kubernetes/APIServer/Sample.swift"
+    private static let effects = "Sources/Core/EffectsLinux/Sample.swift"
+    private static let command = "Sources/Programs/CLICommands/Sample.swift"
+    private static let test = "Tests/Host/HostPlanTests/Sample.swift"
 
     private func expect(_ rule: some FileRule, _ sample: Sample) {
         let found = rule.violations(in: sample.file)
@@ -110,14 +110,14 @@ struct RuleSampleTests {
         Sample(pure, "import Glibc", 1),
         Sample(pure, "import Yams", 1),
         Sample(pure, "import Logging", 1),
-        Sample("Sources/YAML/Sample.swift", "import Yams", 0),
-        Sample("Sources/YAML/Sample.swift", "import Foundation", 1),
+        Sample("Sources/Core/YAML/Sample.swift", "import Yams", 0),
+        Sample("Sources/Core/YAML/Sample.swift", "import Foundation", 1),
         Sample(shell, "import Logging\nimport NIOCore\nimport FoundationEssentials", 0),
         Sample(shell, "import Foundation", 1),
         Sample(shell, "import GRDB", 1),
         Sample(shell, "import Vapor", 1),
-        Sample("Sources/HTTPFront/Sample.swift", "import Hummingbird\nimport HummingbirdTLS", 0),
-        Sample("Sources/StoreSQLite/Sample.swift", "import GRDB\nimport Foundation", 0),
+        Sample("Sources/Kubernetes/HTTPFront/Sample.swift", "import Hummingbird\nimport HummingbirdTLS", 0),
+        Sample("Sources/Kubernetes/StoreSQLite/Sample.swift", "import GRDB\nimport Foundation", 0),
         Sample("Sources/Attic/Sample.swift", "", 1),
     ]
 
@@ -125,9 +125,9 @@ struct RuleSampleTests {
     func layering(_ sample: Sample) { expect(ImportRule(), sample) }
 
     static let names: [Sample] = [
-        Sample("Sources/HostPlan/StringUtils.swift", "", 1),
-        Sample("Sources/HostPlan/Host+Helpers.swift", "", 1),
-        Sample("Sources/HostPlan/Extras/Host.swift", "", 1),
+        Sample("Sources/Host/HostPlan/StringUtils.swift", "", 1),
+        Sample("Sources/Host/HostPlan/Host+Helpers.swift", "", 1),
+        Sample("Sources/Host/HostPlan/Extras/Host.swift", "", 1),
         Sample(pure, "final class SlotManager {}", 1),
         Sample(test, "enum Helpers {}", 1),
         Sample(pure, "struct Slot { var fieldManager: String }", 0),
@@ -166,7 +166,7 @@ struct RuleSampleTests {
     func report() throws {
         let sample = Sample(Self.pure, "let a = 1\nlet now = Date(x)\n", 1)
         let violation = try #require(BannedCallRule().violations(in: sample.file).first)
-        let place = "Sources/HostPlan/Sample.swift:2: [banned-call]"
+        let place = "Sources/Host/HostPlan/Sample.swift:2: [banned-call]"
         #expect(violation.description == "\(place) `Date(` is banned here. Take `now` as a parameter.")
     }
 }

@@ -117,7 +117,7 @@ extension BootVariables {
 /// A disk like a machine's, with the boot loader's script in the first partition. The slots have no file systems.
 private struct BootDisk {
     private static let script = #filePath.replacing(
-        "Tests/HostLinuxTests/GrubScriptTests.swift", with: "packaging/boot/grub.cfg")
+        "Tests/Host/HostLinuxTests/GrubScriptTests.swift", with: "packaging/boot/grub.cfg")
 
     let directory: String
     private let files = LinuxFiles()

@@ -6,7 +6,7 @@ import Testing
 @Suite("Wait reasons")
 struct WaitReasonTests {
     private static let sources = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-        .deletingLastPathComponent().appending(path: "Sources/Lifecycle")
+        .deletingLastPathComponent().appending(path: "Sources/Cluster/Lifecycle")
 
     /// The reasons passed to `Wait(…)` as literals in the sources of Lifecycle.
     private static let words: Set<String> = {
