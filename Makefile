@@ -34,7 +34,7 @@ help:
 	@echo 'make release      builds, then packs an archive for machines without Swift, in dist/'
 	@echo 'make fresh-seeds  a thousand simulated worlds, named by the commit'
 	@echo 'make sim          builds, then simulates: FOR=10m, from the seed FIRST=1 on'
-	@echo 'make bench        builds, then measures the centre beside an etcd on the same disk'
+	@echo 'make bench        builds, then measures the hub beside an etcd on the same disk'
 	@echo 'make bench-rehearsal  builds, then times plans and rehearsals in a fleet of a thousand clusters'
 
 # `check` and `test` build the same products with the same flags, so the second one finds them built.
@@ -42,16 +42,16 @@ help:
 check: packages
 	swift format lint --strict --recursive --parallel $(SWIFT_FILES)
 	! git grep --line-number --extended-regexp '^(<{7}|>{7}) '
-	swift test --filter HouseTests
+	swift test --filter ArchitectureTests
 
 # The pure modules come first: they only need the processor, and would delay tests that wait for external events.
-PURE_TESTS := ^(CorbelAPI|YAML|ControlLoop|APIMachinery|Revisions|Profiles|HostPlan|Distros|Lifecycle|Reports|House)Tests\.
+PURE_TESTS := ^(CorbelAPI|YAML|ControlLoop|APIMachinery|Revisions|Profiles|HostStateMachine|Distributions|ClusterControllers|Reports|House)Tests\.
 # Stores, the API server and its transport load this process heavily; programs started next to them would time out.
-SERVER_TESTS := ^(ResourceStore|StoreSQLite|StoreEtcd|APIServer|HTTPFront|ControllerRuntime|HostRegistration)Tests\.
+SERVER_TESTS := ^(ResourceStore|StoreSQLite|StoreEtcd|APIServer|HTTPServer|ControllerRuntime|HostRegistration)Tests\.
 # Simulated worlds are pure, too, but take longer.
 WORLD_TESTS := ^SimulatorTests\.
 
-# A fixed thousand of seeds that must not break any law. Each runs twice, since a seed must determine everything.
+# A fixed thousand of seeds that must not break any invariant. Each runs twice, since a seed must determine everything.
 .PHONY: seeds
 seeds:
 	.build/debug/corbel sim --seeds 1..1000 --twice

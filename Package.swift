@@ -15,24 +15,30 @@ let settings: [SwiftSetting] = [
 // of the time (see `docs/decisions/optimised-core.md`).
 let optimised = settings + [.unsafeFlags(["-O"], .when(configuration: .debug))]
 
+// A target is declared by its folder, such as "Core/PKI". In `Sources`, the first part of the folder is the layer.
+func name(of folder: String) -> String { String(folder.split(separator: "/").last ?? "") }
+
 func module(
-    _ name: String, _ dependencies: [Target.Dependency] = [], resources: [Resource] = [],
+    _ folder: String, _ dependencies: [Target.Dependency] = [], resources: [Resource] = [],
     settings: [SwiftSetting] = settings
 ) -> Target {
-    .target(name: name, dependencies: dependencies, resources: resources, swiftSettings: settings)
+    .target(
+        name: name(of: folder), dependencies: dependencies, path: "Sources/\(folder)", resources: resources,
+        swiftSettings: settings)
 }
 
-func program(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
-    .executableTarget(name: name, dependencies: dependencies, swiftSettings: settings)
+func program(_ folder: String, _ dependencies: [Target.Dependency]) -> Target {
+    .executableTarget(
+        name: name(of: folder), dependencies: dependencies, path: "Sources/\(folder)", swiftSettings: settings)
 }
 
-func tests(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
-    .testTarget(name: name, dependencies: dependencies, swiftSettings: settings)
+func tests(_ folder: String, _ dependencies: [Target.Dependency]) -> Target {
+    .testTarget(name: name(of: folder), dependencies: dependencies, path: "Tests/\(folder)", swiftSettings: settings)
 }
 
 // A library for tests.
-func support(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
-    .target(name: name, dependencies: dependencies, path: "Tests/Support/\(name)", swiftSettings: settings)
+func support(_ folder: String, _ dependencies: [Target.Dependency]) -> Target {
+    .target(name: name(of: folder), dependencies: dependencies, path: "Tests/\(folder)", swiftSettings: settings)
 }
 
 // Third-party products. Each is owned by exactly one module; `docs/decisions/` explains why it is used.
@@ -84,205 +90,186 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-nio-ssl", exact: "2.37.6"),
     ],
     targets: [
-        // L0: nothing below.
-        module("CorbelAPI", settings: optimised),
-        module("Effects", ["CorbelAPI"]),
-
-        // L1, pure: no I/O, no clock, no randomness, nothing asynchronous.
-        module("YAML", ["CorbelAPI", yams]),
-        module("ControlLoop", ["CorbelAPI"], settings: optimised),
-        module("APIMachinery", ["CorbelAPI"]),
-        module("Revisions", ["CorbelAPI"], settings: optimised),
-        module("Profiles", ["CorbelAPI", "APIMachinery", "Revisions", "HostPlan", "Distros", "YAML"]),
-        module("HostPlan", ["CorbelAPI"], settings: optimised),
-        module("Distros", ["CorbelAPI", "HostPlan"]),
+        module("Core/CorbelAPI", settings: optimised),
+        module("Core/Effects", ["CorbelAPI"]),
+        module("Core/EffectsLinux", ["CorbelAPI", "Effects", subprocess, system, unixSignals]),
         module(
-            "Lifecycle", ["CorbelAPI", "ControlLoop", "APIMachinery", "Revisions", "HostPlan", "Distros"],
+            "Core/Networking",
+            ["CorbelAPI", "Effects", asyncHTTPClient, nioCore, nioFoundation, nioHTTP1, nioPosix, nioSSL]),
+        module("Core/PKI", ["CorbelAPI", "Effects", crypto, cryptoExtras, swiftASN1, x509]),
+        module("Core/YAML", ["CorbelAPI", yams]),
+
+        module("Kubernetes/APIMachinery", ["CorbelAPI"]),
+        module(
+            "Kubernetes/APIServer",
+            ["CorbelAPI", "Effects", "APIMachinery", "ResourceClient", "ResourceStore", logging]),
+        module("Kubernetes/ControlLoop", ["CorbelAPI"], settings: optimised),
+        module(
+            "Kubernetes/ControllerRuntime",
+            ["CorbelAPI", "Effects", "APIMachinery", "ControlLoop", "ResourceClient", logging]),
+        module(
+            "Kubernetes/HTTPServer",
+            [
+                "CorbelAPI", "Effects", "EffectsLinux", "PKI", "APIServer", httpTypes, hummingbird, logging, nioCore,
+                nioHPACK, nioHTTP2, nioSSL, nioTLS, serviceLifecycle,
+            ]),
+        module("Kubernetes/KubeClient", ["CorbelAPI", "Effects", "APIMachinery", "ResourceClient"]),
+        module("Kubernetes/ResourceClient", ["CorbelAPI", "Effects", "APIMachinery", logging]),
+        module("Kubernetes/ResourceStore", ["CorbelAPI", dequeModule]),
+        module("Kubernetes/StoreEtcd", ["CorbelAPI", "Effects", "ResourceStore", logging]),
+        module("Kubernetes/StoreSQLite", ["CorbelAPI", "Effects", "EffectsLinux", "ResourceStore", grdb]),
+
+        module(
+            "Cluster/ClusterControllers",
+            ["CorbelAPI", "APIMachinery", "ControlLoop", "Revisions", "Distributions", "HostStateMachine"],
             settings: optimised),
-        module("Reports", ["CorbelAPI", "APIMachinery", "Revisions", "Lifecycle"]),
-
-        // L1: protocols of the asynchronous shell.
-        module("ResourceStore", ["CorbelAPI", dequeModule]),
-        module("ResourceClient", ["CorbelAPI", "Effects", "APIMachinery", logging]),
-
-        // L2, pure: the simulated world.
         module(
-            "Simulator",
-            ["CorbelAPI", "ControlLoop", "APIMachinery", "Revisions", "HostPlan", "Lifecycle"], settings: optimised),
+            "Cluster/Profiles", ["CorbelAPI", "YAML", "APIMachinery", "Revisions", "Distributions", "HostStateMachine"]),
+        module("Cluster/Reports", ["CorbelAPI", "APIMachinery", "ClusterControllers", "Revisions"]),
+        module("Cluster/Revisions", ["CorbelAPI"], settings: optimised),
 
-        // L2: adapters to the outside world, and the API server without a transport.
-        module("EffectsLinux", ["CorbelAPI", "Effects", subprocess, system, unixSignals]),
-        module("PKI", ["CorbelAPI", "Effects", x509, crypto, cryptoExtras, swiftASN1]),
-        module("HTTPTransport", ["CorbelAPI", "Effects", asyncHTTPClient, nioCore, nioSSL, nioFoundation, nioHTTP1]),
-        module("HostLinux", ["CorbelAPI", "Effects", "HostPlan", "PKI"]),
-        module("Balancer", ["Effects", nioCore, nioPosix]),
-        module("ClientConformance", ["CorbelAPI", "APIMachinery", "ResourceClient"]),
-        module("StoreConformance", ["CorbelAPI", "ResourceStore"]),
-        module("StoreSQLite", ["CorbelAPI", "Effects", "EffectsLinux", "ResourceStore", grdb]),
-        module("StoreEtcd", ["CorbelAPI", "Effects", "ResourceStore", logging]),
-        module("KubeClient", ["CorbelAPI", "Effects", "APIMachinery", "ResourceClient"]),
-        module("APIServer", ["CorbelAPI", "Effects", "APIMachinery", "ResourceStore", "ResourceClient", logging]),
+        module("Host/Distributions", ["CorbelAPI", "HostStateMachine"]),
+        module(
+            "Host/HostAgent",
+            [
+                "CorbelAPI", "Effects", "PKI", "APIMachinery", "ControlLoop", "ControllerRuntime", "KubeClient",
+                "ResourceClient", "ClusterControllers", "Revisions", "Distributions", "HostStateMachine", logging,
+            ]),
+        module("Host/HostLinux", ["CorbelAPI", "Effects", "PKI", "HostStateMachine"]),
+        module("Host/HostStateMachine", ["CorbelAPI"], settings: optimised),
 
+        module("Hub/Audit", ["CorbelAPI", "Effects", "PKI", "APIServer", logging]),
         module(
-            "ControllerRuntime", ["CorbelAPI", "Effects", "APIMachinery", "ControlLoop", "ResourceClient", logging]),
-        // The style sheet and the script are embedded, because the program is a single file.
-        module(
-            "Console", ["CorbelAPI", "Effects", "APIMachinery", "Revisions", "Reports", "ResourceClient", "APIServer"],
+            "Hub/Console",
+            ["CorbelAPI", "Effects", "APIMachinery", "APIServer", "ResourceClient", "Reports", "Revisions"],
             resources: [.embedInCode("Assets/console.css"), .embedInCode("Assets/console.js")]),
-        module("Audit", ["CorbelAPI", "Effects", "PKI", "APIServer", logging]),
         module(
-            "HostRegistration", ["CorbelAPI", "Effects", "ControlLoop", "PKI", "APIServer", "ResourceClient", logging]),
-
-        module("ScriptedEffects", ["CorbelAPI", "Effects", "EffectsLinux"]),
-
-        // L3: transports and commands.
+            "Hub/HostRegistration",
+            ["CorbelAPI", "Effects", "PKI", "APIServer", "ControlLoop", "ResourceClient", logging]),
         module(
-            "HTTPFront",
+            "Hub/Hub",
             [
-                "CorbelAPI", "Effects", "EffectsLinux", "PKI", "APIServer", hummingbird, httpTypes, logging,
-                serviceLifecycle, nioCore, nioHTTP2, nioHPACK, nioSSL, nioTLS,
-            ]),
-        module(
-            "HostAgent",
-            [
-                "CorbelAPI", "Effects", "APIMachinery", "ControlLoop", "ControllerRuntime", "Revisions", "Lifecycle",
-                "HostPlan", "Distros", "PKI", "ResourceClient", "KubeClient", logging,
-            ]),
-        module(
-            "Centre",
-            [
-                "CorbelAPI", "Effects", "EffectsLinux", "YAML", "APIMachinery", "ControlLoop", "Revisions", "Profiles",
-                "Lifecycle",
-                "ResourceStore", "ResourceClient",
-                "KubeClient", "PKI", "APIServer", "Audit", "ControllerRuntime", "HostRegistration",
-                "Console", "HTTPFront", "HTTPTransport",
-                logging,
+                "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "YAML", "APIMachinery", "APIServer",
+                "ControlLoop", "ControllerRuntime", "HTTPServer", "KubeClient", "ResourceClient", "ResourceStore",
+                "ClusterControllers", "Profiles", "Revisions", "Audit", "Console", "HostRegistration", logging,
                 serviceLifecycle,
             ]),
+
         module(
-            "CLICommands",
-            [
-                "CorbelAPI", "Effects", "EffectsLinux", "YAML", "APIMachinery", "Revisions", "Profiles", "Lifecycle",
-                "Reports", "PKI",
-                "ResourceStore", "ResourceClient", "StoreSQLite", "StoreEtcd", "Simulator", "HTTPTransport",
-                "Balancer", "KubeClient", "Audit", "HostRegistration", "Centre",
-                argumentParser, logging,
-            ]),
+            "Simulation/Simulator",
+            ["CorbelAPI", "APIMachinery", "ControlLoop", "ClusterControllers", "Revisions", "HostStateMachine"],
+            settings: optimised),
 
-        // L4: composition.
-        program("corbel", ["CorbelAPI", "CLICommands", argumentParser]),
+        module(
+            "Programs/CLI",
+            [
+                "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "YAML", "APIMachinery", "KubeClient",
+                "ResourceClient", "ResourceStore", "StoreEtcd", "StoreSQLite", "ClusterControllers", "Profiles",
+                "Reports", "Revisions", "Audit", "HostRegistration", "Hub", "Simulator", argumentParser, logging,
+            ]),
+        program("Programs/corbel", ["CorbelAPI", "CLI", argumentParser]),
         program(
-            "corbel-agent",
-            [
-                "CorbelAPI", "Effects", "EffectsLinux", "HTTPTransport", "HostAgent", "HostLinux", "Balancer", logging,
-            ]),
+            "Programs/corbel-agent",
+            ["CorbelAPI", "Effects", "EffectsLinux", "Networking", "HostAgent", "HostLinux", logging]),
 
-        // Tests.
-        support("TestKubernetes", ["CorbelAPI", "Effects", "EffectsLinux", "HTTPTransport", "KubeClient", "PKI"]),
-        tests("HouseTests", []),
-        tests("CorbelAPITests", ["CorbelAPI", "ScriptedEffects"]),
-        tests("YAMLTests", ["CorbelAPI", "YAML"]),
-        tests("ControlLoopTests", ["CorbelAPI", "ControlLoop"]),
-        tests("APIMachineryTests", ["CorbelAPI", "APIMachinery"]),
-        tests("RevisionsTests", ["CorbelAPI", "Revisions"]),
-        tests("ProfilesTests", ["CorbelAPI", "Profiles", "Revisions", "YAML"]),
-        tests("HostPlanTests", ["CorbelAPI", "HostPlan"]),
-        tests("DistrosTests", ["CorbelAPI", "HostPlan", "Distros"]),
-        tests(
-            "LifecycleTests",
-            ["CorbelAPI", "ControlLoop", "APIMachinery", "Revisions", "HostPlan", "Distros", "Lifecycle"]),
-        tests(
-            "ConsoleTests",
-            [
-                "CorbelAPI", "Effects", "ScriptedEffects", "ResourceStore", "ResourceClient", "Reports", "APIServer",
-                "Console",
-            ]),
-        tests("ReportsTests", ["CorbelAPI", "Reports"]),
-        tests("SimulatorTests", ["CorbelAPI", "ControlLoop", "Revisions", "HostPlan", "Lifecycle", "Simulator"]),
-        tests("EffectsTests", ["CorbelAPI", "Effects", "ScriptedEffects"]),
-        tests("EffectsLinuxTests", ["CorbelAPI", "Effects", "EffectsLinux", "ScriptedEffects", system]),
-        tests(
-            "BalancerTests",
-            ["CorbelAPI", "Effects", "EffectsLinux", "ScriptedEffects", "Balancer", nioCore, nioPosix, nioEmbedded]),
-        tests(
-            "HostLinuxTests",
-            ["CorbelAPI", "Effects", "EffectsLinux", "ScriptedEffects", "HostPlan", "PKI", "HostLinux"]),
-        tests(
-            "HostAgentTests",
-            [
-                "CorbelAPI", "Effects", "EffectsLinux", "ScriptedEffects", "APIMachinery", "Revisions", "HostPlan",
-                "Distros", "PKI", "ResourceStore", "ResourceClient", "KubeClient", "APIServer", "HostRegistration",
-                "HostAgent", "Lifecycle", "Simulator", "TestKubernetes", logging,
-            ]),
-        tests(
-            "ServeTests",
-            [
-                "CorbelAPI", "Effects", "EffectsLinux", "ScriptedEffects", "PKI", "APIMachinery", "HTTPTransport",
-                "ResourceClient", "Revisions", "ResourceStore", "StoreSQLite", "StoreEtcd", "Balancer",
-                "KubeClient", "Audit", "APIServer", "HTTPFront", "corbel", "TestKubernetes", crypto, logging,
-            ]),
-        tests(
-            "ControllerRuntimeTests",
-            [
-                "CorbelAPI", "Effects", "ScriptedEffects", "APIMachinery", "ControlLoop", "Lifecycle", "ResourceStore",
-                "ResourceClient", "APIServer", "ControllerRuntime", logging,
-            ]),
-        tests(
-            "AgentProgramTests",
-            ["CorbelAPI", "Effects", "EffectsLinux", "ScriptedEffects", "HostAgent", "corbel-agent"]),
-        tests("ResourceStoreTests", ["CorbelAPI", "ScriptedEffects", "ResourceStore", "StoreConformance"]),
-        tests(
-            "StoreSQLiteTests",
-            ["CorbelAPI", "ScriptedEffects", "ResourceStore", "StoreConformance", "StoreSQLite", grdb]),
-        tests(
-            "StoreEtcdTests",
-            [
-                "CorbelAPI", "Effects", "EffectsLinux", "ScriptedEffects", "HTTPTransport", "ResourceStore",
-                "StoreConformance", "StoreEtcd", logging,
-            ]),
-        tests(
-            "APIServerTests",
-            [
-                "CorbelAPI", "Effects", "ScriptedEffects", "APIMachinery", "ResourceStore", "ResourceClient",
-                "ClientConformance",
-                "APIServer", logging,
-            ]),
-        tests(
-            "HostRegistrationTests",
-            [
-                "CorbelAPI", "Effects", "EffectsLinux", "ScriptedEffects", "PKI", "APIMachinery", "ResourceStore",
-                "ResourceClient",
-                "APIServer", "HostRegistration", "HostAgent", logging,
-            ]),
-        tests(
-            "CentreTests",
-            [
-                "CorbelAPI", "Effects", "EffectsLinux", "ScriptedEffects", "PKI", "HTTPTransport", "ResourceStore",
-                "StoreSQLite",
-                "ResourceClient", "APIMachinery", "Revisions", "YAML", "Profiles",
-                "ClientConformance", "KubeClient", "APIServer", "Audit", "HostRegistration", "Centre", "corbel",
-                "TestKubernetes", crypto, logging,
-            ]),
-        tests(
-            "AuditTests",
-            ["CorbelAPI", "Effects", "EffectsLinux", "ScriptedEffects", "APIServer", "Audit", logging]),
-        tests(
-            "HTTPFrontTests",
-            [
-                "CorbelAPI", "Effects", "EffectsLinux", "ScriptedEffects", "ResourceStore", "ResourceClient",
-                "HTTPTransport", "PKI", "APIServer", "HTTPFront", logging, nioCore, nioPosix, nioEmbedded, nioHTTP2,
-                nioHPACK,
-            ]),
-        tests(
-            "PKITests",
-            ["CorbelAPI", "Effects", "EffectsLinux", "ScriptedEffects", "PKI", crypto, cryptoExtras]),
-        tests(
-            "CLICommandsTests",
-            [
-                "CorbelAPI", "Effects", "EffectsLinux", "ScriptedEffects", "YAML", "PKI", "APIMachinery", "Revisions",
-                "Lifecycle", "Reports", "ResourceStore", "ResourceClient", "HTTPTransport", "Balancer", "KubeClient",
-                "APIServer", "Centre", "CLICommands", argumentParser, logging,
-            ]),
+        support("Support/ClientConformance", ["CorbelAPI", "APIMachinery", "ResourceClient"]),
+        support("Support/StoreConformance", ["CorbelAPI", "ResourceStore"]),
+        support("Support/TestKubernetes", ["CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "KubeClient"]),
+        support("Support/TestSupport", ["CorbelAPI", "Effects", "EffectsLinux"]),
 
+        tests("ArchitectureTests", []),
+        tests("Core/CorbelAPITests", ["CorbelAPI", "TestSupport"]),
+        tests("Core/EffectsLinuxTests", ["CorbelAPI", "Effects", "EffectsLinux", "TestSupport", system]),
+        tests("Core/EffectsTests", ["CorbelAPI", "Effects", "TestSupport"]),
+        tests("Core/NetworkingTests", ["Effects", "Networking", "TestSupport", nioCore, nioEmbedded, nioPosix]),
+        tests("Core/PKITests", ["CorbelAPI", "Effects", "EffectsLinux", "PKI", "TestSupport", crypto, cryptoExtras]),
+        tests("Core/YAMLTests", ["CorbelAPI", "YAML"]),
+        tests("Kubernetes/APIMachineryTests", ["CorbelAPI", "APIMachinery"]),
+        tests(
+            "Kubernetes/APIServerTests",
+            [
+                "CorbelAPI", "Effects", "APIMachinery", "APIServer", "ResourceClient", "ResourceStore",
+                "ClientConformance", "TestSupport", logging,
+            ]),
+        tests("Kubernetes/ControlLoopTests", ["CorbelAPI", "ControlLoop"]),
+        tests(
+            "Kubernetes/ControllerRuntimeTests",
+            [
+                "CorbelAPI", "Effects", "APIMachinery", "APIServer", "ControlLoop", "ControllerRuntime",
+                "ResourceClient", "ResourceStore", "ClusterControllers", "TestSupport", logging,
+            ]),
+        tests(
+            "Kubernetes/HTTPServerTests",
+            [
+                "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "APIServer", "HTTPServer",
+                "ResourceClient", "ResourceStore", "TestSupport", logging, nioCore, nioEmbedded, nioHPACK, nioHTTP2,
+                nioPosix,
+            ]),
+        tests("Kubernetes/ResourceStoreTests", ["CorbelAPI", "ResourceStore", "StoreConformance", "TestSupport"]),
+        tests(
+            "Kubernetes/StoreEtcdTests",
+            [
+                "CorbelAPI", "Effects", "EffectsLinux", "Networking", "ResourceStore", "StoreEtcd", "StoreConformance",
+                "TestSupport", logging,
+            ]),
+        tests(
+            "Kubernetes/StoreSQLiteTests",
+            ["CorbelAPI", "ResourceStore", "StoreSQLite", "StoreConformance", "TestSupport", grdb]),
+        tests(
+            "Cluster/ClusterControllersTests",
+            ["CorbelAPI", "APIMachinery", "ControlLoop", "ClusterControllers", "Revisions"]),
+        tests("Cluster/ProfilesTests", ["CorbelAPI", "YAML", "Profiles", "Revisions"]),
+        tests("Cluster/ReportsTests", ["CorbelAPI", "Reports"]),
+        tests("Cluster/RevisionsTests", ["CorbelAPI", "Revisions"]),
+        tests("Host/DistributionsTests", ["CorbelAPI", "Distributions", "HostStateMachine"]),
+        tests(
+            "Host/HostAgentTests",
+            [
+                "CorbelAPI", "Effects", "EffectsLinux", "PKI", "APIMachinery", "APIServer", "KubeClient",
+                "ResourceClient", "ResourceStore", "ClusterControllers", "Revisions", "Distributions", "HostAgent",
+                "HostStateMachine", "HostRegistration", "Simulator", "TestKubernetes", "TestSupport", logging,
+            ]),
+        tests(
+            "Host/HostLinuxTests",
+            ["CorbelAPI", "Effects", "EffectsLinux", "PKI", "HostLinux", "HostStateMachine", "TestSupport"]),
+        tests("Host/HostStateMachineTests", ["CorbelAPI", "HostStateMachine"]),
+        tests("Hub/AuditTests", ["CorbelAPI", "Effects", "APIServer", "Audit", "TestSupport", logging]),
+        tests(
+            "Hub/ConsoleTests",
+            [
+                "CorbelAPI", "Effects", "APIServer", "ResourceClient", "ResourceStore", "Reports", "Console",
+                "TestSupport",
+            ]),
+        tests(
+            "Hub/HostRegistrationTests",
+            [
+                "CorbelAPI", "Effects", "EffectsLinux", "PKI", "APIMachinery", "APIServer", "ResourceClient",
+                "ResourceStore", "HostAgent", "HostRegistration", "TestSupport", logging,
+            ]),
+        tests(
+            "Hub/HubTests",
+            [
+                "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "YAML", "APIMachinery", "APIServer",
+                "KubeClient", "ResourceClient", "ResourceStore", "Profiles", "Revisions", "Audit", "HostRegistration",
+                "Hub", "corbel", "ClientConformance", "TestKubernetes", "TestSupport", crypto, logging,
+            ]),
+        tests(
+            "Simulation/SimulatorTests",
+            ["CorbelAPI", "ControlLoop", "ClusterControllers", "Revisions", "HostStateMachine", "Simulator"]),
+        tests("Programs/AgentProgramTests", ["CorbelAPI", "EffectsLinux", "HostAgent", "corbel-agent", "TestSupport"]),
+        tests(
+            "Programs/CLITests",
+            [
+                "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "YAML", "APIMachinery", "APIServer",
+                "KubeClient", "ResourceClient", "ResourceStore", "ClusterControllers", "Reports", "Revisions", "Hub",
+                "CLI", "TestSupport", argumentParser, logging,
+            ]),
+        tests(
+            "Programs/ServeTests",
+            [
+                "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "APIMachinery", "APIServer", "HTTPServer",
+                "KubeClient", "ResourceClient", "ResourceStore", "StoreEtcd", "StoreSQLite", "Revisions", "Audit",
+                "corbel", "TestKubernetes", "TestSupport", crypto, logging,
+            ]),
     ]
 )

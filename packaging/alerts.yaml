@@ -1,15 +1,15 @@
 # Prometheus rules for conditions that need an operator; docs/operations.md explains how Prometheus reads the metrics.
-# The annotation `command` is the next command to run on the centre's machine. Centres that share a store report the
+# The annotation `command` is the next command to run on the hub's machine. Hubs that share a store report the
 # same values, so the rules ignore `instance`.
 groups:
   - name: corbel
     rules:
-      - alert: CorbelCentreDown
+      - alert: CorbelHubDown
         expr: up{job="corbel"} == 0
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: The centre {{ $labels.instance }} is down, or Prometheus' certificate expired. Sites keep running.
+          summary: The hub {{ $labels.instance }} is down, or Prometheus' certificate expired. Sites keep running.
           command: systemctl status corbel
 
       - alert: CorbelSiteSilent
@@ -77,19 +77,19 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: >-
-            A certificate of {{ with $labels.cluster }}{{ $labels.namespace }}/{{ . }}{{ else }}the centre{{ end }}
+            A certificate of {{ with $labels.cluster }}{{ $labels.namespace }}/{{ . }}{{ else }}the hub{{ end }}
             ({{ $labels.certificate }}) expires in {{ $value | humanizeDuration }}.
           command: >-
             {{ with $labels.cluster }}corbel explain edgecluster {{ . }} -n {{ $labels.namespace }}{{ else -}}
             journalctl --unit corbel --grep certificate{{ end }}
 
-      # On a full disk, the centre refuses all changes, including what sites report.
+      # On a full disk, the hub refuses all changes, including what sites report.
       - alert: CorbelDiskFilling
         expr: corbel_disk_free_bytes < 2 * 1024 ^ 3
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: The disk of the centre {{ $labels.instance }} has only {{ $value | humanize1024 }}B left.
+          summary: The disk of the hub {{ $labels.instance }} has only {{ $value | humanize1024 }}B left.
           command: du --human-readable --max-depth 1 /var/lib/corbel
 
       - alert: CorbelBackupMissing
@@ -97,5 +97,5 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: The centre {{ $labels.instance }} has not been backed up for two days.
+          summary: The hub {{ $labels.instance }} has not been backed up for two days.
           command: systemctl start corbel-backup

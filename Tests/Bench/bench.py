@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What requests cost at the centre, beside a real etcd on the same disk. `make bench` runs it.
+"""What requests cost at the hub, beside a real etcd on the same disk. `make bench` runs it.
 
 The same program, h2load, sends requests to both over TLS, and to etcd over gRPC, as kube-apiserver does. Its messages
 are written out below, so that nothing but the standard library is needed. The figures depend on the machine, so only
@@ -20,7 +20,7 @@ import tempfile
 import time
 import urllib.request
 
-CENTRE, ETCD, PEER = (f"https://127.0.0.1:{port}" for port in (17443, 17379, 17380))
+HUB, ETCD, PEER = (f"https://127.0.0.1:{port}" for port in (17443, 17379, 17380))
 PEER = PEER.replace("https", "http")
 VALUE = "x" * 2048
 MAPS = "/api/v1/namespaces/{}/configmaps"
@@ -49,17 +49,17 @@ class Bench:
     # The servers
 
     def start(self) -> None:
-        centre = self.directory / "centre"
-        self.run(self.corbel, "serve", "--data-dir", centre, "--listen", CENTRE.removeprefix("https://"))
+        hub = self.directory / "hub"
+        self.run(self.corbel, "serve", "--data-dir", hub, "--listen", HUB.removeprefix("https://"))
         self.context = ssl._create_unverified_context()
-        self.wait(CENTRE + "/readyz")
-        pki = centre / "pki"
+        self.wait(HUB + "/readyz")
+        pki = hub / "pki"
         self.run(
             "etcd", "--data-dir", self.directory / "etcd", "--listen-client-urls", ETCD, "--advertise-client-urls", ETCD,
             "--listen-peer-urls", PEER, "--initial-advertise-peer-urls", PEER, "--initial-cluster", f"default={PEER}",
             "--cert-file", pki / "server.pem", "--key-file", pki / "server.key")
         self.wait(ETCD + "/health")
-        token = subprocess.run([self.corbel, "token", "--data-dir", centre], capture_output=True, text=True, check=True)
+        token = subprocess.run([self.corbel, "token", "--data-dir", hub], capture_output=True, text=True, check=True)
         self.headers = {"authorization": f"Bearer {token.stdout.strip()}", "content-type": "application/json"}
 
     def run(self, *command) -> None:
@@ -82,21 +82,21 @@ class Bench:
         raise SystemExit(f"{url} does not answer; the logs are in {self.directory}")
 
     def resident(self) -> int:
-        """Returns the resident memory of the centre in kB."""
+        """Returns the resident memory of the hub in kB."""
         status = pathlib.Path(f"/proc/{self.programs[0].pid}/status").read_text()
         return int(re.search(r"VmRSS:\s+(\d+)", status)[1])
 
     # Requests
 
-    def request(self, path: str, body: dict | None = None, url: str = CENTRE) -> dict:
+    def request(self, path: str, body: dict | None = None, url: str = HUB) -> dict:
         data = json.dumps(body).encode() if body is not None else None
         # etcd would take the token for one of its own.
-        request = urllib.request.Request(url + path, data, self.headers if url == CENTRE else {})
+        request = urllib.request.Request(url + path, data, self.headers if url == HUB else {})
         with urllib.request.urlopen(request, context=self.context) as answer:
             return json.load(answer)
 
     def metrics(self) -> str:
-        request = urllib.request.Request(CENTRE + "/metrics", headers=self.headers)
+        request = urllib.request.Request(HUB + "/metrics", headers=self.headers)
         with urllib.request.urlopen(request, context=self.context) as answer:
             return answer.read().decode()
 
@@ -151,41 +151,41 @@ class Bench:
         swap = json.dumps([
             {"op": "copy", "from": "/data/k", "path": "/data/m"}, {"op": "move", "from": "/data/l", "path": "/data/k"},
             {"op": "move", "from": "/data/m", "path": "/data/l"}]).encode()
-        print(f"{'':34}{'centre':>12}{'etcd':>12}{'ratio':>8}")
+        print(f"{'':34}{'hub':>12}{'etcd':>12}{'ratio':>8}")
         for clients in (1, 16, 64):
             self.row(
-                f"creates of 2 kB, {clients} clients", "/s", self.rate(CENTRE + MAPS.format("default"), clients, any_name),
+                f"creates of 2 kB, {clients} clients", "/s", self.rate(HUB + MAPS.format("default"), clients, any_name),
                 self.rate(ETCD + "/etcdserverpb.KV/Put", clients, put))
             self.row(
                 f"updates of 2 kB, {clients} clients", "/s",
-                self.rate_of_all(clients, lambda n: self.rate(CENTRE + MAPS.format("default") + f"/of-{n}", 1, swap, True)),
+                self.rate_of_all(clients, lambda n: self.rate(HUB + MAPS.format("default") + f"/of-{n}", 1, swap, True)),
                 self.rate_of_all(clients, lambda n: self.rate(
                     ETCD + "/etcdserverpb.KV/Put", 1, grpc((1, b"of-%d" % n), (2, VALUE.encode())))))
             self.row(
-                f"gets, {clients} clients", "/s", self.rate(CENTRE + MAPS.format("default") + "/one", clients),
+                f"gets, {clients} clients", "/s", self.rate(HUB + MAPS.format("default") + "/one", clients),
                 self.rate(ETCD + "/etcdserverpb.KV/Range", clients, key))
         self.fill(any_name)
         count = self.request(MAPS.format("default") + "?limit=1")["metadata"].get("remainingItemCount", 0)
         print(f"memory with {count + 1 + self.objects:,} objects: {self.resident() // 1024} MB")
         self.row(
-            f"a list of {self.objects:,}", " ms", self.milliseconds(CENTRE + MAPS.format("many")),
+            f"a list of {self.objects:,}", " ms", self.milliseconds(HUB + MAPS.format("many")),
             self.milliseconds(ETCD + "/etcdserverpb.KV/Range", grpc((1, b"m/"), (2, b"m0"))))
         self.watch(any_name)
         self.idle_watches("on connections of their own", connections=1000, streams=1)
         self.idle_watches("on shared connections", connections=10, streams=1000)
 
     def curve(self, largest: int) -> None:
-        """Prints what a request and an event cost the centre as its store grows, in processor time, which other load
+        """Prints what a request and an event cost the hub as its store grows, in processor time, which other load
         on the machine affects least."""
         one = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "one"}, "data": {"k": VALUE}}
         any_name = json.dumps(one | {"metadata": {"generateName": "b-"}}).encode()
-        maps = CENTRE + MAPS.format("default")
+        maps = HUB + MAPS.format("default")
         self.request(MAPS.format("default"), one)
         self.request("/api/v1/namespaces", {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "many"}})
         print(f"{'objects':>9}{'a create':>12}{'a get':>12}{'an event':>12}{'memory':>10}")
         size, held = 1000, 0
         while size <= largest:
-            self.load(CENTRE + MAPS.format("many"), 64, any_name, f"--requests={size - held}", "--max-concurrent-streams=1")
+            self.load(HUB + MAPS.format("many"), 64, any_name, f"--requests={size - held}", "--max-concurrent-streams=1")
             create = self.cost(lambda: self.load(maps, 16, any_name, "--requests=2000", "--max-concurrent-streams=1"), 2000)
             get = self.cost(lambda: self.load(maps + "/one", 16, None, "--requests=5000", "--max-concurrent-streams=1"), 5000)
             held = size + 2000
@@ -194,7 +194,7 @@ class Bench:
             size *= 10
 
     def cost(self, work, count: int) -> float:
-        """Returns the centre's processor time per operation, in microseconds."""
+        """Returns the hub's processor time per operation, in microseconds."""
         before = self.processor_time()
         work()
         return (self.processor_time() - before) / count * 1e6
@@ -212,7 +212,7 @@ class Bench:
             options = (f"--requests={changes}", "--rps=50", "--max-concurrent-streams=1")
 
             def tell() -> None:
-                self.load(CENTRE + maps, 1, body, *options)
+                self.load(HUB + maps, 1, body, *options)
                 time.sleep(1)
 
             return (self.cost(tell, changes) - create) / watches
@@ -222,7 +222,7 @@ class Bench:
 
     def fill(self, body: bytes) -> None:
         """Stores the same objects in both; in etcd through its JSON gateway, a hundred per transaction."""
-        self.load(CENTRE + MAPS.format("many"), 64, body, f"--requests={self.objects}", "--max-concurrent-streams=1")
+        self.load(HUB + MAPS.format("many"), 64, body, f"--requests={self.objects}", "--max-concurrent-streams=1")
         value = base64.b64encode(VALUE.encode()).decode()
         for first in range(0, self.objects, 100):
             keys = (base64.b64encode(b"m/%07d" % key).decode() for key in range(first, first + 100))
@@ -236,13 +236,13 @@ class Bench:
         revision = self.request(maps + "?limit=1")["metadata"]["resourceVersion"]
         size = len(json.dumps(self.request(maps + "?limit=1")["items"][0], separators=(",", ":"))) + 29
         time_out = self.seconds + 4
-        url = f"{CENTRE}{maps}?watch=true&resourceVersion={revision}&timeoutSeconds={time_out}"
+        url = f"{HUB}{maps}?watch=true&resourceVersion={revision}&timeoutSeconds={time_out}"
         command = ["h2load", "--threads=1", "--clients=10", "--max-concurrent-streams=100", f"--requests={watches}"]
         command += [f"--header={name}: {value}" for name, value in self.headers.items()]
         reader = subprocess.Popen([*command, url], stdout=subprocess.PIPE, text=True)
         time.sleep(2)
         self.load(
-            CENTRE + maps, 1, body, f"--requests={changes * self.seconds}", f"--rps={changes}", "--max-concurrent-streams=1")
+            HUB + maps, 1, body, f"--requests={changes * self.seconds}", f"--rps={changes}", "--max-concurrent-streams=1")
         output = reader.communicate()[0]
         received = int(re.search(r"\((\d+)\) data", output)[1]) / size
         expected = watches * changes * self.seconds
@@ -258,7 +258,7 @@ class Bench:
     @contextlib.contextmanager
     def open_watches(self, maps: str, connections: int, streams: int, seconds: int):
         revision = self.request(maps + "?limit=1")["metadata"]["resourceVersion"]
-        url = f"{CENTRE}{maps}?watch=true&resourceVersion={revision}&timeoutSeconds={seconds}"
+        url = f"{HUB}{maps}?watch=true&resourceVersion={revision}&timeoutSeconds={seconds}"
         count = connections * streams
         command = ["h2load", "--threads=1", f"--clients={connections}", f"--max-concurrent-streams={streams}"]
         command += [f"--requests={count}", *(f"--header={name}: {value}" for name, value in self.headers.items())]

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """How long it takes to plan and rehearse a change, for one cluster and for a fleet. `make bench-rehearsal` runs it.
 
-A centre holds clusters of three hosts on the example profiles, each with a variable of its own. The change is to a
+A hub holds clusters of three hosts on the example profiles, each with a variable of its own. The change is to a
 setting of the kubelet, in the profile that all of them use. The hosts are only announced, so the clusters have their
 revisions but do not run; a rehearsal starts from a healthy cluster either way.
 """
@@ -33,7 +33,7 @@ def site(number: int) -> list[dict]:
     return [*(manifest("EdgeHost", host, {}) for host in hosts), manifest("EdgeCluster", f"shop-{number}", cluster)]
 
 
-class Centre:
+class Hub:
     def __init__(self, corbel: str, directory: pathlib.Path):
         self.corbel, self.directory = corbel, directory
 
@@ -42,7 +42,7 @@ class Centre:
         command = [self.corbel, "serve", "--data-dir", self.directory, "--listen", "127.0.0.1:17443"]
         with tempfile.TemporaryFile() as log, subprocess.Popen(command, stdout=log, stderr=log) as server:
             try:
-                wait("the centre to answer", lambda: self.call("get", "edgeclusters").returncode == 0, seconds=60)
+                wait("the hub to answer", lambda: self.call("get", "edgeclusters").returncode == 0, seconds=60)
                 yield
             finally:
                 server.terminate()
@@ -94,15 +94,15 @@ def main() -> None:
     parser.add_argument("--runs", type=int, default=3, help="for each median")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="bench-") as directory:
-        centre = Centre(options.corbel, pathlib.Path(directory) / "centre")
+        hub = Hub(options.corbel, pathlib.Path(directory) / "hub")
 
         def median(*arguments: str, forecasts: int) -> float:
-            runs = (centre.seconds_of_plan(*arguments, forecasts=forecasts) for _ in range(options.runs))
+            runs = (hub.seconds_of_plan(*arguments, forecasts=forecasts) for _ in range(options.runs))
             return statistics.median(runs)
 
-        with centre.serving():
+        with hub.serving():
             print(f"creating {options.clusters:,} clusters", flush=True)
-            centre.fill(options.clusters)
+            hub.fill(options.clusters)
             print(f"{'':20}{'plan':>10}{'rehearsed':>12}")
             for name, arguments, count in (("one cluster", ["shop-1"], 1), ("all clusters", [], options.clusters)):
                 alone, rehearsed = median(*arguments, forecasts=0), median(*arguments, "--rehearse", forecasts=count)

@@ -1,4 +1,4 @@
-"""A browser, a centre, and a demo that keeps running."""
+"""A browser, a hub, and a demo that keeps running."""
 
 import os
 import re
@@ -12,7 +12,7 @@ from provider import Provider
 from selenium import webdriver
 
 sys.path.append(str(Path(__file__).parents[1] / "Conformance"))
-import centre as serving  # noqa: E402  (it belongs to another suite)
+import hub as serving  # noqa: E402  (it belongs to another suite)
 
 DEMO = Path(__file__).parents[2] / "Tools/demo.py"
 
@@ -61,8 +61,8 @@ def demo(tmp_path_factory):
 
 
 @pytest.fixture
-def centre(tmp_path):
-    server = serving.Centre(serving.program(), tmp_path)
+def hub(tmp_path):
+    server = serving.Hub(serving.program(), tmp_path)
     yield server.start()
     server.kill()
 
@@ -76,7 +76,7 @@ def provider(tmp_path):
 
 @pytest.fixture
 def browser():
-    """Headless Chromium. It accepts any certificate, since no browser knows the centre's authority."""
+    """Headless Chromium. It accepts any certificate, since no browser knows the hub's authority."""
     options = webdriver.ChromeOptions()
     for argument in ["--headless=new", "--no-sandbox", "--disable-dev-shm-usage", "--window-size=1280,900"]:
         options.add_argument(argument)

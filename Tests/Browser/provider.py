@@ -1,4 +1,4 @@
-"""An OpenID Connect provider with a single user, at another site than the centre."""
+"""An OpenID Connect provider with a single user, at another site than the hub."""
 
 import base64
 import json

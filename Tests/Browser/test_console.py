@@ -64,7 +64,7 @@ def test_a_change_is_reviewed_approved_and_followed(browser, wait, demo):
     assert {item["spec"]["approval"]["by"] for item in objects if "approval" in item["spec"]} == {"corbel:admin"}
 
 
-def test_a_plan_that_changed_in_the_meantime_cannot_be_approved(browser, wait, centre):
+def test_a_plan_that_changed_in_the_meantime_cannot_be_approved(browser, wait, hub):
     def write(impact):
         update = {
             "apiVersion": "corbel.dev/v1alpha1", "kind": "ClusterUpdate",
@@ -72,13 +72,13 @@ def test_a_plan_that_changed_in_the_meantime_cannot_be_approved(browser, wait, c
             "spec": {"clusterName": "shop", "fromRevision": "shop-1-1-a", "toRevision": "shop-1-2-b",
                      "plan": {"impact": impact}},
         }
-        # Only the centre itself may plan an update.
+        # Only the hub itself may plan an update.
         subprocess.run(
-            ["kubectl", "--kubeconfig", centre.kubeconfig, "--as=system:corbel", "--as-group=system:masters", "apply",
+            ["kubectl", "--kubeconfig", hub.kubeconfig, "--as=system:corbel", "--as-group=system:masters", "apply",
              "--server-side", "-f", "-"], check=True, input=json.dumps(update), text=True, capture_output=True)
 
     write("Reboot")
-    browser.get(signed_in(centre).replace("/session", "/session?to=/console/updates/default/shop-1-2-b"))
+    browser.get(signed_in(hub).replace("/session", "/session?to=/console/updates/default/shop-1-2-b"))
     wait(SOON, lambda: browser.find_elements(By.CSS_SELECTOR, "button.main"), "the change can be approved")
     write("Repave")
     wait(SOON, lambda: "This has changed" in " ".join(texts(browser, "footer")), "the page says that the plan has changed")
@@ -88,42 +88,42 @@ def test_a_plan_that_changed_in_the_meantime_cannot_be_approved(browser, wait, c
     wait(SOON, lambda: "Approved" in texts(browser, "h1 .badge"), "the plan that was shown is approved")
 
 
-def signed_in(centre):
+def signed_in(hub):
     """Returns an address that signs the administrator in."""
-    command = [centre.program, "console", "--data-dir", centre.data]
+    command = [hub.program, "console", "--data-dir", hub.data]
     return subprocess.run(command, check=True, capture_output=True, text=True).stdout.strip()
 
 
-def test_a_page_shows_its_age_while_the_centre_is_unreachable(browser, wait, centre):
-    browser.get(signed_in(centre))
-    wait(SOON, lambda: "There are no clusters yet" in texts(browser, "h2"), "an empty centre explains the first steps")
-    centre.stop()
-    wait(SOON, lambda: "The centre does not answer" in " ".join(texts(browser, "footer")), "the page reports it")
-    centre.start()
+def test_a_page_shows_its_age_while_the_hub_is_unreachable(browser, wait, hub):
+    browser.get(signed_in(hub))
+    wait(SOON, lambda: "There are no clusters yet" in texts(browser, "h2"), "an empty hub explains the first steps")
+    hub.stop()
+    wait(SOON, lambda: "The hub does not answer" in " ".join(texts(browser, "footer")), "the page reports it")
+    hub.start()
     wait(SOON, lambda: not browser.find_element(By.TAG_NAME, "footer").is_displayed(), "the page is up to date again")
 
 
-def test_signing_out_ends_the_session(browser, wait, centre):
-    browser.get(signed_in(centre))
+def test_signing_out_ends_the_session(browser, wait, hub):
+    browser.get(signed_in(hub))
     wait(SOON, lambda: browser.find_elements(By.CSS_SELECTOR, "header .user"), "the user is signed in")
     browser.find_element(By.CSS_SELECTOR, "header button").click()
     wait(SOON, lambda: browser.find_elements(By.ID, "token"), "the user is signed out")
-    browser.get(centre.url + "/")
+    browser.get(hub.url + "/")
     wait(SOON, lambda: browser.find_elements(By.ID, "token"), "the root address leads to the sign-in page")
-    browser.find_element(By.ID, "token").send_keys(centre.token() + "x\n")
+    browser.find_element(By.ID, "token").send_keys(hub.token() + "x\n")
     wait(SOON, lambda: "This token is not accepted" in browser.find_element(By.TAG_NAME, "main").text, "a wrong token is rejected")
 
 
-def test_signing_in_at_the_page_of_an_identity_provider(browser, wait, centre, provider):
-    # The restarted centre has the same port, and with it the address to which the provider returns browsers.
-    centre.stop()
-    centre.options = [
+def test_signing_in_at_the_page_of_an_identity_provider(browser, wait, hub, provider):
+    # The restarted hub has the same port, and with it the address to which the provider returns browsers.
+    hub.stop()
+    hub.options = [
         "--oidc-issuer-url", provider.url, "--oidc-client-id", "corbel", "--oidc-ca-file", provider.certificate,
-        "--oidc-redirect-url", f"{centre.url}/console/session/oidc/callback"]
-    centre.start()
-    browser.get(f"{centre.url}/console/hosts")
+        "--oidc-redirect-url", f"{hub.url}/console/session/oidc/callback"]
+    hub.start()
+    browser.get(f"{hub.url}/console/hosts")
     for link in ["Sign in with", "Continue as ada"]:
         wait(SOON, lambda: browser.find_elements(By.PARTIAL_LINK_TEXT, link), f"the page has the link \"{link}\"")
         browser.find_element(By.PARTIAL_LINK_TEXT, link).click()
     wait(SOON, lambda: texts(browser, "header .user") == [f"{provider.url}#ada"], "the provider's user is signed in")
-    assert browser.current_url == f"{centre.url}/console/hosts", "the requested page is open"
+    assert browser.current_url == f"{hub.url}/console/hosts", "the requested page is open"

@@ -7,14 +7,14 @@ tests:
     input_series:
       - {series: 'up{job="corbel", instance="a"}', values: 0x2100}
       - {series: 'corbel_cluster_unhealthy{namespace="n", cluster="red", reason="Red"}', values: 1x2100}
-      # Two centres that share a store.
+      # Two hubs that share a store.
       - {series: 'corbel_cluster_unhealthy{instance="a", namespace="n", cluster="off", reason="SiteUnreachable"}', values: 1x2100}
       - {series: 'corbel_cluster_unhealthy{instance="b", namespace="n", cluster="off", reason="SiteUnreachable"}', values: 1x2100}
       - {series: 'corbel_host_unreachable_since_timestamp_seconds{namespace="n", cluster="on", host="h1"}', values: 0x2100}
       - {series: 'corbel_host_unreachable_since_timestamp_seconds{namespace="n", cluster="", host="free"}', values: 1200x2100}
       - {series: 'corbel_host_unreachable_since_timestamp_seconds{namespace="n", cluster="off", host="h2"}', values: 0x2100}
       - {series: 'corbel_host_unreachable_since_timestamp_seconds{namespace="n", cluster="off", host="h3"}', values: 0x2100}
-      # Two centres that share a store.
+      # Two hubs that share a store.
       - {series: 'corbel_host_unreachable_since_timestamp_seconds{instance="a", namespace="n", cluster="half", host="h4"}', values: 1200x2100}
       - {series: 'corbel_host_unreachable_since_timestamp_seconds{instance="b", namespace="n", cluster="half", host="h4"}', values: 1200x2100}
       - {series: 'corbel_host_unreachable_since_timestamp_seconds{instance="a", namespace="n", cluster="half", host="h5"}', values: 1200x2100}
@@ -26,12 +26,12 @@ tests:
       - {series: 'corbel_disk_free_bytes{instance="a"}', values: 1073741824x2100}
       - {series: 'corbel_disk_free_bytes{instance="b"}', values: 4294967296x2100}
     alert_rule_test:
-      - alertname: CorbelCentreDown
+      - alertname: CorbelHubDown
         eval_time: 5m
         exp_alerts:
           - exp_labels: {severity: critical, job: corbel, instance: a}
             exp_annotations:
-              summary: The centre a is down, or Prometheus' certificate expired. Sites keep running.
+              summary: The hub a is down, or Prometheus' certificate expired. Sites keep running.
               command: systemctl status corbel
       - alertname: CorbelSiteSilent
         eval_time: 15m
@@ -87,14 +87,14 @@ tests:
               command: corbel explain edgecluster c -n n
           - exp_labels: {severity: warning, certificate: server}
             exp_annotations:
-              summary: A certificate of the centre (server) expires in 13d 0h 0m 0s.
+              summary: A certificate of the hub (server) expires in 13d 0h 0m 0s.
               command: journalctl --unit corbel --grep certificate
       - alertname: CorbelDiskFilling
         eval_time: 5m
         exp_alerts:
           - exp_labels: {severity: warning, instance: a}
             exp_annotations:
-              summary: The disk of the centre a has only 1GiB left.
+              summary: The disk of the hub a has only 1GiB left.
               command: du --human-readable --max-depth 1 /var/lib/corbel
       - {alertname: CorbelBackupMissing, eval_time: 2d}
       - alertname: CorbelBackupMissing
@@ -102,5 +102,5 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a}
             exp_annotations:
-              summary: The centre a has not been backed up for two days.
+              summary: The hub a has not been backed up for two days.
               command: systemctl start corbel-backup

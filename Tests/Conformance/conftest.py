@@ -8,7 +8,7 @@ import shutil
 import pytest
 from kubernetes import client, config
 
-import centre as serving
+import hub as serving
 from kubectl import Kubectl
 
 #: The variable with the path of Debian's kubectl, which `make conformance` unpacks.
@@ -16,18 +16,18 @@ OLD_KUBECTL = "KUBECTL_1_20"
 
 
 @pytest.fixture(scope="session")
-def centre(tmp_path_factory):
-    """The server that the tests share. Tests that stop it, or fill it with arbitrary objects, use `own_centre`."""
-    yield from running(tmp_path_factory.mktemp("centre"))
+def hub(tmp_path_factory):
+    """The server that the tests share. Tests that stop it, or fill it with arbitrary objects, use `own_hub`."""
+    yield from running(tmp_path_factory.mktemp("hub"))
 
 
 @pytest.fixture
-def own_centre(tmp_path):
+def own_hub(tmp_path):
     yield from running(tmp_path)
 
 
 def running(directory):
-    server = serving.Centre(serving.program(), directory)
+    server = serving.Hub(serving.program(), directory)
     try:
         yield server.start()
         server.stop()
@@ -60,9 +60,9 @@ def namespace(api, request):
 
 
 @pytest.fixture
-def new_kubectl(centre, home, namespace):
+def new_kubectl(hub, home, namespace):
     """The installed kubectl in the test's namespace, for features that Debian's version lacks."""
-    return Kubectl(shutil.which("kubectl"), centre.kubeconfig, home, namespace)
+    return Kubectl(shutil.which("kubectl"), hub.kubeconfig, home, namespace)
 
 
 @pytest.fixture(params=["current", "1.20"])
@@ -74,14 +74,14 @@ def kubectl(request, new_kubectl, old_program):
 
 
 @pytest.fixture(scope="session")
-def connection(centre):
+def connection(hub):
     """The official Python client, as the administrator."""
-    return config.new_client_from_config(str(centre.kubeconfig))
+    return config.new_client_from_config(str(hub.kubeconfig))
 
 
 @pytest.fixture
-def own_connection(own_centre):
-    return config.new_client_from_config(str(own_centre.kubeconfig))
+def own_connection(own_hub):
+    return config.new_client_from_config(str(own_hub.kubeconfig))
 
 
 @pytest.fixture(scope="session")

@@ -116,15 +116,15 @@ def test_certificates_are_approved_and_denied(kubectl, tmp_path):
         assert kubectl("get", "csr", name, "-o", "jsonpath={.status.conditions[*].type}") == outcome
 
 
-def test_config(kubectl, centre):
+def test_config(kubectl, hub):
     assert kubectl("config", "current-context") == "corbel\n"
-    assert centre.url in kubectl("config", "view", "--minify")
+    assert hub.url in kubectl("config", "view", "--minify")
 
 
-def test_bearer_tokens(new_kubectl, centre, tmp_path):
+def test_bearer_tokens(new_kubectl, hub, tmp_path):
     """Uses only the current kubectl, since Debian's crashes when it writes a kubeconfig, whatever the server."""
     configured = new_kubectl.having(KUBECONFIG=str(shutil.copy(new_kubectl.kubeconfig, tmp_path / "config")))
-    configured("config", "set-credentials", "bearer", f"--token={centre.token()}")
+    configured("config", "set-credentials", "bearer", f"--token={hub.token()}")
     configured("config", "set-context", "by-token", "--cluster=corbel", "--user=bearer")
     configured("config", "use-context", "by-token")
     assert configured("get", "namespace", "default", "-o", "name") == "namespace/default\n"

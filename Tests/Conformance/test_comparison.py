@@ -16,22 +16,22 @@ RULES = [rule for rules in KNOWN.values() for rule in rules]
 
 
 @pytest.fixture(scope="module")
-def new_centre(tmp_path_factory):
+def new_hub(tmp_path_factory):
     yield from running(tmp_path_factory.mktemp("compared"))
 
 
 @pytest.fixture(scope="module")
-def hub(new_centre, tmp_path_factory):
-    return Server(new_centre.kubeconfig, tmp_path_factory.mktemp("hub"))
+def corbel(new_hub, tmp_path_factory):
+    return Server(new_hub.kubeconfig, tmp_path_factory.mktemp("hub"))
 
 
 @pytest.fixture(scope="module")
-def kubernetes(hub, tmp_path_factory):
+def kubernetes(corbel, tmp_path_factory):
     """kube-apiserver, with the hub's definitions of the custom resources that the cases use."""
     with control_plane.running(controllers=["garbagecollector", "namespace"]) as started:
         server = Server(started.kubeconfig, tmp_path_factory.mktemp("kubernetes"))
         for name in ["registrationtokens.corbel.dev", "machinedeployments.cluster.x-k8s.io"]:
-            spec = hub.send("GET", f"{DEFINITIONS}/{name}").json()["spec"]
+            spec = corbel.send("GET", f"{DEFINITIONS}/{name}").json()["spec"]
             created = server.send("POST", DEFINITIONS, {"metadata": {"name": name}, "spec": spec})
             assert created.ok, created.text
             server.wait_for(f"/apis/{spec['group']}/{spec['versions'][0]['name']}", lambda found: found.ok)
@@ -39,7 +39,7 @@ def kubernetes(hub, tmp_path_factory):
 
 
 @pytest.fixture(scope="module")
-def compare(hub, kubernetes):
+def compare(corbel, kubernetes):
     """Returns the differences in a case. Each case runs at most once."""
     results = {}
 
@@ -52,7 +52,7 @@ def compare(hub, kubernetes):
 
     def compare(case: str) -> list[Difference]:
         if case not in results:
-            results[case] = list(differences(case, transcribe(case, hub), transcribe(case, kubernetes)))
+            results[case] = list(differences(case, transcribe(case, corbel), transcribe(case, kubernetes)))
         return results[case]
 
     return compare

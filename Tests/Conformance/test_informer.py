@@ -41,18 +41,18 @@ class Follower:
 
 
 @pytest.fixture
-def own_api(own_centre):
+def own_api(own_hub):
     """A client that retries for as long as a restart takes, as operators configure theirs."""
     # The informer logs a traceback for each connection that is refused in the meantime.
     for name in ("kubernetes.informer", "urllib3"):
         logging.getLogger(name).setLevel(logging.CRITICAL)
     settings = client.Configuration()
-    config.load_kube_config(str(own_centre.kubeconfig), client_configuration=settings)
+    config.load_kube_config(str(own_hub.kubeconfig), client_configuration=settings)
     settings.retries = urllib3.Retry(total=100, backoff_factor=0.1, backoff_max=0.5, allowed_methods=None)
     return client.CoreV1Api(client.ApiClient(settings))
 
 
-def test_every_change_is_seen_once_across_restarts(own_centre, own_api):
+def test_every_change_is_seen_once_across_restarts(own_hub, own_api):
     """A writer counts in an object while the server is killed, started, stopped and started."""
     changes = 300
 
@@ -67,17 +67,17 @@ def test_every_change_is_seen_once_across_restarts(own_centre, own_api):
         follower.wait_for(ADDED, "counter", 0)
         writer.start()
         follower.wait_for(MODIFIED, "counter", changes // 3)
-        own_centre.kill()
-        own_centre.start()
+        own_hub.kill()
+        own_hub.start()
         follower.wait_for(MODIFIED, "counter", 2 * changes // 3)
-        own_centre.stop()
-        own_centre.start()
+        own_hub.stop()
+        own_hub.start()
         follower.wait_for(MODIFIED, "counter", changes)
     writer.join()
     assert follower.seen == [(ADDED, "counter", 0)] + [(MODIFIED, "counter", n) for n in range(1, changes + 1)]
 
 
-def test_after_a_compaction_the_informer_lists_again(own_centre, own_api):
+def test_after_a_compaction_the_informer_lists_again(own_hub, own_api):
     """The changes that it missed are no longer available: it gets a 410, lists, and finds all the differences."""
     for name in ("changed", "gone", "same"):
         own_api.create_namespaced_config_map("default", config_map(name, {"n": "1"}))
@@ -89,9 +89,9 @@ def test_after_a_compaction_the_informer_lists_again(own_centre, own_api):
     own_api.patch_namespaced_config_map("changed", "default", {"data": {"n": "2"}})
     own_api.delete_namespaced_config_map("gone", "default")
     own_api.create_namespaced_config_map("default", config_map("new", {"n": "1"}))
-    own_centre.stop()
-    own_centre.forget_history()
-    own_centre.start()
+    own_hub.stop()
+    own_hub.forget_history()
+    own_hub.start()
     follower.seen.clear()
     with follower:
         follower.wait_for(ADDED, "new", 1)

@@ -24,7 +24,7 @@ def promtool():
     return run
 
 
-def test_prometheus_reads_the_metrics_with_its_own_certificate(new_kubectl, centre, promtool, tmp_path):
+def test_prometheus_reads_the_metrics_with_its_own_certificate(new_kubectl, hub, promtool, tmp_path):
     """The certificate alone makes its owner a member of `system:monitoring`, which needs no role binding."""
     key, request, certificate = (tmp_path / name for name in ["key", "request", "certificate"])
     subprocess.run(
@@ -39,9 +39,9 @@ def test_prometheus_reads_the_metrics_with_its_own_certificate(new_kubectl, cent
     new_kubectl("certificate", "approve", name)
     new_kubectl("wait", f"csr/{name}", "--for=jsonpath={.status.certificate}", "--timeout=30s")
     certificate.write_bytes(base64.b64decode(new_kubectl("get", "csr", name, "-o", "jsonpath={.status.certificate}")))
-    context = ssl.create_default_context(cafile=centre.authority)
+    context = ssl.create_default_context(cafile=hub.authority)
     context.load_cert_chain(certificate, key)
-    with urllib.request.urlopen(centre.url + "/metrics", context=context) as answer:
+    with urllib.request.urlopen(hub.url + "/metrics", context=context) as answer:
         page = answer.read().decode()
     assert 'corbel_certificate_expiry_timestamp_seconds{namespace="",cluster="",certificate="server"} ' in page
     promtool("check", "metrics", stdin=page)

@@ -35,17 +35,17 @@ JSON_PATCHES = [
 UNUSED = {"watch", "continue", "sendInitialEvents", "orphanDependents"}
 
 
-def read(centre, token: str, path: str) -> dict:
-    request = urllib.request.Request(centre.url + path, headers={"Authorization": f"Bearer {token}"})
-    with urllib.request.urlopen(request, context=ssl.create_default_context(cafile=centre.authority)) as answer:
+def read(hub, token: str, path: str) -> dict:
+    request = urllib.request.Request(hub.url + path, headers={"Authorization": f"Bearer {token}"})
+    with urllib.request.urlopen(request, context=ssl.create_default_context(cafile=hub.authority)) as answer:
         return json.load(answer)
 
 
-def whole_api(centre, token: str) -> dict:
+def whole_api(hub, token: str) -> dict:
     """Merges the documents of all group versions into one, with only the requests that are worth making."""
     paths, schemas = {}, {}
-    for version in read(centre, token, "/openapi/v3")["paths"].values():
-        document = read(centre, token, version["serverRelativeURL"])
+    for version in read(hub, token, "/openapi/v3")["paths"].values():
+        document = read(hub, token, version["serverRelativeURL"])
         paths |= document["paths"]
         schemas |= document["components"]["schemas"]
     for path in paths.values():
@@ -81,16 +81,16 @@ def describe_patches(path: dict):
         content["schema"] = {"enum": JSON_PATCHES} if kind == "application/json-patch+json" else whole
 
 
-def test_responses_match_the_schema(own_centre, tmp_path):
-    token = own_centre.token()
-    document = whole_api(own_centre, token)
+def test_responses_match_the_schema(own_hub, tmp_path):
+    token = own_hub.token()
+    document = whole_api(own_hub, token)
     assert len(document["paths"]) > 100
     (tmp_path / "openapi.json").write_text(json.dumps(document))
     # Without its own configuration file, schemathesis uses one from any parent directory.
     (tmp_path / "schemathesis.toml").touch()
     result = subprocess.run(
-        [Path(sys.executable).with_name("schemathesis"), "run", "openapi.json", "--url", own_centre.url,
-         "--header", f"Authorization: Bearer {token}", "--tls-verify", own_centre.authority,
+        [Path(sys.executable).with_name("schemathesis"), "run", "openapi.json", "--url", own_hub.url,
+         "--header", f"Authorization: Bearer {token}", "--tls-verify", own_hub.authority,
          "--phases", "fuzzing", "--max-examples", "2", "--checks", ",".join(CHECKS), "--seed", SEED,
          "--max-time", str(SECONDS), "--request-timeout", "30", "--no-shrink", "--generation-database", "none",
          "--no-color"],

@@ -126,24 +126,24 @@ def test_leader_election(connection, namespace):
     assert leaders == ["ada", "bob"] and lease.spec.holder_identity == "bob"
 
 
-def test_shutdown_does_not_wait_for_idle_clients(own_centre, own_connection):
+def test_shutdown_does_not_wait_for_idle_clients(own_hub, own_connection):
     """The client keeps its connection open for the next request, and does not check it before then."""
     client.CoreV1Api(own_connection).list_namespace()
     begun = time.monotonic()
-    own_centre.stop()
+    own_hub.stop()
     assert time.monotonic() - begun < 5, "SwiftNIO gives each client five seconds to end its TLS session"
 
 
-def test_expired_lists_say_how_to_continue(own_centre, own_connection):
+def test_expired_lists_say_how_to_continue(own_hub, own_connection):
     """The response is 410 Expired, with a token for the rest of the list as it is now."""
     api = client.CoreV1Api(own_connection)
     for number in range(4):
         api.create_namespaced_config_map("default", config_map(f"page-{number}", {}))
     first = api.list_namespaced_config_map("default", limit=2)
     api.delete_namespaced_config_map("page-3", "default")
-    own_centre.stop()
-    own_centre.forget_history()
-    own_centre.start()
+    own_hub.stop()
+    own_hub.forget_history()
+    own_hub.start()
     with pytest.raises(ApiException) as refusal:
         api.list_namespaced_config_map("default", limit=2, _continue=first.metadata._continue)
     assert (refusal.value.status, body(refusal)["reason"]) == (410, "Expired")

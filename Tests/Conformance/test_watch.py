@@ -61,14 +61,14 @@ def test_a_watch_starts_at_a_revision(api, namespace):
         assert int(gone["metadata"]["resourceVersion"]) > int(changed["metadata"]["resourceVersion"])
 
 
-def test_a_compacted_revision_ends_the_watch_with_an_event(own_centre, own_connection):
+def test_a_compacted_revision_ends_the_watch_with_an_event(own_hub, own_connection):
     """client-go's RetryWatcher, and what is built on it, treats a 410 status of the response as temporary."""
     api = client.CoreV1Api(own_connection)
     since = api.create_namespaced_config_map("default", config_map("a", {})).metadata.resource_version
     api.delete_namespaced_config_map("a", "default")
-    own_centre.stop()
-    own_centre.forget_history()
-    own_centre.start()
+    own_hub.stop()
+    own_hub.forget_history()
+    own_hub.start()
     with Stream(api, "default", resource_version=since) as stream:
         kind, status = stream.event()
         assert (kind, status["kind"], status["code"], status["reason"]) == ("ERROR", "Status", 410, "Expired")

@@ -1,4 +1,4 @@
-"""A centre on this machine, and qemu machines that know it."""
+"""A hub on this machine, and qemu machines that know it."""
 
 import hashlib
 import json
@@ -13,7 +13,7 @@ import pytest
 from machine import Machine
 
 sys.path.append(str(Path(__file__).parents[1] / "Conformance"))
-import centre as serving  # noqa: E402  (it belongs to another suite)
+import hub as serving  # noqa: E402  (it belongs to another suite)
 
 HERE = Path(__file__).parent
 ROOT = HERE.parents[1]
@@ -22,17 +22,17 @@ HOST_ADDRESS = "10.0.2.2"
 
 
 class Site:
-    """The centre, the commands of its administrator, and the initial disks of its hosts."""
+    """The hub, the commands of its administrator, and the initial disks of its hosts."""
 
     def __init__(self, directory: Path):
         self.directory = directory
         # `make vm-test` builds it: Debian with the agent, in version 1.0.0.
         self.image = Path(os.environ["SYSTEM_IMAGE"])
-        self.centre = serving.Centre(serving.program(), directory, ["--tls-san", HOST_ADDRESS]).start()
-        (self.centre.data / "images").mkdir()
+        self.hub = serving.Hub(serving.program(), directory, ["--tls-san", HOST_ADDRESS]).start()
+        (self.hub.data / "images").mkdir()
 
     def corbel(self, *words, **options) -> str:
-        environment = os.environ | {"CORBEL_KUBECONFIG": str(self.centre.kubeconfig)}
+        environment = os.environ | {"CORBEL_KUBECONFIG": str(self.hub.kubeconfig)}
         return subprocess.run(
             [serving.program(), *words], check=True, stdout=subprocess.PIPE, text=True, env=environment, **options).stdout
 
@@ -51,13 +51,13 @@ class Site:
         (directory / "token").write_text(self.corbel("token", "create"))
         (directory / "agent.json").write_text(json.dumps(identity | {
             "dataDirectory": "/var/lib/corbel",
-            "centre": {
-                "url": f"https://{HOST_ADDRESS}:{self.centre.port}", "authorityFile": "/var/lib/corbel/centre-ca.pem"},
+            "hub": {
+                "url": f"https://{HOST_ADDRESS}:{self.hub.port}", "authorityFile": "/var/lib/corbel/hub-ca.pem"},
             "tokenFile": "/var/lib/corbel/token",
         }))
         subprocess.run([
             ROOT / "packaging/make-host-disk", "disk", "--image", self.image, "--version", "1.0.0", "--configuration",
-            "agent.json", "--authority", self.centre.authority, "--token", "token", "--slot-size", "512", "--size", "4096",
+            "agent.json", "--authority", self.hub.authority, "--token", "token", "--slot-size", "512", "--size", "4096",
             *options,
         ], check=True, cwd=directory)
         return directory / "disk"
@@ -66,7 +66,7 @@ class Site:
         """Publishes an image where hosts download it, and returns its digest."""
         with open(image, "rb") as file:
             digest = hashlib.file_digest(file, "sha256").hexdigest()
-        shutil.copy(image, self.centre.data / "images" / digest)
+        shutil.copy(image, self.hub.data / "images" / digest)
         return f"sha256:{digest}"
 
     def order(self, cluster: str, host: str, digest: str):
@@ -81,7 +81,7 @@ class Site:
 def site(tmp_path_factory):
     site = Site(tmp_path_factory.mktemp("site"))
     yield site
-    site.centre.kill()
+    site.hub.kill()
 
 
 @pytest.fixture

@@ -92,7 +92,7 @@ def test_boot_loader_reads_compressed_system(tmp_path):
     ("1.0.0", "sample-1.0.0", ["1.33.6"]),
     ("1.0.0+Build", "sample-1.0.0-build", None),
 ])
-def test_centre_accepts_pack(site, tmp_path, capsys, version, name, contained):
+def test_hub_accepts_pack(site, tmp_path, capsys, version, name, contained):
     if contained:
         (tmp_path / "usr/bin").mkdir(parents=True)
         (tmp_path / "usr/bin/kubeadm").write_text(f"#!/bin/sh\necho v{contained[0]}\n")

@@ -66,12 +66,12 @@ class Lab:
         configuration = {
             "name": host.name, "address": host.address, "dataDirectory": "/var/lib/corbel", "logLevel": "info",
             "tokenFile": "/var/lib/corbel/token",
-            "centre": {"url": self.hub.url, "authorityFile": "/var/lib/corbel/centre-ca.pem"},
+            "hub": {"url": self.hub.url, "authorityFile": "/var/lib/corbel/hub-ca.pem"},
         }
         return {
             "agent.json": json.dumps(configuration),
             "token": self.hub.corbel("token", "create"),
-            "centre-ca.pem": self.hub.ca.read_text(),
+            "hub-ca.pem": self.hub.ca.read_text(),
             "machine/etc/hostname": f"{host.name}\n",
             "machine/etc/systemd/network/10-static.network": network.networkd_configuration(host.address),
         }

@@ -21,7 +21,7 @@ spec:
         osVersion: "24.04"
         # Identifies the build of the image; each version of the pack has its own.
         customTag: "2.1.0"
-        # A placeholder, which boots no machine: docs/hosts.md creates one that does, and adds it to the centre.
+        # A placeholder, which boots no machine: docs/hosts.md creates one that does, and adds it to the hub.
         digest: sha256:b8955e0f4f6cb05f55c602d8a1e15ab09bc4626c0e937d0c1cc6a7daef02664d
         # Hosts know an image by its digest. If that changes, each of them writes the new image and boots it.
         uri: "{{ .corbel.pack.edge-native-byoi.options.system.registry }}/{{ .corbel.pack.edge-native-byoi.options.system.repo }}:\

@@ -1,7 +1,7 @@
 public import CorbelAPI
-import Lifecycle
+import ClusterControllers
 
-/// Why a cluster or an update is in its current state: a summary sentence, findings, and waits (law 9 of the design).
+/// Why a cluster or an update is in its current state: a summary sentence, findings, and waits (invariant 9 of the design).
 public struct Explanation: Sendable {
     /// `EdgeCluster` or `ClusterUpdate`.
     public var kind: String
@@ -28,7 +28,7 @@ public struct Explanation: Sendable {
         let hosts = "\(judgement.readyHosts) of \(judgement.desiredHosts) hosts \(site.isSilent ? "were" : "are") ready"
         summary = "\(cluster.name) is \(cluster.phase.rawValue); \(hosts); health \(judgement.health)"
         self.site = site
-        // While the site is silent, its last report is kept below the centre's own judgement.
+        // While the site is silent, its last report is kept below the hub's own judgement.
         let health = cluster.json["status", "health"]
         let reasons = (health?["reported"] ?? health)?["reasons"]?.arrayValue ?? []
         findings = reasons.map { reason in
@@ -49,7 +49,7 @@ public struct Explanation: Sendable {
 
     /// Explains an update.
     ///
-    /// - Parameter site: Whether the centre hears from the site of the update's cluster.
+    /// - Parameter site: Whether the hub hears from the site of the update's cluster.
     public init(_ update: ClusterUpdate, site: SiteContact, now: Timestamp) {
         self.now = now
         self.site = site

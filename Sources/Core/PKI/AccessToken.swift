@@ -1,7 +1,7 @@
 public import CorbelAPI
 import Synchronization
 
-/// A bearer token signed by a centre: a JSON Web Token (RFC 7519) with an Ed25519 signature (RFC 8037). It names its
+/// A bearer token signed by a hub: a JSON Web Token (RFC 7519) with an Ed25519 signature (RFC 8037). It names its
 /// bearer and expires by itself. Its description does not reveal it.
 public struct AccessToken: Sendable, CustomStringConvertible {
     /// The claims of a token.
@@ -57,7 +57,7 @@ public final class AccessTokenVerifier: Sendable {
 
     /// Returns the claims of a token.
     ///
-    /// - Throws: `unauthorized` for anything but a token of this centre that is valid now.
+    /// - Throws: `unauthorized` for anything but a token of this hub that is valid now.
     public func claims(of text: String, at now: Timestamp) throws(StatusError) -> AccessToken.Claims {
         if let known = accepted.withLock({ $0[text] }) { return try check(known, at: now) }
         guard let claims = verified(text) else {

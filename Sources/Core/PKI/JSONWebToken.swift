@@ -51,9 +51,9 @@ extension JSONWebToken {
         let time = (now - Timestamp(seconds: 0)) / .seconds(1)
         let tolerance = Self.tolerance / .seconds(1)
         guard let expiry = payload["exp"]?.doubleValue else { throw refusal("has no expiry time") }
-        guard time < expiry + tolerance else { throw refusal("has expired: the centre's clock says \(now)") }
+        guard time < expiry + tolerance else { throw refusal("has expired: the hub's clock says \(now)") }
         let start = payload["nbf"].map { $0.doubleValue ?? .infinity } ?? 0
-        guard start <= time + tolerance else { throw refusal("is not valid yet: the centre's clock says \(now)") }
+        guard start <= time + tolerance else { throw refusal("is not valid yet: the hub's clock says \(now)") }
         guard header["crit"] == nil else { throw refusal("requires extensions that are not supported") }
         guard keys.verify(self) else { throw refusal("is not signed with a known key of \(issuer)") }
         return payload

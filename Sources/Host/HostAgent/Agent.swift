@@ -1,6 +1,6 @@
 import CorbelAPI
 public import Effects
-import HostPlan
+import HostStateMachine
 public import Logging
 import ResourceClient
 
@@ -36,18 +36,18 @@ public struct Agent: Sendable {
         ])
     }
 
-    /// Reads the state of the host and registers it, which may wait for the centre indefinitely.
+    /// Reads the state of the host and registers it, which may wait for the hub indefinitely.
     private func start() async throws -> (AgentServices, HostFacts) {
         let record = HostRecordFiles(directory: configuration.dataDirectory, files: effects.files)
         try await record.prepare()
         let facts = try await HostFactsReader(effects: effects, record: record, address: configuration.address).facts()
         logger.notice("booted slot \(facts.booted.rawValue)")
-        if let proxy = configuration.proxy { logger.notice("connecting to the centre through the proxy \(proxy)") }
-        let centre = CentreLink(configuration, effects: effects, logger: logger)
-        let registration = try await centre.register()
+        if let proxy = configuration.proxy { logger.notice("connecting to the hub through the proxy \(proxy)") }
+        let hub = HubLink(configuration, effects: effects, logger: logger)
+        let registration = try await hub.register()
         logger.notice("registered as \(registration.namespace)/\(registration.name)")
         let services = AgentServices(
-            configuration: configuration, effects: effects, record: record, centre: centre, registration: registration,
+            configuration: configuration, effects: effects, record: record, hub: hub, registration: registration,
             logger: logger)
         return (services, facts)
     }
@@ -65,7 +65,7 @@ private struct AgentServices: Sendable {
     let configuration: AgentConfiguration
     let effects: HostEffects
     let record: HostRecordFiles
-    let centre: CentreLink
+    let hub: HubLink
     let registration: HostRegistrationRecord
     let logger: Logger
     let directory: SiteDirectory
@@ -74,12 +74,12 @@ private struct AgentServices: Sendable {
     let handover: SiteHandover
 
     init(
-        configuration: AgentConfiguration, effects: HostEffects, record: HostRecordFiles, centre: CentreLink,
+        configuration: AgentConfiguration, effects: HostEffects, record: HostRecordFiles, hub: HubLink,
         registration: HostRegistrationRecord, logger: Logger
     ) {
         self.configuration = configuration
         self.record = record
-        self.centre = centre
+        self.hub = hub
         self.registration = registration
         self.logger = logger
         let directory = SiteDirectory(configuration, files: effects.files)
@@ -90,20 +90,20 @@ private struct AgentServices: Sendable {
         wrapped.power = HandoverPower(machine: effects.power, handover: handover)
         self.effects = wrapped
         let access = SiteAccess(
-            effects: effects, directory: directory, centre: centre,
+            effects: effects, directory: directory, hub: hub,
             balancer: SocketEndpoint(host: "127.0.0.1", port: configuration.balancerPort))
         self.directory = directory
         self.access = access
         link = MachineLink(
             hostName: registration.name, address: configuration.address, namespace: registration.namespace,
-            planes: { await Planes(access: access, centre: centre).inOrder() }, time: effects.time, logger: logger)
+            planes: { await Planes(access: access, hub: hub).inOrder() }, time: effects.time, logger: logger)
     }
 
     /// Runs until it is cancelled, the machine goes down, or `ending` is sent and the host has handed over.
     func run(from facts: HostFacts, until ending: Signal) async throws {
         let prober = APIServerProber(access: access, time: effects.realTime)
         let leader = SiteLeader(
-            registration: registration, effects: effects, centre: centre, access: access,
+            registration: registration, effects: effects, hub: hub, access: access,
             leadership: handover.leadership,
             holder: EndpointHolder(
                 namespace: registration.namespace, ownAddress: configuration.address, effects: effects,
@@ -138,18 +138,18 @@ private struct AgentServices: Sendable {
             report: { [link] in await link.take($0) }, deliver: { [link] in await link.deliverIfPossible() },
             logger: logger)
         let finder = SiteFinder(
-            registration: registration, effects: effects, centre: centre, directory: directory, access: access,
+            registration: registration, effects: effects, hub: hub, directory: directory, access: access,
             logger: logger)
         let importer = PivotImporter(
-            registration: registration, configuration: configuration, effects: effects, centre: centre, machine: link,
+            registration: registration, configuration: configuration, effects: effects, hub: hub, machine: link,
             access: access, logger: logger)
         let introduction = HostIntroduction(
-            registration: registration, facts: facts, effects: effects, record: record, centre: centre)
+            registration: registration, facts: facts, effects: effects, record: record, hub: hub)
         let requests = HostRequests(
-            configuration: configuration, bootID: facts.bootID, effects: effects, centre: centre, machine: link,
+            configuration: configuration, bootID: facts.bootID, effects: effects, hub: hub, machine: link,
             logger: logger)
         let connections = UserConnections(
-            namespace: registration.namespace, effects: effects, centre: centre, access: access, logger: logger)
+            namespace: registration.namespace, effects: effects, hub: hub, access: access, logger: logger)
         let connect: @Sendable () async throws -> Void = { try await keep("users' connections", connections.run) }
         try await runTogether([
             { try await keep("the site finder", finder.run) },
@@ -161,7 +161,7 @@ private struct AgentServices: Sendable {
             { await link.deliverNews() },
             { try await keep("the reconcile stage", executor.keepReconciling) },
             { try await keep("the introduction", introduction.run) },
-            { try await keep("the heartbeat") { try await centre.keepAlive() } },
+            { try await keep("the heartbeat") { try await hub.keepAlive() } },
             { try await keep("the answers to users", requests.run) },
             configuration.acceptsConnections ? connect : nil,
             {
@@ -205,10 +205,10 @@ private struct AgentServices: Sendable {
     private var settings: SettingsReader {
         SettingsReader(
             configuration: configuration, record: record,
-            plane: { [link, centre] in
+            plane: { [link, hub] in
                 guard let plane = await link.plane() else { return nil }
                 // A site checked its revisions when it received them. Its API server may write numbers differently.
-                let key = plane.name == Planes.centre ? await centre.revisionKey : nil
+                let key = plane.name == Planes.hub ? await hub.revisionKey : nil
                 return (plane.client, plane.namespace, key)
             })
     }
@@ -216,7 +216,7 @@ private struct AgentServices: Sendable {
     private var executor: ActionExecutor {
         let images = ImageDownloader(
             configuration: configuration, effects: effects, record: record,
-            sender: { [centre] in await centre.sender() }, logger: logger)
+            httpClient: { [hub] in await hub.httpClient() }, logger: logger)
         return ActionExecutor(
             configuration: configuration, effects: effects, record: record, images: images, settings: settings,
             site: access, logger: logger)
@@ -231,7 +231,7 @@ private struct AgentServices: Sendable {
 
     private func watchHealth(_ send: @Sendable (HostEvent) -> Void) async throws {
         let reader = HealthReader(
-            effects: effects, hostName: configuration.name, address: configuration.address, centre: centre,
+            effects: effects, hostName: configuration.name, address: configuration.address, hub: hub,
             site: access, record: record
         )
         while true {
@@ -243,18 +243,18 @@ private struct AgentServices: Sendable {
     }
 }
 
-/// The planes that may have the host's HostMachine: its site, once that is known, then the centre.
+/// The planes that may have the host's HostMachine: its site, once that is known, then the hub.
 struct Planes: Sendable {
-    static let centre = "centre"
+    static let hub = "hub"
 
     let access: SiteAccess
-    let centre: CentreLink
+    let hub: HubLink
 
     func inOrder() async -> [(name: String, client: any ResourceClient)] {
         var planes: [(name: String, client: any ResourceClient)] = []
         // A site whose authority cannot be read counts as unknown.
         if let site = try? await access.host() { planes.append(("site", site)) }
-        planes.append((Self.centre, await centre.client()))
+        planes.append((Self.hub, await hub.client()))
         return planes
     }
 }

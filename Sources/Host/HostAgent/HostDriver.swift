@@ -1,9 +1,9 @@
 import CorbelAPI
 import Effects
-import HostPlan
+import HostStateMachine
 import Logging
 
-/// Drives `HostPlan`: passes it events, and carries out its actions, one batch at a time.
+/// Drives `HostStateMachine`: passes it events, and carries out its actions, one batch at a time.
 ///
 /// All decisions are made by the plan. Events pass through one stream, so the plan handles them one by one.
 struct HostDriver: Sendable {
@@ -20,7 +20,7 @@ struct HostDriver: Sendable {
 
     /// Runs until it is cancelled or the machine reboots.
     func run(_ incoming: AsyncStream<HostEvent>, send: @escaping @Sendable (HostEvent) -> Void) async throws {
-        var plan = HostPlan()
+        var plan = HostStateMachine()
         try await withThrowingDiscardingTaskGroup { group in
             // Cancels the batch in progress; there is at most one.
             var cancellation: Signal?

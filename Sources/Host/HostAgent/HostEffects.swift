@@ -18,15 +18,15 @@ public struct HostEffects: Sendable {
     public var balancer: any ConnectionBalancer
     public var announcer: any AddressAnnouncer
     public var random: any RandomSource
-    /// Creates a sender with the given identity. The identity changes when certificates are renewed.
-    public var sender: @Sendable (SenderIdentity) throws -> any HTTPSender
+    /// Creates a client with the given identity. The identity changes when certificates are renewed.
+    public var httpClient: @Sendable (ClientIdentity) throws -> any HTTPClient
 
     public init(
         files: any FileStore, commands: any CommandRunner, inactiveSlot: any CommandRunner,
         services: any ServiceSupervisor, slots: any SlotStore, bootLoader: any BootLoader, power: any MachinePower,
         time: any TimeSource, realTime: any TimeSource, balancer: any ConnectionBalancer,
         announcer: any AddressAnnouncer, random: any RandomSource,
-        sender: @escaping @Sendable (SenderIdentity) throws -> any HTTPSender
+        httpClient: @escaping @Sendable (ClientIdentity) throws -> any HTTPClient
     ) {
         self.files = files
         self.commands = commands
@@ -40,7 +40,7 @@ public struct HostEffects: Sendable {
         self.balancer = balancer
         self.announcer = announcer
         self.random = random
-        self.sender = sender
+        self.httpClient = httpClient
     }
 }
 

@@ -1,5 +1,5 @@
 import Effects
-import HostPlan
+import HostStateMachine
 public import Logging
 
 /// The way out of a system on trial in which the agent cannot start, and so can neither commit it nor roll it back.

@@ -5,7 +5,7 @@ public import Effects
 /// Records every request that changes something or is refused, before its response is sent. The only exception is a
 /// host's report about itself, unless it fails.
 ///
-/// It precedes all other handlers, so that it sees both the sender and the user that the sender impersonates.
+/// It precedes all other handlers, so that it sees both the client and the user that the client impersonates.
 public struct AuditHandler: RequestHandler {
     private let next: any RequestHandler
     private let log: AuditLog

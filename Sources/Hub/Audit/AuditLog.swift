@@ -161,7 +161,7 @@ public actor AuditLog {
         } catch {
             if failure == nil { logger.error("cannot write the audit log: \(error)") }
             let isFull = (error as? EffectError)?.code == .noSpace
-            let reason = isFull ? "the centre's disk is full" : "the audit log cannot be written"
+            let reason = isFull ? "the hub's disk is full" : "the audit log cannot be written"
             failure = StatusError(
                 .serviceUnavailable, "\(reason), so no changes are accepted", retryAfter: .seconds(1))
             return

@@ -1,6 +1,6 @@
 public import APIServer
 
-/// Redirects browsers from the root address of a centre to the console, and passes all other requests on.
+/// Redirects browsers from the root address of a hub to the console, and passes all other requests on.
 public struct ConsoleRedirectHandler: RequestHandler {
     private let next: any RequestHandler
 

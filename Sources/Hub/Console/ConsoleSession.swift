@@ -64,7 +64,7 @@ struct ConsoleSession {
     private func update(namespace: String, name: String) async throws -> any Page {
         let update = try await read(ClusterUpdate.self, namespace: namespace, name: name)
         let cluster: EdgeCluster? = try await find(EdgeCluster.key(namespace: namespace, name: update.clusterName))
-        // A site's clock may be ahead of the centre's, but nothing that it reports may appear to lie in the future.
+        // A site's clock may be ahead of the hub's, but nothing that it reports may appear to lie in the future.
         let now = max(now, update.newestReport ?? now)
         guard let cluster else { return UpdatePage(update: update, site: .none, now: now) }
         let hosts = try await hosts(of: cluster)

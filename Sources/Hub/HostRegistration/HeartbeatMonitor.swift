@@ -4,7 +4,7 @@ public import Effects
 public import Logging
 public import ResourceClient
 
-/// Receives heartbeats, and writes to an EdgeHost only when its reachability changes (law 6).
+/// Receives heartbeats, and writes to an EdgeHost only when its reachability changes (invariant 6).
 ///
 /// A heartbeat causes no write. Once a minute, the last-heard times of the whole fleet are checkpointed into a few
 /// ConfigMaps, which users can read after a restart.
@@ -35,7 +35,7 @@ public actor HeartbeatMonitor {
     }
 
     /// The relevant parts of an EdgeHost. Reading those of a large fleet at every check would be the
-    /// centre's main work.
+    /// hub's main work.
     private struct KnownHost {
         var isApproved: Bool
         /// The status of the condition `Reachable` in the object; `nil` if it has none.

@@ -2,7 +2,7 @@ public import CorbelAPI
 
 /// What a user asks of one host: its logs, or a restart.
 ///
-/// A request is an annotation of the EdgeHost. The host receives it with its next heartbeat, for which the centre reads
+/// A request is an annotation of the EdgeHost. The host receives it with its next heartbeat, for which the hub reads
 /// the EdgeHost anyway. So it also reaches a host whose cluster is down, or that has none.
 ///
 ///     corbel.dev/logs     {"id", "expires", "sinceSeconds", "answer"?}
@@ -25,7 +25,7 @@ public struct HostRequest: Sendable {
     ///
     /// - Parameters:
     ///   - id: A random text.
-    ///   - expires: When the centre stops passing the request on.
+    ///   - expires: When the hub stops passing the request on.
     public static func logs(of time: Duration, id: String, expires: Timestamp) -> HostRequest {
         HostRequest(.logs, id, expires, "sinceSeconds", .integer(time.components.seconds))
     }
@@ -71,7 +71,7 @@ public struct HostRequest: Sendable {
 }
 
 extension EdgeHost {
-    /// The type of the Secret with a host's logs. The centre changes no other Secret.
+    /// The type of the Secret with a host's logs. The hub changes no other Secret.
     static let logsType = "corbel.dev/host-logs"
 
     /// The Secret with the logs that the host has sent last, in the entry `logs`.

@@ -2,11 +2,11 @@ public import APIServer
 public import CorbelAPI
 public import Effects
 
-/// Limits what a host can make the centre store: a stolen one could otherwise fill its disk.
+/// Limits what a host can make the hub store: a stolen one could otherwise fill its disk.
 public struct HostWriteAdmission: AdmissionPlugin {
     /// The status that a host writes about its machine takes about two thousand bytes.
     private static let statusLimit = 64 << 10
-    /// The status of an EdgeHost takes about one thousand. The centre keeps the EdgeHosts of the whole fleet in memory,
+    /// The status of an EdgeHost takes about one thousand. The hub keeps the EdgeHosts of the whole fleet in memory,
     /// where a status of many small values takes up to twenty times as much.
     private static let edgeHostStatusLimit = 8 << 10
     /// These describe a whole site, and may be as large as any object.

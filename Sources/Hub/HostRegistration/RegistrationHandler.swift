@@ -20,7 +20,7 @@ public import ResourceClient
 /// A token approves the host that presents it, unless the token says otherwise, and determines its namespace. The
 /// host may keep using the token after it has expired or was deleted, and is known by its key once it has neither token
 /// nor certificate. A new host without a token must have been announced by creating its EdgeHost, and waits until that
-/// is approved. So does a host that presents a certificate of this centre but has no EdgeHost: either the centre was
+/// is approved. So does a host that presents a certificate of this hub but has no EdgeHost: either the hub was
 /// restored from a backup that is older than the host, or the EdgeHost was deleted. An EdgeHost belongs to the key that
 /// its spec approves, or otherwise to the first that registered as it; any other key is refused for as long as the
 /// EdgeHost exists.
@@ -173,14 +173,14 @@ public struct RegistrationHandler: RequestHandler {
             var token = RegistrationToken(try await client.get(token.key))
             try checkValidity(of: token)
             try checkUses(of: token)
-            // Whoever may write the status may have set any number, and an overflow would end the centre.
+            // Whoever may write the status may have set any number, and an overflow would end the hub.
             token.uses = min(token.uses, .max - 1) + 1
             token.json["status", "lastUsed"] = .string(time.now.rfc3339)
             do {
                 _ = try await client.updateStatus(token, by: "registration")
                 return
             } catch let error as StatusError where error.reason == .conflict {
-                // A user or another centre was faster. Whoever is first succeeds, so this ends.
+                // A user or another hub was faster. Whoever is first succeeds, so this ends.
                 continue
             }
         }
@@ -225,7 +225,7 @@ public struct RegistrationHandler: RequestHandler {
     private static func refusal(of token: RegistrationToken, _ reason: String) -> StatusError {
         StatusError(
             .unauthorized,
-            "token: \(token.name) \(reason); ask the centre's administrator for a new one, or for an EdgeHost with "
+            "token: \(token.name) \(reason); ask the hub's administrator for a new one, or for an EdgeHost with "
                 + "this host's name in the namespace \(token.namespace): the host then waits for approval")
     }
 
@@ -296,7 +296,7 @@ public struct RegistrationHandler: RequestHandler {
                 + "or send a valid token")
     }
 
-    /// Returns whether the host presents a certificate that this centre has issued to its key under this name.
+    /// Returns whether the host presents a certificate that this hub has issued to its key under this name.
     private func isCertified(
         _ request: SigningRequest, as identity: HostIdentity, _ body: JSONValue
     ) throws -> Bool {

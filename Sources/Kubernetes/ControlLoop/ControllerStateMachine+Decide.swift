@@ -82,27 +82,27 @@ extension ControllerStateMachine {
         var actions = note(outcome.waits, of: workKey, now: now)
         let refusals = cache.snapshot.waits.refusals(to: reconciler.name, at: key)
         if !refusals.isEmpty {
-            let wanted = Set(outcome.intents.compactMap(\.target))
+            let wanted = Set(outcome.mutations.compactMap(\.target))
             actions += note(refusals.filter { wanted.contains($0.target) }, to: workKey, now: now)
         }
         if let delay = outcome.requeueAfter { queues[index].add(key, at: now + delay) }
-        guard !outcome.intents.isEmpty else {
+        guard !outcome.mutations.isEmpty else {
             failures[workKey] = nil
             queues[index].done(key)
             return actions
         }
-        let work = Work(key: workKey, intents: outcome.intents, relists: outcome.relists)
+        let work = Work(key: workKey, mutations: outcome.mutations, relists: outcome.relists)
         inFlight[workKey] = work
         return actions + [.perform(work)]
     }
 
     /// Returns the writes that the reconcilers would request if all of them ran now for every cached object. Empty if
     /// they have converged and none missed a wake-up.
-    public func wanted(wallClock: Timestamp) -> [(key: WorkKey, intents: [Intent])] {
+    public func wanted(wallClock: Timestamp) -> [(key: WorkKey, mutations: [Mutation])] {
         reconcilers.flatMap { reconciler in
             cache.snapshot.list(reconciler.primary).compactMap { object in
-                let intents = reconciler.reconcile(object.key, in: cache.snapshot, now: wallClock).intents
-                return intents.isEmpty ? nil : (WorkKey(reconciler.name, object.key), intents)
+                let mutations = reconciler.reconcile(object.key, in: cache.snapshot, now: wallClock).mutations
+                return mutations.isEmpty ? nil : (WorkKey(reconciler.name, object.key), mutations)
             }
         }
     }

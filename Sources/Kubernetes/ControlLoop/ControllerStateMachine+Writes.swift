@@ -4,13 +4,13 @@ import CorbelAPI
 extension ControllerStateMachine {
     mutating func finish(_ key: WorkKey, _ results: [WriteResult], now: Timestamp, random: Double) -> [Action] {
         guard let work = inFlight.removeValue(forKey: key), let index = index(of: key) else { return [] }
-        precondition(results.count <= work.intents.count, "\(key.key) has received more results than it has writes")
+        precondition(results.count <= work.mutations.count, "\(key.key) has received more results than it has writes")
         var expectations: Set<InformerCache.Expectation> = []
         var actions: [Action] = []
         var failure: StatusError?
         let known = cache.snapshot.waits.refusals(to: key.reconciler, at: key.key)
         var refusals = known
-        for (intent, result) in zip(work.intents, results) {
+        for (intent, result) in zip(work.mutations, results) {
             switch result {
             case .done(let stored):
                 expectations.formUnion(expectation(of: intent, stored))
@@ -27,7 +27,7 @@ extension ControllerStateMachine {
                 actions.append(.read(target))
             }
         }
-        let isComplete = results.count == work.intents.count && failure == nil
+        let isComplete = results.count == work.mutations.count && failure == nil
         failures[key] = isComplete ? nil : (failures[key] ?? 0) + 1
         for kind in work.relists { expectations.insert(.list(kind)) }
         rest(key, until: expectations, now: now)
@@ -37,7 +37,7 @@ extension ControllerStateMachine {
         return refusals == known ? actions : actions + note(refusals, to: key, now: now)
     }
 
-    private func expectation(of intent: Intent, _ stored: Unstructured?) -> [InformerCache.Expectation] {
+    private func expectation(of intent: Mutation, _ stored: Unstructured?) -> [InformerCache.Expectation] {
         switch intent {
         case .create, .update, .updateStatus, .applyManifest:
             guard let stored, kinds.contains(stored.groupKind) else { return [] }
@@ -119,7 +119,7 @@ extension ControllerStateMachine {
     }
 }
 
-extension Intent {
+extension Mutation {
     /// Whether an error is an expected answer, after which the work continues. A PodDisruptionBudget may refuse an
     /// eviction for now, and the reconciler reads the budget.
     func toleratesError(_ error: StatusError) -> Bool {

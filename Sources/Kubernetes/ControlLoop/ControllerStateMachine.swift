@@ -44,15 +44,15 @@ public struct ControllerStateMachine: Sendable {
     /// eviction that a budget refuses stops nothing.
     public struct Work: Sendable, Hashable {
         public var key: WorkKey
-        public var intents: [Intent]
+        public var mutations: [Mutation]
         /// The kinds that the machine lists again afterwards.
         var relists: Set<GroupKind> = []
 
         /// Returns the next write after these results of the previous ones, or `nil` if the work has finished.
-        public func next(after results: [WriteResult]) -> Intent? {
-            guard results.count < intents.count, results.last != .unanswered else { return nil }
-            let next = intents[results.count]
-            let isHeldUp = zip(intents, results).contains { intent, result in
+        public func next(after results: [WriteResult]) -> Mutation? {
+            guard results.count < mutations.count, results.last != .unanswered else { return nil }
+            let next = mutations[results.count]
+            let isHeldUp = zip(mutations, results).contains { intent, result in
                 guard case .failed(let error) = result, !intent.toleratesError(error) else { return false }
                 return !(intent.isIndependent && next.isIndependent)
             }

@@ -76,7 +76,7 @@ public enum Reachability: String, Sendable, Hashable {
         case .unknown:
             Condition(
                 "Reachable", .unknown, reason: "NotHeardSinceStart",
-                message: "The centre started less than \(limit) s ago and has not heard from the host since.")
+                message: "The hub started less than \(limit) s ago and has not heard from the host since.")
         case .unreachable:
             Condition(
                 "Reachable", .isFalse, reason: "HeartbeatMissing",

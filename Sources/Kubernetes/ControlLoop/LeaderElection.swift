@@ -66,7 +66,7 @@ public struct LeaderElection: Sendable {
 
     public enum Action: Sendable, Hashable {
         case read(ObjectKey)
-        case write(Intent)
+        case write(Mutation)
         /// This process leads from now on. Every task that it issues carries the number of transitions.
         case startLeading(transitions: Int)
         /// This process must stop making decisions immediately.

@@ -3,7 +3,7 @@ public import CorbelAPI
 /// A write that a reconciler requests. Most carry the state that the decision was based on: a create requires that
 /// the name is free, an update or deletion that the object still has its resourceVersion. Otherwise the write fails,
 /// and the reconciler decides again.
-public enum Intent: Sendable, Hashable {
+public enum Mutation: Sendable, Hashable {
     case create(Unstructured)
     /// Writes everything but the status.
     case update(Unstructured)
@@ -20,10 +20,10 @@ public enum Intent: Sendable, Hashable {
     /// and takes them over from any other manager (`force`).
     case applyManifest(Unstructured, fieldManager: String)
     /// Records an event for users (`events.k8s.io`).
-    case event(EventIntent)
+    case event(EventDraft)
 }
 
-extension Intent {
+extension Mutation {
     /// The object that the write changes; `nil` for an event, which no decision depends on.
     public var target: ObjectKey? {
         switch self {
@@ -44,7 +44,7 @@ extension Intent {
 }
 
 /// An event about an object, without its name and time.
-public struct EventIntent: Sendable, Hashable {
+public struct EventDraft: Sendable, Hashable {
     public enum Level: String, Sendable, Hashable {
         case normal = "Normal"
         case warning = "Warning"
@@ -68,7 +68,7 @@ public struct EventIntent: Sendable, Hashable {
     }
 }
 
-/// Why a reconcile could not finish: what it waits for, on which object, since when, and what ends the wait. Law 9
+/// Why a reconcile could not finish: what it waits for, on which object, since when, and what ends the wait. Invariant 9
 /// requires all four.
 public struct Wait: Sendable, Hashable {
     /// What the reconciler waits for, in CamelCase, such as `HostBooting`.
@@ -94,7 +94,7 @@ public struct Wait: Sendable, Hashable {
 
 /// The result of a reconcile.
 public struct Outcome: Sendable, Hashable {
-    public var intents: [Intent]
+    public var mutations: [Mutation]
     public var waits: [Wait]
     /// When to reconcile again even if nothing changes.
     public var requeueAfter: Duration?
@@ -103,9 +103,9 @@ public struct Outcome: Sendable, Hashable {
     public var relists: Set<GroupKind>
 
     public init(
-        _ intents: [Intent] = [], waits: [Wait] = [], requeueAfter: Duration? = nil, relists: Set<GroupKind> = []
+        _ mutations: [Mutation] = [], waits: [Wait] = [], requeueAfter: Duration? = nil, relists: Set<GroupKind> = []
     ) {
-        self.intents = intents
+        self.mutations = mutations
         self.waits = waits
         self.requeueAfter = requeueAfter
         self.relists = relists

@@ -60,7 +60,7 @@ public struct RefusedWrite: Sendable, Hashable {
     }
 
     /// Returns `nil` if the server may soon answer differently.
-    init?(of intent: Intent, because error: StatusError) {
+    init?(of intent: Mutation, because error: StatusError) {
         guard let target = intent.target, let wait = Wait(refusalOf: intent, because: error) else { return nil }
         let violatesImmutability =
             error.reason == .invalid && !error.causes.isEmpty
@@ -83,7 +83,7 @@ extension Wait {
 
     /// Creates the wait for the server to accept a write that it refuses permanently. Returns `nil` if the server may
     /// soon answer differently.
-    public init?(refusalOf intent: Intent, because error: StatusError) {
+    public init?(refusalOf intent: Mutation, because error: StatusError) {
         guard let target = intent.target else { return nil }
         let isRefusedAsWell =
             switch intent {
@@ -103,7 +103,7 @@ extension Wait {
 
     /// Returns the server's message. For a manifest it leaves out the refused values, which the server repeats and
     /// which may contain secrets.
-    private static func objection(to intent: Intent, _ error: StatusError) -> String {
+    private static func objection(to intent: Mutation, _ error: StatusError) -> String {
         guard case .applyManifest = intent else { return error.message }
         // `.spec.port: expected numeric (int or float), got …`, a line for each field
         if error.causes.isEmpty {

@@ -207,7 +207,7 @@ struct ActionPerformer: Sendable {
         return results
     }
 
-    private func carryOut(_ intent: Intent, by reconciler: String) async throws -> ControllerStateMachine.WriteResult {
+    private func carryOut(_ intent: Mutation, by reconciler: String) async throws -> ControllerStateMachine.WriteResult {
         do {
             let stored = try await write(intent, by: reconciler)
             if case .applyManifest(let manifest, _) = intent { refusedManifests.note(nil, of: manifest.key) }
@@ -218,7 +218,7 @@ struct ActionPerformer: Sendable {
         }
     }
 
-    private func log(_ error: StatusError, of intent: Intent, by reconciler: String) {
+    private func log(_ error: StatusError, of intent: Mutation, by reconciler: String) {
         guard case .applyManifest(let manifest, _) = intent, error.isServerResponse else {
             return logger.log(level: error.isPermanent ? .warning : .debug, "\(reconciler): \(error.message)")
         }
@@ -227,12 +227,12 @@ struct ActionPerformer: Sendable {
             level: isNews ? .warning : .debug, "\(reconciler): \(manifest.key) cannot be applied: \(error.message)")
     }
 
-    private func write(_ intent: Intent, by reconciler: String) async throws -> Unstructured? {
+    private func write(_ intent: Mutation, by reconciler: String) async throws -> Unstructured? {
         if case .event(let event) = intent {
             await events.record(event)
             return nil
         }
-        return try await IntentWriter(client: client, manager: reconciler).write(intent)
+        return try await MutationWriter(client: client, manager: reconciler).write(intent)
     }
 }
 

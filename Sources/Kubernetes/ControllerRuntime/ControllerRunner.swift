@@ -6,7 +6,7 @@ public import Logging
 public import ResourceClient
 import Synchronization
 
-/// Runs the reconcilers of one plane: lists and watches what they read, carries out their intents, and reports the
+/// Runs the reconcilers of one plane: lists and watches what they read, carries out their mutations, and reports the
 /// outcomes to them.
 ///
 /// It makes no decisions. `ControllerStateMachine`, a pure state machine, makes all of them, and this is its

@@ -11,7 +11,7 @@ struct EventRecorder: Sendable {
     let random: any RandomSource
 
     /// Never fails: an event that cannot be written is lost, with no other effect.
-    func record(_ event: EventIntent) async {
+    func record(_ event: EventDraft) async {
         do {
             try await write(event)
         } catch {
@@ -20,7 +20,7 @@ struct EventRecorder: Sendable {
         }
     }
 
-    private func write(_ event: EventIntent) async throws {
+    private func write(_ event: EventDraft) async throws {
         let namespace = event.about.namespace.isEmpty ? "default" : event.about.namespace
         let digest = StableHash.of("\(event.about) \(event.uid) \(event.reason) \(event.message)".utf8)
         let name = "\(event.about.name).\(String(digest, radix: 16))"

@@ -8,7 +8,7 @@ extension KubeClient {
         case host = "GET"
     }
 
-    /// Opens one end of a connection between a user and the API server of a cluster, which the centre relays.
+    /// Opens one end of a connection between a user and the API server of a cluster, which the hub relays.
     ///
     /// A user gets a connection once a host is ready, which takes up to a minute. A host gets one at once, and receives
     /// nothing until there is a user.
@@ -22,7 +22,7 @@ extension KubeClient {
         let opening = HTTPRequest(
             end.rawValue, url("\(base)/clusters/\(cluster.namespace)/\(cluster.name)", query), headers: headers,
             timeout: .seconds(90))
-        let stream = try await sender.open(opening)
+        let stream = try await httpClient.open(opening)
         guard stream.status == 200 else {
             throw Self.error(status: stream.status, body: try await LineReader(stream.body).body(limit: 64 << 10))
         }
@@ -30,10 +30,10 @@ extension KubeClient {
         let sending = HTTPRequest(
             "POST", url("\(base)/bytes", query),
             headers: headers + [HTTPRequest.Header("Content-Type", "application/octet-stream")], timeout: .seconds(120))
-        return ByteConnection(received: stream.body) { [sender] bytes in
+        return ByteConnection(received: stream.body) { [httpClient] bytes in
             var request = sending
             request.body = bytes
-            let reply = try await sender.send(request, limit: 64 << 10)
+            let reply = try await httpClient.send(request, limit: 64 << 10)
             if reply.status == 410 { return false }
             guard reply.status == 200 else { throw Self.error(status: reply.status, body: reply.body) }
             return true

@@ -33,7 +33,7 @@ extension KubeClient {
         // Without bookmarks, the revision of a quiet watch gets too old to resume from.
         let query = Self.query(options) + [("watch", "true"), ("allowWatchBookmarks", "true")]
         let url = url(try await path(of: kind, options.namespace), query)
-        let stream = try await sender.open(HTTPRequest("GET", url, headers: headers(accepting: Self.tableType)))
+        let stream = try await httpClient.open(HTTPRequest("GET", url, headers: headers(accepting: Self.tableType)))
         let lines = LineReader(stream.body)
         guard stream.status == 200 else {
             throw Self.error(status: stream.status, body: try await lines.body(limit: 1 << 20))

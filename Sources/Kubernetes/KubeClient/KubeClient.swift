@@ -3,10 +3,10 @@ public import CorbelAPI
 public import Effects
 public import ResourceClient
 
-/// A client of a Kubernetes API server over HTTP: the centre's, a site's, or any other.
+/// A client of a Kubernetes API server over HTTP: the hub's, a site's, or any other.
 public struct KubeClient: ResourceClient {
     let server: String
-    let sender: any HTTPSender
+    let httpClient: any HTTPClient
     private let kinds: ServedKinds
     let headers: [HTTPRequest.Header]
     private static let metadataType =
@@ -21,18 +21,18 @@ public struct KubeClient: ResourceClient {
     ///   - asksForKinds: Whether to ask the server for kinds that are not in the registry. Objects of any kind can
     ///     then be read and written, in their own version.
     public init(
-        server: String, sender: any HTTPSender, registry: ResourceRegistry, asksForKinds: Bool = false,
+        server: String, httpClient: any HTTPClient, registry: ResourceRegistry, asksForKinds: Bool = false,
         userAgent: String = "corbel"
     ) {
         self.server = server.hasSuffix("/") ? String(server.dropLast()) : server
-        self.sender = sender
+        self.httpClient = httpClient
         kinds = ServedKinds(registry, isComplete: !asksForKinds)
         headers = [HTTPRequest.Header("Accept", "application/json"), HTTPRequest.Header("User-Agent", userAgent)]
     }
 
     init(copying other: KubeClient, registry: ResourceRegistry) {
         server = other.server
-        sender = other.sender
+        httpClient = other.httpClient
         headers = other.headers
         kinds = ServedKinds(registry, isComplete: other.kinds.isComplete)
     }
@@ -46,7 +46,7 @@ public struct KubeClient: ResourceClient {
     public func get(_ key: ObjectKey, unlessAt resourceVersion: String) async throws -> Unstructured? {
         let tag = HTTPRequest.Header("If-None-Match", "\"\(resourceVersion)\"")
         let request = HTTPRequest("GET", url(try await path(of: key), []), headers: headers + [tag])
-        let reply = try await sender.send(request, limit: answerLimit)
+        let reply = try await httpClient.send(request, limit: answerLimit)
         if reply.status == 304 { return nil }
         let object = Unstructured(json: try document(in: reply, to: request))
         return object.resourceVersion == resourceVersion ? nil : object
@@ -82,7 +82,7 @@ public struct KubeClient: ResourceClient {
     ) async throws -> AsyncThrowingStream<WatchEvent, any Error> {
         if options.resourceVersion.isEmpty { throw StatusError.watchWithoutRevision }
         let query = Self.query(options) + [("watch", "true"), ("allowWatchBookmarks", "true")]
-        let stream = try await sender.open(
+        let stream = try await httpClient.open(
             HTTPRequest("GET", url(try await path(of: kind, options.namespace), query), headers: headers))
         let lines = LineReader(stream.body)
         guard stream.status == 200 else {
@@ -221,7 +221,7 @@ extension KubeClient {
         var headers = accept.map(headers(accepting:)) ?? headers
         if body != nil { headers.append(HTTPRequest.Header("Content-Type", contentType)) }
         let request = HTTPRequest(method, url(path, query), headers: headers, body: body?.encoded ?? [])
-        return try document(in: try await sender.send(request, limit: answerLimit), to: request)
+        return try document(in: try await httpClient.send(request, limit: answerLimit), to: request)
     }
 
     private func document(in reply: HTTPResponse, to request: HTTPRequest) throws -> JSONValue {

@@ -26,8 +26,8 @@ public struct Kubeconfig: Sendable {
     }
 
     /// The identity with which its user connects to the server.
-    public var identity: SenderIdentity {
-        SenderIdentity(authorities: authority, certificate: certificate, privateKey: privateKey)
+    public var identity: ClientIdentity {
+        ClientIdentity(authorities: authority, certificate: certificate, privateKey: privateKey)
     }
 
     /// The contents of the file. Some values come from other parties, so only an encoder may turn it into text.

@@ -1,7 +1,7 @@
 public import APIMachinery
 public import CorbelAPI
 
-/// Reads, writes and watches the objects of one API server, wherever it is: in this process, at the centre or at a
+/// Reads, writes and watches the objects of one API server, wherever it is: in this process, at the hub or at a
 /// site.
 ///
 /// Every error that crosses the protocol is a `StatusError`. If a response is lost, its reason is `timeout` or

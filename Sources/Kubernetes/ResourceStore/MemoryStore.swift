@@ -13,11 +13,11 @@ public final class MemoryStore: ResourceStore {
 
     private static let historyLimit = 100_000
 
-    private let hub: WatchHub
+    private let broadcaster: WatchBroadcaster
     private let state = Mutex(State())
 
     public init(limits: WatchLimits = WatchLimits()) {
-        hub = WatchHub(at: .initial, limits: limits)
+        broadcaster = WatchBroadcaster(at: .initial, limits: limits)
     }
 
     public func get(_ key: StoreKey) async throws -> StoreEntry? { state.withLock { $0.entries[key] } }
@@ -57,7 +57,7 @@ public final class MemoryStore: ResourceStore {
 
     public func watch(_ prefix: StoreKey, after revision: StoreRevision?) async throws -> StoreWatch {
         if let revision { try state.withLock { try $0.check(revision) } }
-        return try await hub.watch(prefix, after: revision) { [self] prefix, position in
+        return try await broadcaster.watch(prefix, after: revision) { [self] prefix, position in
             try state.withLock { try $0.history(prefix, after: position) }
         }
     }
@@ -66,7 +66,7 @@ public final class MemoryStore: ResourceStore {
         try state.withLock { state in
             if revision > state.revision { throw StatusError.revisionTooLarge(revision, current: state.revision) }
             state.log.trim(through: revision)
-            hub.compact(revision)
+            broadcaster.compact(revision)
         }
     }
 
@@ -86,7 +86,7 @@ public final class MemoryStore: ResourceStore {
                 state.revision = event.revision
                 state.log.append(event)
                 state.log.trim(toCount: Self.historyLimit, bytes: .max)
-                hub.publish([event])
+                broadcaster.publish([event])
                 return .committed(event.revision)
             }
         }

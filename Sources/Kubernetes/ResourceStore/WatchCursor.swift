@@ -1,10 +1,10 @@
 import DequeModule
 import Synchronization
 
-/// The position of a watch's reader: in the store's history, in the changes replayed when it joined the hub,
-/// or at the hub.
+/// The position of a watch's reader: in the store's history, in the changes replayed when it joined the broadcaster,
+/// or at the broadcaster.
 ///
-///     catching up --(the hub's memory reaches back to the position)--> joined
+///     catching up --(the broadcaster's memory reaches back to the position)--> joined
 ///
 /// While it catches up, it has one stretch of history in memory, and reads the next once the reader has taken that.
 final class WatchCursor: Sendable {
@@ -18,22 +18,22 @@ final class WatchCursor: Sendable {
     }
 
     private let prefix: StoreKey
-    private let hub: WatchHub
+    private let broadcaster: WatchBroadcaster
     private let history: StoreHistoryReader
     private let state: Mutex<State>
 
-    init(_ prefix: StoreKey, after revision: StoreRevision, hub: WatchHub, history: @escaping StoreHistoryReader) {
+    init(_ prefix: StoreKey, after revision: StoreRevision, broadcaster: WatchBroadcaster, history: @escaping StoreHistoryReader) {
         self.prefix = prefix
-        self.hub = hub
+        self.broadcaster = broadcaster
         self.history = history
         state = Mutex(State(position: revision))
     }
 
     deinit {
-        if let queue = state.withLock({ $0.queue }) { hub.leave(queue) }
+        if let queue = state.withLock({ $0.queue }) { broadcaster.leave(queue) }
     }
 
-    /// Joins the hub, or reads the first stretch of history.
+    /// Joins the broadcaster, or reads the first stretch of history.
     func begin() async throws {
         if try join() == nil { try await readHistory() }
     }
@@ -70,17 +70,17 @@ final class WatchCursor: Sendable {
             state.wantsProgress = state.queue == nil
             return state.queue
         }
-        if let queue { hub.offerProgress(queue) }
+        if let queue { broadcaster.offerProgress(queue) }
     }
 
     private func join() throws -> WatchQueue? {
         try state.withLock { state in
             if state.isOver { throw CancellationError() }
             if let queue = state.queue { return queue }
-            guard let joined = try hub.join(prefix, after: state.position) else { return nil }
+            guard let joined = try broadcaster.join(prefix, after: state.position) else { return nil }
             state.queue = joined.queue
             state.replay.append(contentsOf: joined.replay)
-            if state.wantsProgress { hub.offerProgress(joined.queue) }
+            if state.wantsProgress { broadcaster.offerProgress(joined.queue) }
             return joined.queue
         }
     }

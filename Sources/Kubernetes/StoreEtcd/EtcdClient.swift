@@ -9,7 +9,7 @@ struct EtcdClient: Sendable {
     /// The maximum length of a response. Values are in base64, so a response is longer than its contents.
     static let replyLimit = 64 << 20
 
-    private let sender: any HTTPSender
+    private let httpClient: any HTTPClient
     private let endpoints: [String]
     private let position = Position()
 
@@ -18,9 +18,9 @@ struct EtcdClient: Sendable {
     }
 
     /// - Parameter endpoints: URLs such as `https://192.0.2.1:2379`; at least one.
-    init(_ sender: any HTTPSender, endpoints: [String]) {
+    init(_ httpClient: any HTTPClient, endpoints: [String]) {
         precondition(!endpoints.isEmpty, "an etcd cluster has at least one endpoint")
-        self.sender = sender
+        self.httpClient = httpClient
         self.endpoints = endpoints.map { $0.hasSuffix("/") ? String($0.dropLast()) : $0 }
     }
 
@@ -44,7 +44,7 @@ struct EtcdClient: Sendable {
     func sendOnce(_ path: String, _ request: JSONValue) async throws -> JSONValue {
         let index = member
         do {
-            let reply = try await sender.send(call(path, request, at: index), limit: Self.replyLimit)
+            let reply = try await httpClient.send(call(path, request, at: index), limit: Self.replyLimit)
             let json = try Self.parse(reply.body)
             if reply.status != 200 { throw StatusError(etcd: json, status: reply.status) }
             return json
@@ -58,7 +58,7 @@ struct EtcdClient: Sendable {
     func stream(_ path: String, _ request: JSONValue) async throws -> HTTPStream {
         let index = member
         do {
-            let stream = try await sender.open(call(path, request, at: index))
+            let stream = try await httpClient.open(call(path, request, at: index))
             guard stream.status == 200 else {
                 throw StatusError(.serviceUnavailable, "etcd answered a watch with \(stream.status)")
             }

@@ -17,7 +17,7 @@ extension EtcdStore {
         var delay = Duration.milliseconds(50)
         var isLost = false
         while true {
-            let start = hub.revision
+            let start = broadcaster.revision
             let member = client.member
             do {
                 if isLost { try await resetHistory() }
@@ -34,21 +34,21 @@ extension EtcdStore {
             }
             try Task.checkCancellation()
             // A stream that delivered changes was healthy, and its end says nothing about the next one.
-            delay = hub.revision > start ? .milliseconds(50) : min(delay * 2, .seconds(5))
+            delay = broadcaster.revision > start ? .milliseconds(50) : min(delay * 2, .seconds(5))
             try await time.sleep(for: delay)
         }
     }
 
     public func watch(_ prefix: StoreKey, after revision: StoreRevision?) async throws -> StoreWatch {
         if let revision, revision < configuration.first { throw StatusError.revisionTooOld() }
-        // The hub lags behind etcd, so only etcd knows which revisions lie in the future.
+        // The broadcaster lags behind etcd, so only etcd knows which revisions lie in the future.
         var start = revision ?? configuration.first
-        if revision == nil || start > hub.revision {
+        if revision == nil || start > broadcaster.revision {
             let current = try await currentRevision()
             if start > current { throw StatusError.revisionTooLarge(start, current: current) }
             if revision == nil { start = current }
         }
-        return try await hub.watch(try clamp(prefix), after: start) { [self] prefix, position in
+        return try await broadcaster.watch(try clamp(prefix), after: start) { [self] prefix, position in
             try await history(prefix, after: position)
         }
     }
@@ -59,14 +59,14 @@ extension EtcdStore {
     }
 
     private func readStream(_ logger: Logger) async throws {
-        let last = hub.revision
+        let last = broadcaster.revision
         var stream = try await EtcdWatch.open(client, configuration.followed, after: configuration.inEtcd(last))
         // An etcd that was restored from a snapshot counts on from there. Until it reaches the old revision, the
         // stream would be silent, and the changes on the way would never be reported.
         if try await currentRevision() < last { throw StatusError.repeatedRevisions }
         while let events = try await stream.next() {
             try Task.checkCancellation()
-            hub.publish(events.map(visible))
+            broadcaster.publish(events.map(visible))
             if !events.isEmpty { noteChanges(logger) }
         }
         throw StatusError(.serviceUnavailable, "etcd closed the stream")
@@ -76,14 +76,14 @@ extension EtcdStore {
     /// arrive on the stream.
     private func probeStream() async throws {
         while true {
-            let last = hub.revision
+            let last = broadcaster.revision
             try await time.sleep(for: configuration.probeInterval)
-            if hub.revision > last { continue }
+            if broadcaster.revision > last { continue }
             let beacon = try await client.putBeacon(of: configuration)
             // A proxy may have kept the stream open while etcd was restored from a snapshot.
             if beacon <= last { throw StatusError.repeatedRevisions }
             try await time.sleep(for: configuration.probeInterval)
-            if hub.revision < beacon { throw StatusError(.timeout, "etcd's stream of changes is silent") }
+            if broadcaster.revision < beacon { throw StatusError(.timeout, "etcd's stream of changes is silent") }
         }
     }
 
@@ -91,14 +91,14 @@ extension EtcdStore {
     ///
     /// - Throws: `timeout` if the stream does not get that far within two probe intervals.
     func waitUntilFollowed(_ revision: StoreRevision) async throws {
-        guard hub.revision < revision, try await currentRevision() >= revision else { return }
+        guard broadcaster.revision < revision, try await currentRevision() >= revision else { return }
         let pause = Duration.milliseconds(20)
         var waited = Duration.zero
         var beacon: StoreRevision?
-        while hub.revision < revision {
+        while broadcaster.revision < revision {
             guard waited < configuration.probeInterval * 2 else {
                 throw StatusError(
-                    .timeout, "the stream of changes has reached \(hub.revision), but not yet \(revision)")
+                    .timeout, "the stream of changes has reached \(broadcaster.revision), but not yet \(revision)")
             }
             if beacon == nil, waited >= configuration.probeInterval {
                 // The revision may belong to a key outside the store, which the stream does not show.
@@ -109,20 +109,20 @@ extension EtcdStore {
         }
     }
 
-    /// Restarts the hub. The changes since the last one seen are gone, so the watches cannot be told what they were.
+    /// Restarts the broadcaster. The changes since the last one seen are gone, so the watches cannot be told what they were.
     private func resetHistory() async throws {
         let start = try await client.putBeacon(of: configuration)
-        if start <= hub.revision { throw StatusError.repeatedRevisions }
-        hub.restart(at: start, ending: .revisionTooOld())
+        if start <= broadcaster.revision { throw StatusError.repeatedRevisions }
+        broadcaster.restart(at: start, ending: .revisionTooOld())
     }
 
     /// Makes all watching clients list again, from any server. No watch can begin here again: an object that
     /// this process remembers by its revision may have been lost with the restore, and another object may have
     /// that revision now.
     private func endWatches() {
-        let last = hub.revision
-        hub.restart(at: last, ending: .revisionTooOld())
-        hub.compact(last)
+        let last = broadcaster.revision
+        broadcaster.restart(at: last, ending: .revisionTooOld())
+        broadcaster.compact(last)
     }
 
     /// Returns a change as the store's watches see it. A change of the beacon only advances the revision.
@@ -148,10 +148,10 @@ extension EtcdStore {
         }
     }
 
-    /// Reads all keys of the root, whatever the prefix, so that the stream includes the newest change that the hub
+    /// Reads all keys of the root, whatever the prefix, so that the stream includes the newest change that the broadcaster
     /// knows, which ends it.
     private func readHistory(_ prefix: StoreKey, after position: StoreRevision) async throws -> StoreHistory {
-        let end = hub.revision
+        let end = broadcaster.revision
         var budget = StretchBudget()
         var events: [StoreEvent] = []
         var reached = position

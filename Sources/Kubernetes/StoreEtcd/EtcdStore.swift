@@ -66,7 +66,7 @@ public final class EtcdStore: ResourceStore {
     let configuration: Configuration
     let client: EtcdClient
     let time: any TimeSource
-    let hub: WatchHub
+    let broadcaster: WatchBroadcaster
     let loss = Mutex(StreamLoss())
 
     private init(_ configuration: Configuration, _ client: EtcdClient, _ time: any TimeSource, at start: StoreRevision)
@@ -74,14 +74,14 @@ public final class EtcdStore: ResourceStore {
         self.configuration = configuration
         self.client = client
         self.time = time
-        hub = WatchHub(at: start, limits: configuration.limits)
+        broadcaster = WatchBroadcaster(at: start, limits: configuration.limits)
     }
 
-    /// Connects to a cluster. The sender provides the certificates and the trusted authorities.
+    /// Connects to a cluster. The client provides the certificates and the trusted authorities.
     public static func connect(
-        _ configuration: Configuration, sender: any HTTPSender, time: any TimeSource
+        _ configuration: Configuration, httpClient: any HTTPClient, time: any TimeSource
     ) async throws -> EtcdStore {
-        let client = EtcdClient(sender, endpoints: configuration.endpoints)
+        let client = EtcdClient(httpClient, endpoints: configuration.endpoints)
         let start = try await client.putBeacon(of: configuration)
         return EtcdStore(configuration, client, time, at: start)
     }
@@ -158,9 +158,9 @@ extension EtcdStore {
         do {
             _ = try await client.sendOnce("/v3/kv/compaction", ["revision": .string(target.resourceVersion)])
         } catch let error as StatusError where error.reason == .expired {
-            // Another server has already compacted that far; only this server's hub has to follow.
+            // Another server has already compacted that far; only this server's broadcaster has to follow.
         }
-        hub.compact(revision)
+        broadcaster.compact(revision)
     }
 
     /// Changes the key of the first condition if all conditions hold.

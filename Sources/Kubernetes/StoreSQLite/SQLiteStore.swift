@@ -18,7 +18,7 @@ public final class SQLiteStore: ResourceStore {
     public static let schemaVersion = 1
 
     private let lock: FileLock.Held
-    private let hub: WatchHub
+    private let broadcaster: WatchBroadcaster
     let pool: DatabasePool
     private let writes: WriteQueue
     private let recent = EntryCache(limit: 16 << 20)
@@ -36,10 +36,10 @@ public final class SQLiteStore: ResourceStore {
             return (pool, try pool.read { try $0.currentRevision() })
         }
         self.pool = pool
-        hub = WatchHub(at: revision, limits: limits)
-        writes = WriteQueue(pool, at: revision) { [hub, recent] events in
+        broadcaster = WatchBroadcaster(at: revision, limits: limits)
+        writes = WriteQueue(pool, at: revision) { [broadcaster, recent] events in
             recent.apply(events)
-            hub.publish(events)
+            broadcaster.publish(events)
         }
     }
 
@@ -101,7 +101,7 @@ extension SQLiteStore {
         if let revision {
             try await StatusError.mapping { try await pool.read { try $0.check(revision) } }
         }
-        return try await hub.watch(prefix, after: revision) { [self] prefix, position in
+        return try await broadcaster.watch(prefix, after: revision) { [self] prefix, position in
             try await StatusError.mapping { try await pool.read { try $0.history(KeyRange(prefix), after: position) } }
         }
     }
@@ -115,7 +115,7 @@ extension SQLiteStore {
     public func compact(_ revision: StoreRevision) async throws {
         try await StatusError.mapping {
             try await pool.write { try $0.beginCompaction(revision) }
-            hub.compact(revision)
+            broadcaster.compact(revision)
             while try await pool.write({ try $0.compactStep() }) { try Task.checkCancellation() }
         }
     }

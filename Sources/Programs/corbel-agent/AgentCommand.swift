@@ -5,7 +5,7 @@ enum AgentCommand: Sendable, Hashable {
     case help
 
     static let usage = """
-        The agent of an edge host: registers the host with its centre, and carries out the host's tasks.
+        The agent of an edge host: registers the host with its hub, and carries out the host's tasks.
 
         USAGE: corbel-agent run --config FILE
                corbel-agent version

@@ -1,9 +1,8 @@
-import Balancer
+import Networking
 import CorbelAPI
 import Effects
 import EffectsLinux
 import Glibc
-import HTTPTransport
 import HostAgent
 import HostLinux
 import Logging
@@ -144,6 +143,6 @@ struct AgentProcess {
             bootLoader: GrubBootLoader(directory: host.bootVariables, files: files, devices: devices),
             power: SystemdPower(commands: commands, files: files), time: clock, realTime: clock,
             balancer: TCPBalancer(time: clock), announcer: ARPAnnouncer(), random: SystemRandom(),
-            sender: SenderCache().sender(for:))
+            httpClient: HTTPClientCache().httpClient(for:))
     }
 }

@@ -1,5 +1,5 @@
 import ArgumentParser
-import CLICommands
+import CLI
 import CorbelAPI
 
 /// The program `corbel`: composition only.

@@ -1,8 +1,8 @@
 import ControlLoop
 import CorbelAPI
-import Lifecycle
+import ClusterControllers
 
-/// One run: a safety phase under faults, in which no law may be broken, followed by a phase in which the world has
+/// One run: a safety phase under faults, in which no invariant may be broken, followed by a phase in which the world has
 /// healed and everything must come to rest.
 public struct Simulation: Sendable {
     private let script: Script
@@ -26,12 +26,12 @@ public struct Simulation: Sendable {
     private static let aftermath = Duration.seconds(300)
     private static let convergence = Duration.seconds(4 * 3600)
 
-    /// - Parameter twice: Whether to run a second time, to check the law that nothing but the seed decides.
+    /// - Parameter twice: Whether to run a second time, to check the invariant that nothing but the seed decides.
     public func run(twice: Bool) -> SimulationResult {
         var result = run()
         if twice, run() != result {
             let text = "a second run of the same seed left a different trace"
-            result.violations.append(Violation(law: "the seed determines everything", text: text, at: result.simulated))
+            result.violations.append(Violation(invariant: "the seed determines everything", text: text, at: result.simulated))
         }
         return result
     }
@@ -49,17 +49,17 @@ public struct Simulation: Sendable {
             users.act(in: &world)
         }
         if !world.hasConverged, world.violations.isEmpty {
-            let law = world.hasLeftovers ? "finalizers finish" : "a world that has healed comes to rest"
+            let invariant = world.hasLeftovers ? "finalizers finish" : "a world that has healed comes to rest"
             let text = world.obstacles.joined(separator: "; ")
-            world.violations.append(Violation(law: law, text: text, at: world.now - start))
+            world.violations.append(Violation(invariant: invariant, text: text, at: world.now - start))
         }
         if world.violations.isEmpty {
             // Long enough for everything in flight to arrive.
             world.run(for: .seconds(60))
             world.observeRest()
             for text in world.restless {
-                let law = "at rest, reconciling everything again writes nothing"
-                world.violations.append(Violation(law: law, text: text, at: world.now - start))
+                let invariant = "at rest, reconciling everything again writes nothing"
+                world.violations.append(Violation(invariant: invariant, text: text, at: world.now - start))
             }
         }
         return SimulationResult(
@@ -78,16 +78,16 @@ public struct Simulation: Sendable {
         return world
     }
 
-    /// Returns the shortest script that still breaks the same law as this one, found by leaving out one line after the
+    /// Returns the shortest script that still breaks the same invariant as this one, found by leaving out one line after the
     /// other; `nil` if this one breaks none.
     public func shrunk() -> Script? {
-        guard let law = run().violations.first?.law else { return nil }
+        guard let invariant = run().violations.first?.invariant else { return nil }
         var shortest = script
         var index = 0
         while index < shortest.size {
             let shorter = shortest.without(index)
             let result = Simulation(shorter, configuration: configuration).run()
-            if result.violations.first?.law == law { shortest = shorter } else { index += 1 }
+            if result.violations.first?.invariant == invariant { shortest = shorter } else { index += 1 }
         }
         return shortest
     }

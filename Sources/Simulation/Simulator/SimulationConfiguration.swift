@@ -1,7 +1,7 @@
 public import ControlLoop
 import CorbelAPI
-public import HostPlan
-import Lifecycle
+public import HostStateMachine
+import ClusterControllers
 import Revisions
 
 /// The world that is simulated, and the reconcilers in it.
@@ -27,9 +27,9 @@ public struct SimulationConfiguration: Sendable {
     public var clusters: [Cluster]
     /// Reconcilers that a test adds to those that ship. Nothing else uses this.
     public var plantedAtSite: [any Reconciler] = []
-    public var plantedAtCentre: [any Reconciler] = []
+    public var plantedAtHub: [any Reconciler] = []
     /// How hosts decide. A test may have hosts that decide differently.
-    public var hosts = HostPlan.Configuration()
+    public var hosts = HostStateMachine.Configuration()
     /// The names of shipped reconcilers that a test leaves out.
     public var leftOut: Set<String> = []
 
@@ -51,7 +51,7 @@ public struct SimulationConfiguration: Sendable {
     public init(clusters: [Cluster]) { self.clusters = clusters }
 
     /// Whether a test has changed nothing. The world with a running cluster is then created once for all runs.
-    var isShipped: Bool { plantedAtSite.isEmpty && plantedAtCentre.isEmpty && leftOut.isEmpty && hosts == .init() }
+    var isShipped: Bool { plantedAtSite.isEmpty && plantedAtHub.isEmpty && leftOut.isEmpty && hosts == .init() }
 
     func siteReconcilers(_ term: LeadershipTerm) -> [any Reconciler] {
         Reconcilers.site(term: term).filter { !leftOut.contains($0.name) } + plantedAtSite
@@ -62,7 +62,7 @@ public struct SimulationConfiguration: Sendable {
         Cluster("edge", controlPlane: ["a", "b", "c"], workers: ["d", "e"], spares: ["f", "g"])
     ])
 
-    /// Five clusters of one to seven hosts, twenty in total, at one centre, with six spares.
+    /// Five clusters of one to seven hosts, twenty in total, at one hub, with six spares.
     public static let mixed = SimulationConfiguration(clusters: [
         Cluster("clinic", controlPlane: ["c1"], spares: ["c2", "c3"]),
         Cluster("depot", controlPlane: ["d1", "d2", "d3"], spares: ["d4"]),

@@ -103,7 +103,7 @@ struct ExplanationTests {
         ])
         let hosts = silentHosts([("b", 600), ("c", 600)])
         let waits = Explanation(cluster, updates: [], hosts: hosts, now: now).waits.map(\.message)
-        #expect(waits.contains { $0.hasPrefix("the centre does not hear from b, c: ") } == isNamed, "\(waits)")
+        #expect(waits.contains { $0.hasPrefix("the hub does not hear from b, c: ") } == isNamed, "\(waits)")
     }
 
     @Test(

@@ -63,17 +63,17 @@ struct ForecastCalibrationTests {
         #expect(ForecastCalibration(of: refused) == nil)
     }
 
-    @Test("Mishaps that break a law or leave the API or a workload down are dangers")
+    @Test("Mishaps that break an invariant or leave the API or a workload down are dangers")
     func dangers() {
         var update = update()
         update.forecast?["mishaps"] = [
             ["text": "well", "ending": "Completes", "clusterAnswers": false],
             ["text": "halt", "ending": "HaltsSafely", "clusterAnswers": true],
             ["text": "gone", "ending": "Waits", "clusterAnswers": false],
-            ["text": "law", "ending": "BreaksALaw", "clusterAnswers": true],
+            ["text": "invariant", "ending": "ViolatesAnInvariant", "clusterAnswers": true],
             ["text": "served", "ending": "Waits", "clusterAnswers": true, "workloadsDown": []],
             ["text": "down", "ending": "Waits", "clusterAnswers": true, "workloadsDown": ["web/web"]],
         ]
-        #expect(UpdateForecast(of: update)?.dangers == ["gone", "law", "down"])
+        #expect(UpdateForecast(of: update)?.dangers == ["gone", "invariant", "down"])
     }
 }

@@ -190,7 +190,7 @@ struct PreflightTests {
         #expect(patched == [], "no host downloads the image")
     }
 
-    @Test("An image that the centre does not have blocks if a host has to download it")
+    @Test("An image that the hub does not have blocks if a host has to download it")
     func image() {
         #expect(findings { $0.lacksImage = true } == ["!ImageMissing"])
         #expect(findings { ($0.lacksImage, $0.isPatch) = (true, true) } == [])

@@ -1,6 +1,6 @@
 import Effects
 import EffectsLinux
-import ScriptedEffects
+import TestSupport
 import Testing
 
 @Suite("Devices")

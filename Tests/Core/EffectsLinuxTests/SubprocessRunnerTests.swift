@@ -1,7 +1,7 @@
 import Effects
 import EffectsLinux
 import Glibc
-import ScriptedEffects
+import TestSupport
 import Testing
 
 @Suite("Commands")

@@ -1,6 +1,6 @@
 import CorbelAPI
 import Effects
-import ScriptedEffects
+import TestSupport
 import Testing
 
 @Suite("Percent-encoding")

@@ -1,7 +1,7 @@
 import Effects
 import Testing
 
-@testable import Balancer
+@testable import Networking
 
 @Suite("Order of backends")
 struct BackendOrderTests {

@@ -2,9 +2,9 @@ import Effects
 import Glibc
 import NIOCore
 import NIOPosix
-import ScriptedEffects
+import TestSupport
 
-@testable import Balancer
+@testable import Networking
 
 typealias Inbound = NIOAsyncChannelInboundStream<ByteBuffer>
 typealias Outbound = NIOAsyncChannelOutboundWriter<ByteBuffer>

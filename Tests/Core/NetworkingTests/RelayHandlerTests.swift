@@ -2,7 +2,7 @@ import NIOCore
 import NIOEmbedded
 import Testing
 
-@testable import Balancer
+@testable import Networking
 
 @Suite("Relaying between two channels")
 struct RelayHandlerTests {

@@ -1,11 +1,11 @@
 import Effects
 import NIOCore
 import NIOPosix
-import ScriptedEffects
+import TestSupport
 import Synchronization
 import Testing
 
-@testable import Balancer
+@testable import Networking
 
 @Suite("Connections that something other than a socket carries", .timeLimit(.minutes(1)))
 struct SocketRelayTests {

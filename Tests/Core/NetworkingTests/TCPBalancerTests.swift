@@ -2,11 +2,11 @@ import Effects
 import Glibc
 import NIOCore
 import NIOPosix
-import ScriptedEffects
+import TestSupport
 import Synchronization
 import Testing
 
-@testable import Balancer
+@testable import Networking
 
 @Suite("TCPBalancer with real sockets", .timeLimit(.minutes(1)))
 struct TCPBalancerTests {

@@ -57,7 +57,7 @@ struct IDTokenTests {
             #expect(try verify(text, at: Self.now + .seconds(second)) == Self.claims)
         }
         expectRefusal(text, "not valid yet", at: Self.now - .seconds(61))
-        expectRefusal(text, "has expired: the centre's clock says 2027-01-15T08:11:00Z", at: Self.now + .seconds(660))
+        expectRefusal(text, "has expired: the hub's clock says 2027-01-15T08:11:00Z", at: Self.now + .seconds(660))
     }
 
     @Test(

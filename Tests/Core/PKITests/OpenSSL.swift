@@ -2,7 +2,7 @@ import CorbelAPI
 import Effects
 import EffectsLinux
 import PKI
-import ScriptedEffects
+import TestSupport
 import Testing
 
 /// The `openssl` program, as an independent check of what this module creates and accepts.

@@ -1,6 +1,6 @@
 import CorbelAPI
 import Effects
-import ScriptedEffects
+import TestSupport
 import Synchronization
 import Testing
 
@@ -61,7 +61,7 @@ struct APIServerReadinessTests {
         }
         let access = host.site
         let finder = SiteFinder(
-            registration: try await access.centre.register(), effects: host.effects, centre: access.centre,
+            registration: try await access.hub.register(), effects: host.effects, hub: access.hub,
             directory: access.directory, access: access, logger: host.logger)
         await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await finder.run() }

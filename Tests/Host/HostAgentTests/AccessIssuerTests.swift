@@ -4,33 +4,33 @@ import EffectsLinux
 import Logging
 import PKI
 import ResourceClient
-import ScriptedEffects
+import TestSupport
 import TestKubernetes
 import Testing
 
 @testable import HostAgent
 
-/// The issuer acts as a control-plane host at the centre and as an administrator at the site. It deletes the
+/// The issuer acts as a control-plane host at the hub and as an administrator at the site. It deletes the
 /// site's copies of all requests that it does not know, so the tests run one at a time.
 @Suite("Access issuer of a site", .serialized, .timeLimit(.minutes(3)))
 struct AccessIssuerTests {
     private static let clock = SystemClock()
 
     private let namespace: String
-    private let centreClient: any ResourceClient
+    private let hubClient: any ResourceClient
     private let site: any ResourceClient
     private let authority: CertificateAuthority
     private let issuer: AccessIssuer
 
     init() async throws {
         let linked = try await LinkedSite()
-        (centreClient, site) = (linked.centre, linked.site)
+        (hubClient, site) = (linked.hub, linked.site)
         namespace = linked.namespace
         authority = try await TestControlPlane.site.authority
         for request in try await site.list(CertificateSigningRequest.self) { try await site.delete(request.key) }
         let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         issuer = AccessIssuer(
-            namespace: namespace, site: site, centre: linked.centreOfHost, time: Self.clock, logger: logger)
+            namespace: namespace, site: site, hub: linked.hubOfHost, time: Self.clock, logger: logger)
     }
 
     private func ask(
@@ -43,11 +43,11 @@ struct AccessIssuerTests {
         request.request = try SigningRequest(subject, key: key).pem.bytes
         request.usages = ["client auth"]
         request.expiration = .seconds(3600)
-        return (try await centreClient.create(request, by: "test"), key)
+        return (try await hubClient.create(request, by: "test"), key)
     }
 
     private func read(_ request: CertificateSigningRequest) async throws -> CertificateSigningRequest {
-        CertificateSigningRequest(try await centreClient.get(request.key))
+        CertificateSigningRequest(try await hubClient.get(request.key))
     }
 
     @Test("The issuer passes a request to the site's signer, returns the certificate, and cleans up")
@@ -83,14 +83,14 @@ struct AccessIssuerTests {
 
     @Test("Requests of other clusters, and those for other signers, are left alone")
     func others() async throws {
-        _ = try await centreClient.create(LinkedSite.cluster("other", in: namespace), by: "test")
+        _ = try await hubClient.create(LinkedSite.cluster("other", in: namespace), by: "test")
         let (foreign, _) = try await ask("other")
         var bare = CertificateSigningRequest(name: "bare")
         bare.labels = ["cluster.x-k8s.io/cluster-name": "edge", "corbel.dev/namespace": namespace]
         bare.signerName = CertificateSigningRequest.clientSigner
         bare.request = foreign.request
         bare.usages = ["client auth"]
-        let created = try await centreClient.create(bare, by: "test")
+        let created = try await hubClient.create(bare, by: "test")
         try await issuer.pass()
         #expect(try await read(foreign) == foreign)
         #expect(try await read(created) == created)
@@ -136,7 +136,7 @@ struct AccessIssuerTests {
         var own = AccessPolicy.copy(of: request, labelled: [:])
         own.name = "foreign"
         _ = try await site.create(own, by: "test")
-        try await centreClient.delete(request.key, DeleteOptions())
+        try await hubClient.delete(request.key, DeleteOptions())
         try await issuer.pass()
         #expect(try await site.list(CertificateSigningRequest.self).map(\.name) == ["foreign"])
     }

@@ -4,13 +4,13 @@ import Testing
 
 @testable import HostAgent
 
-@Suite("Access to a site through the centre")
+@Suite("Access to a site through the hub")
 struct AccessPolicyTests {
     struct Case: Sendable {
         var name = "ada"
         var organizations = ["kubeadm:cluster-admins"]
         var usages = ["client auth", "digital signature"]
-        var authority = "Centre"
+        var authority = "Hub"
         /// Part of the refusal; `nil` if there is none.
         var problem: String?
     }

@@ -1,8 +1,8 @@
 import CorbelAPI
 import Effects
-import HostPlan
+import HostStateMachine
 import KubeClient
-import ScriptedEffects
+import TestSupport
 import Synchronization
 import Testing
 

@@ -7,7 +7,7 @@ import Testing
 struct AgentConfigurationTests {
     private static let valid: JSONValue = [
         "name": "host-1", "address": "192.0.2.11", "dataDirectory": "/var/lib/corbel",
-        "centre": ["url": "https://centre.example:7443", "authorityFile": "/var/lib/corbel/centre-ca.pem"],
+        "hub": ["url": "https://hub.example:7443", "authorityFile": "/var/lib/corbel/hub-ca.pem"],
         "logLevel": "debug", "host": ["bootVariables": "/boot/variables"],
     ]
 
@@ -23,10 +23,10 @@ struct AgentConfigurationTests {
         "An error names the invalid field",
         arguments: [
             (["name"], "Host 1"), (["address"], "nonsense!"), (["address"], "host-1.example"), (["namespace"], "A/b"),
-            (["heartbeatSeconds"], 0), (["balancerPort"], 70_000), (["centre", "url"], "http://centre"),
-            (["centre", "proxy"], "proxy.example:3128"), (["centre", "proxy"], "http://proxy.example"),
-            (["centre", "proxy"], "https://proxy.example:3128"), (["centre", "proxy"], "http://proxy.example:0"),
-            (["centre", "proxy"], 3128), (["centre", "connections"], "no"),
+            (["heartbeatSeconds"], 0), (["balancerPort"], 70_000), (["hub", "url"], "http://hub"),
+            (["hub", "proxy"], "proxy.example:3128"), (["hub", "proxy"], "http://proxy.example"),
+            (["hub", "proxy"], "https://proxy.example:3128"), (["hub", "proxy"], "http://proxy.example:0"),
+            (["hub", "proxy"], 3128), (["hub", "connections"], "no"),
             (["imageMirror"], "192.0.2.5/corbel"), (["imageMirror"], ["http://192.0.2.5"]),
         ] as [([String], JSONValue)])
     func refuses(path: [String], value: JSONValue) throws {
@@ -36,17 +36,17 @@ struct AgentConfigurationTests {
         #expect(error?.causes.map(\.field) == [path.joined(separator: ".")], "\(error?.message ?? "")")
     }
 
-    @Test("The proxy for the centre is optional, and an error never reveals its password")
+    @Test("The proxy for the hub is optional, and an error never reveals its password")
     func proxy() throws {
         var json = Self.valid
         #expect(try AgentConfiguration(json: json).proxy == nil)
-        json["centre", "proxy"] = "http://proxy.example:3128"
+        json["hub", "proxy"] = "http://proxy.example:3128"
         let configuration = try AgentConfiguration(json: json)
         #expect(configuration.proxy == SocketEndpoint(host: "proxy.example", port: 3128))
         #expect(configuration.unknownFields == [])
-        json["centre", "proxy"] = "http://ada:secret@proxy.example:3128"
+        json["hub", "proxy"] = "http://ada:secret@proxy.example:3128"
         let error = #expect(throws: StatusError.self) { try AgentConfiguration(json: json) }
-        #expect(error?.causes.map(\.field) == ["centre.proxy"])
+        #expect(error?.causes.map(\.field) == ["hub.proxy"])
         #expect(error.map { "\($0.json)".contains("secret") } == false)
     }
 
@@ -70,8 +70,8 @@ struct AgentConfigurationTests {
     func unknown() throws {
         var json = Self.valid
         json["tokenfile"] = "/token"
-        json["centre", "authority"] = "x"
-        #expect(try AgentConfiguration(json: json).unknownFields.map(\.field) == ["tokenfile", "centre.authority"])
+        json["hub", "authority"] = "x"
+        #expect(try AgentConfiguration(json: json).unknownFields.map(\.field) == ["tokenfile", "hub.authority"])
     }
 
     @Test("All missing fields are reported at once")
@@ -79,7 +79,7 @@ struct AgentConfigurationTests {
         let error = #expect(throws: StatusError.self) { try AgentConfiguration(json: ["name": "host-1"]) }
         #expect(
             Set(error?.causes.map(\.field) ?? []) == [
-                "address", "dataDirectory", "centre.url", "centre.authorityFile",
+                "address", "dataDirectory", "hub.url", "hub.authorityFile",
             ])
     }
 }

@@ -1,9 +1,9 @@
 import CorbelAPI
-import Distros
+import Distributions
 import Effects
-import HostPlan
+import HostStateMachine
 import PKI
-import ScriptedEffects
+import TestSupport
 import Synchronization
 import Testing
 

@@ -1,7 +1,7 @@
 import CorbelAPI
 import Effects
 import KubeClient
-import ScriptedEffects
+import TestSupport
 import Synchronization
 import Testing
 
@@ -29,13 +29,13 @@ struct EndpointHolderTests {
     }
 
     private func begin(term: Int, on host: TestHost) {
-        let client = KubeClient(server: "https://127.0.0.1:6444", sender: host.sender, registry: .site)
+        let client = KubeClient(server: "https://127.0.0.1:6444", httpClient: host.httpClient, registry: .site)
         host.leadership.begin(SiteLeadership.Term(number: term, site: client))
     }
 
     /// Lets time pass until the holder has asked the site for its endpoint three more times.
     private func passChecks(on host: TestHost) async throws {
-        func checks() -> Int { host.sender.calls.count { $0.url.contains("/edgeclusters") } }
+        func checks() -> Int { host.httpClient.calls.count { $0.url.contains("/edgeclusters") } }
         let before = checks()
         try await host.passTime { checks() >= before + 3 }
     }
@@ -121,8 +121,8 @@ struct EndpointHolderTests {
             begin(term: 1, on: host)
             try await until { site.lease.annotations[EndpointHolder.annotation] != nil }
             site.hangs.withLock { $0 = true }
-            let before = host.sender.calls.count
-            try await host.passTime { host.sender.calls.count > before }
+            let before = host.httpClient.calls.count
+            try await host.passTime { host.httpClient.calls.count > before }
             host.leadership.endTerm()
             try await until { host.addressChanges == [taken, deleted] }
         }

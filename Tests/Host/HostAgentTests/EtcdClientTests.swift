@@ -1,7 +1,7 @@
 import CorbelAPI
 import Effects
-import HostPlan
-import ScriptedEffects
+import HostStateMachine
+import TestSupport
 import Synchronization
 import Testing
 
@@ -24,7 +24,7 @@ struct EtcdClientTests {
             HTTPResponse(call.url.hasSuffix("member/list") ? Self.members : [:])
         }
         try await EtcdClient(effects: host.effects, address: TestHost.address).remove(id, of: nil)
-        let removals = host.sender.calls.filter { $0.url == "https://192.0.2.11:2379/v3/cluster/member/remove" }
+        let removals = host.httpClient.calls.filter { $0.url == "https://192.0.2.11:2379/v3/cluster/member/remove" }
         let ids = try removals.map { try JSONValue(parsing: $0.body)["ID"]?.stringValue ?? "" }
         #expect(ids == expected)
     }
@@ -48,7 +48,7 @@ struct EtcdClientTests {
             HTTPResponse(call.url.hasSuffix("member/list") ? list : [:])
         }
         try await EtcdClient(effects: host.effects, address: TestHost.address).remove("7", of: "host-2")
-        #expect(host.sender.calls.contains { $0.url.hasSuffix("member/remove") } == isRemoved)
+        #expect(host.httpClient.calls.contains { $0.url.hasSuffix("member/remove") } == isRemoved)
     }
 
     @Test("A member that may not know of the latest changes removes none")
@@ -61,7 +61,7 @@ struct EtcdClientTests {
             try await EtcdClient(effects: host.effects, address: TestHost.address).remove("1a", of: "host-1")
         }
         #expect(failure?.kind == .unavailable)
-        #expect(!host.sender.calls.contains { $0.url.hasSuffix("member/remove") })
+        #expect(!host.httpClient.calls.contains { $0.url.hasSuffix("member/remove") })
     }
 
     @Test(
@@ -84,7 +84,7 @@ struct EtcdClientTests {
         }
         try await EtcdClient(effects: host.effects, address: TestHost.address)
             .leave(as: TestHost.name, asking: ["192.0.2.12", "192.0.2.13"])
-        let removals = host.sender.calls.filter { $0.url.hasSuffix("member/remove") }
+        let removals = host.httpClient.calls.filter { $0.url.hasSuffix("member/remove") }
         #expect(try removals.map { try JSONValue(parsing: $0.body)["ID"]?.stringValue ?? "" } == removed)
     }
 
@@ -116,7 +116,7 @@ struct EtcdClientTests {
         }
         let members = try await EtcdClient(effects: host.effects, address: "2001:db8::11").members()
         #expect(members.map(\.host) == ["2001:db8::12"])
-        #expect(host.sender.calls.map(\.url) == ["https://[2001:db8::11]:2379/v3/cluster/member/list"])
+        #expect(host.httpClient.calls.map(\.url) == ["https://[2001:db8::11]:2379/v3/cluster/member/list"])
     }
 
     @Test("A member that does not answer is unhealthy, and no other member is asked")
@@ -127,7 +127,7 @@ struct EtcdClientTests {
         let check = try await EtcdClient(effects: host.effects, address: TestHost.address)
             .downtimeCheck(of: TestHost.name)
         #expect(check == EtcdDowntimeCheck(isHealthy: false, uptime: host.time.uptime))
-        #expect(host.sender.calls.count == 1)
+        #expect(host.httpClient.calls.count == 1)
     }
 
     @Test("A member without certificates is unhealthy, and does not keep its host from rolling back")

@@ -1,8 +1,8 @@
 import CorbelAPI
 import Effects
-import HostPlan
+import HostStateMachine
 import KubeClient
-import ScriptedEffects
+import TestSupport
 import Testing
 
 @testable import HostAgent
@@ -11,7 +11,7 @@ import Testing
 struct HealthReaderTests {
     private func reader(_ host: TestHost) -> HealthReader {
         HealthReader(
-            effects: host.effects, hostName: TestHost.name, address: TestHost.address, centre: host.centre,
+            effects: host.effects, hostName: TestHost.name, address: TestHost.address, hub: host.hub,
             site: host.site, record: HostRecordFiles(directory: "/var/lib/corbel", files: host.files))
     }
 

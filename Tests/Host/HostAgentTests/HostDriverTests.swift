@@ -1,7 +1,7 @@
 import CorbelAPI
 import Effects
-import HostPlan
-import ScriptedEffects
+import HostStateMachine
+import TestSupport
 import Synchronization
 import Testing
 

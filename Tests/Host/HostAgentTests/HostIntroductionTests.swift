@@ -1,14 +1,14 @@
 import CorbelAPI
 import Effects
-import HostPlan
+import HostStateMachine
 import PKI
-import ScriptedEffects
+import TestSupport
 import Synchronization
 import Testing
 
 @testable import HostAgent
 
-@Suite("Introduction of a host to the centre", .timeLimit(.minutes(1)))
+@Suite("Introduction of a host to the hub", .timeLimit(.minutes(1)))
 struct HostIntroductionTests {
     private static let files = TestHost.registeredFiles.merging([
         "/proc/meminfo": "MemTotal:        2048 kB\nMemFree: 1 kB\n",
@@ -16,8 +16,8 @@ struct HostIntroductionTests {
     ]) { $1 }
 
     private func introduction(_ host: TestHost) async throws -> HostIntroduction {
-        let centre = host.centre
-        let registration = try await centre.register()
+        let hub = host.hub
+        let registration = try await hub.register()
         var slots = HostSlots()
         slots.a = SlotContent(version: "1.0.0", digest: "sha256:one", isComplete: true)
         let facts = HostFacts(
@@ -26,7 +26,7 @@ struct HostIntroductionTests {
         let record = HostRecordFiles(directory: "/var/lib/corbel", files: host.effects.files)
         try await record.prepare()
         return HostIntroduction(
-            registration: registration, facts: facts, effects: host.effects, record: record, centre: centre)
+            registration: registration, facts: facts, effects: host.effects, record: record, hub: hub)
     }
 
     /// Runs an introduction during `body`.
@@ -50,7 +50,7 @@ struct HostIntroductionTests {
             HTTPResponse(Unstructured(EdgeHost(namespace: "default", name: "host-1")).json)
         }
         try await running(try await introduction(host)) { _ = await host.time.waitForSleepers(1) }
-        let call = try #require(host.sender.calls.first)
+        let call = try #require(host.httpClient.calls.first)
         #expect(call.method == "PATCH")
         #expect(call.url.contains("/namespaces/default/edgehosts/host-1/status"))
         let status = try JSONValue(parsing: call.body)["status"]
@@ -72,20 +72,20 @@ struct HostIntroductionTests {
         }
         try await running(try await introduction(host)) {
             #expect(await host.time.waitForSleepers(1))
-            let attempt = host.sender.calls.count
+            let attempt = host.httpClient.calls.count
             await host.time.advance(by: .seconds(30))
-            #expect(host.sender.calls.count == attempt * 2)
+            #expect(host.httpClient.calls.count == attempt * 2)
             isUp.withLock { $0 = true }
             await host.time.advance(by: .seconds(30))
-            #expect(host.sender.calls.count == attempt * 2 + 1)
+            #expect(host.httpClient.calls.count == attempt * 2 + 1)
             await host.time.advance(by: .seconds(3599))
-            #expect(host.sender.calls.count == attempt * 2 + 1)
+            #expect(host.httpClient.calls.count == attempt * 2 + 1)
             await host.time.advance(by: .seconds(1))
-            #expect(host.sender.calls.count == attempt * 2 + 2)
+            #expect(host.httpClient.calls.count == attempt * 2 + 2)
         }
     }
 
-    @Test("A permanent refusal by the centre ends the introduction, which the agent then restarts")
+    @Test("A permanent refusal by the hub ends the introduction, which the agent then restarts")
     func refused() async throws {
         let host = try TestHost(files: Self.files) { _ in
             HTTPResponse(StatusError(.forbidden, "not yours").json, status: 403)

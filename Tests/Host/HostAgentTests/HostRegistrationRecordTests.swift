@@ -1,6 +1,6 @@
 import CorbelAPI
 import PKI
-import ScriptedEffects
+import TestSupport
 import Testing
 
 @testable import HostAgent

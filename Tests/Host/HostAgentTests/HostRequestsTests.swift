@@ -1,7 +1,7 @@
 import CorbelAPI
 import Effects
-import HostPlan
-import ScriptedEffects
+import HostStateMachine
+import TestSupport
 import Synchronization
 import Testing
 
@@ -16,7 +16,7 @@ struct HostRequestsTests {
         let facts = HostFacts(
             booted: .a, bootID: "boot-1", slots: HostSlots(a: SlotContent(version: "1.2.3", digest: "sha256:1")),
             bootBlocks: .initial(committed: .a), journal: nil, hasEtcdMember: false)
-        var plan = HostPlan()
+        var plan = HostStateMachine()
         let actions = plan.handle(.started(facts), at: HostMoment(uptime: .zero, now: ManualClock.start))
         let reports = actions.compactMap { if case .report(let report) = $0.operation { report } else { nil } }
         var report = try #require(reports.first)
@@ -31,13 +31,13 @@ struct HostRequestsTests {
             hostName: TestHost.name, address: TestHost.address, namespace: "default", planes: { [] }, time: host.time,
             logger: host.logger)
         if let report { await machine.take(report) }
-        let centre = host.centre
-        _ = try await centre.register()
+        let hub = host.hub
+        _ = try await hub.register()
         var effects = host.effects
         effects.commands = commands ?? host.commands
         return HostRequests(
             configuration: host.configuration, bootID: try await host.power.bootID(), effects: effects,
-            centre: centre, machine: machine, logger: host.logger)
+            hub: hub, machine: machine, logger: host.logger)
     }
 
     /// Carries out what the heartbeats of five minutes bring.
@@ -45,7 +45,7 @@ struct HostRequestsTests {
     /// - Parameter sleepers: How many parts of the agent sleep when they have nothing to do.
     private func run(_ requests: HostRequests, on host: TestHost, sleepers: Int = 3) async {
         await withDiscardingTaskGroup { group in
-            group.addTask { try? await requests.centre.keepAlive() }
+            group.addTask { try? await requests.hub.keepAlive() }
             await host.time.waitForSleeper()
             group.addTask { try? await requests.run() }
             for _ in 0..<10 { await host.time.advance(by: .seconds(30), withSleepers: sleepers) }
@@ -54,7 +54,7 @@ struct HostRequestsTests {
         }
     }
 
-    private static func answers(from host: TestHost) -> Int { host.sender.calls.count { $0.url.hasSuffix("/answer") } }
+    private static func answers(from host: TestHost) -> Int { host.httpClient.calls.count { $0.url.hasSuffix("/answer") } }
 
     @Test("A request restarts a host once, however often it arrives")
     func restartsOnce() async throws {
@@ -95,7 +95,7 @@ struct HostRequestsTests {
         #expect(try await host.power.bootID() == (silentMembers > 0 ? "boot-1" : "boot-2"))
     }
 
-    @Test("An answer that does not reach the centre is sent three times")
+    @Test("An answer that does not reach the hub is sent three times")
     func attempts() async throws {
         let host = try TestHost(files: TestHost.registeredFiles) { call in
             if call.url.hasSuffix("/answer") { throw StatusError(.serviceUnavailable, "no link") }
@@ -148,7 +148,7 @@ struct HostRequestsTests {
         #expect(commands.lines.contains { $0.hasPrefix("sh -c \(journal) 2>&1 | tail") })
     }
 
-    @Test("The logs are no longer than the centre accepts")
+    @Test("The logs are no longer than the hub accepts")
     func size() {
         #expect(HostLogs.commands(ofLast: 3600).reduce(0) { $0 + $1.limit } < 900_000)
     }

@@ -1,8 +1,8 @@
 import CorbelAPI
 import Effects
-import HostPlan
+import HostStateMachine
 import PKI
-import ScriptedEffects
+import TestSupport
 import Synchronization
 import Testing
 
@@ -14,20 +14,20 @@ struct ImageDownloaderTests {
     private static let digest = "sha256:" + SHA256Digest.hexadecimal(of: Array(image.utf8))
     private static let path = "/var/lib/corbel/images/" + digest.replacing(":", with: "")
 
-    /// Downloads the image into `files` from the centre that `host` reaches, or from a mirror.
+    /// Downloads the image into `files` from the hub that `host` reaches, or from a mirror.
     ///
     /// - Parameter server: The mirror's server; `nil` if the one of `host` answers for it too.
     private func download(
-        to files: MemoryFiles, of host: TestHost, mirror: String? = nil, server: (any HTTPSender)? = nil
+        to files: MemoryFiles, of host: TestHost, mirror: String? = nil, server: (any HTTPClient)? = nil
     ) async throws {
         var effects = host.effects
         effects.files = files
-        if let server { effects.sender = { _ in server } }
+        if let server { effects.httpClient = { _ in server } }
         var configuration = host.configuration
         configuration.imageMirror = mirror
         let record = HostRecordFiles(directory: "/var/lib/corbel", files: files)
         let images = ImageDownloader(
-            configuration: configuration, effects: effects, record: record, sender: { host.sender },
+            configuration: configuration, effects: effects, record: record, httpClient: { host.httpClient },
             logger: host.logger)
         try await images.download("os:1", digest: Self.digest) { _ in }
     }
@@ -48,7 +48,7 @@ struct ImageDownloaderTests {
         let files = MemoryFiles([Self.path: present])
         try await download(to: files, of: host)
         #expect(files.texts[Self.path] == Self.image)
-        #expect(host.sender.calls.count == (present == Self.image ? 0 : 1))
+        #expect(host.httpClient.calls.count == (present == Self.image ? 0 : 1))
     }
 
     @Test("An image that the disk cannot read back is downloaded again")
@@ -67,10 +67,10 @@ struct ImageDownloaderTests {
     }
 
     @Test(
-        "The centre is only asked for an image that the site's mirror cannot provide",
+        "The hub is only asked for an image that the site's mirror cannot provide",
         arguments: [(200, image, 0), (404, image, 1), (200, "an operatimg system", 1), (nil, image, 1)]
             as [(Int?, String, Int)])
-    func mirror(status: Int?, content: String, callsToCentre: Int) async throws {
+    func mirror(status: Int?, content: String, callsToHub: Int) async throws {
         let mirror = "http://192.0.2.5/corbel/"
         let host = try TestHost { call in
             guard call.url.hasPrefix(mirror) else { return HTTPResponse(status: 200, body: Array(Self.image.utf8)) }
@@ -80,17 +80,17 @@ struct ImageDownloaderTests {
         let files = MemoryFiles()
         try await download(to: files, of: host, mirror: mirror)
         #expect(files.texts == [Self.path: Self.image])
-        #expect(host.sender.calls.first?.url == mirror + Self.digest.dropFirst("sha256:".count))
-        #expect(host.sender.calls.count == 1 + callsToCentre)
+        #expect(host.httpClient.calls.first?.url == mirror + Self.digest.dropFirst("sha256:".count))
+        #expect(host.httpClient.calls.count == 1 + callsToHub)
     }
 
-    @Test("What the centre has begun to send is completed without the mirror, whose copy may be useless")
-    func begunByCentre() async throws {
+    @Test("What the hub has begun to send is completed without the mirror, whose copy may be useless")
+    func begunByHub() async throws {
         let host = try host()
         let files = MemoryFiles([Self.path + ".part": "an operating"])
         try await download(to: files, of: host, mirror: "http://192.0.2.5/corbel/")
         #expect(files.texts == [Self.path: Self.image])
-        #expect(host.sender.calls.map(\.url) == ["https://centre.example:7443/images/v1/\(Self.digest)?offset=12"])
+        #expect(host.httpClient.calls.map(\.url) == ["https://hub.example:7443/images/v1/\(Self.digest)?offset=12"])
     }
 
     @Test("A copy that a power cut has interrupted starts again")
@@ -99,11 +99,11 @@ struct ImageDownloaderTests {
         let files = MemoryFiles([Self.path + ".copy": "an operating"])
         try await download(to: files, of: host, mirror: "http://192.0.2.5/corbel/")
         #expect(files.texts == [Self.path: Self.image])
-        #expect(host.sender.calls.count == 1)
+        #expect(host.httpClient.calls.count == 1)
     }
 
     /// A server that announces no length and sends ten bytes at a time, almost without end.
-    private final class LongSender: HTTPSender {
+    private final class LongHTTPClient: HTTPClient {
         private let pieces = Mutex(0)
 
         /// How many pieces have been read.
@@ -126,15 +126,15 @@ struct ImageDownloaderTests {
     @Test("A mirror that never stops sending does not fill the disk")
     func endlessMirror() async throws {
         let host = try host()
-        let server = LongSender()
+        let server = LongHTTPClient()
         let files = MemoryFiles(freeBytes: HostRecordFiles.reserve + Int64(Self.image.utf8.count))
         try await download(to: files, of: host, mirror: "http://192.0.2.5/corbel/", server: server)
         #expect(server.sent == 2, "there is room for 19 bytes")
         #expect(files.texts == [Self.path: Self.image])
     }
 
-    /// A centre that sends the rest of an image in pieces.
-    private struct PieceSender: HTTPSender {
+    /// A hub that sends the rest of an image in pieces.
+    private struct PieceHTTPClient: HTTPClient {
         let pieces: [[UInt8]]
 
         func send(_ call: HTTPRequest, limit: Int) async throws -> HTTPResponse { HTTPResponse(status: 404) }
@@ -156,9 +156,9 @@ struct ImageDownloaderTests {
         let host = try TestHost()
         let record = HostRecordFiles(directory: "/var/lib/corbel", files: host.files)
         try await host.files.append(record.imagePath(digest) + ".part", Array(piece.utf8), mode: 0o600)
-        let sender = PieceSender(pieces: Array(repeating: Array(piece.utf8), count: 3))
+        let httpClient = PieceHTTPClient(pieces: Array(repeating: Array(piece.utf8), count: 3))
         let images = ImageDownloader(
-            configuration: host.configuration, effects: host.effects, record: record, sender: { sender },
+            configuration: host.configuration, effects: host.effects, record: record, httpClient: { httpClient },
             logger: host.logger)
         let percentages = Mutex<[Int]>([])
         try await images.download("os:1", digest: digest) { percent in percentages.withLock { $0.append(percent) } }
@@ -195,11 +195,11 @@ struct ImageDownloaderTests {
         #expect(host.files.texts == [Self.path: Self.image])
     }
 
-    @Test("The error for an image that the centre does not have names its digest")
+    @Test("The error for an image that the hub does not have names its digest")
     func missing() async throws {
         let host = try TestHost { _ in HTTPResponse(status: 404) }
         let error = await #expect(throws: HostFailure.self) { try await download(to: MemoryFiles(), of: host) }
-        #expect(error?.message.contains("the centre has no image \(Self.digest)") == true)
+        #expect(error?.message.contains("the hub has no image \(Self.digest)") == true)
     }
 
     @Test("An image that does not fit is not downloaded, and its partial file is deleted", arguments: [0, 1])

@@ -1,6 +1,6 @@
 import Effects
-import HostPlan
-import ScriptedEffects
+import HostStateMachine
+import TestSupport
 import Synchronization
 import Testing
 

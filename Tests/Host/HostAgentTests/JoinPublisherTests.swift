@@ -1,7 +1,7 @@
 import CorbelAPI
 import Effects
 import KubeClient
-import ScriptedEffects
+import TestSupport
 import Synchronization
 import Testing
 
@@ -23,7 +23,7 @@ struct JoinPublisherTests {
             return HTTPResponse(call.url.contains("/secrets/") ? held.withLock { $0 } : ["items": [cluster]])
         }
         let site = KubeClient(
-            server: "https://127.0.0.1:6444", sender: host.sender, registry: .site, userAgent: "test")
+            server: "https://127.0.0.1:6444", httpClient: host.httpClient, registry: .site, userAgent: "test")
         let publisher = JoinPublisher(namespace: "default", effects: host.effects, site: site, logger: host.logger)
         try await runTogether([publisher.run, { [time = host.time] in await time.waitForSleeper() }])
         let text = held.withLock { $0["data", "worker"]?.stringValue }
@@ -47,7 +47,7 @@ struct JoinPublisherTests {
             return HTTPResponse(["items": [cluster]])
         }
         let site = KubeClient(
-            server: "https://127.0.0.1:6444", sender: host.sender, registry: .site, userAgent: "test")
+            server: "https://127.0.0.1:6444", httpClient: host.httpClient, registry: .site, userAgent: "test")
         let log = RecordedLog()
         let publisher = JoinPublisher(namespace: "default", effects: host.effects, site: site, logger: log.logger)
         try await runTogether([

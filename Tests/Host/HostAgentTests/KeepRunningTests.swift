@@ -1,5 +1,5 @@
 import Effects
-import ScriptedEffects
+import TestSupport
 import Testing
 
 @testable import HostAgent

@@ -1,8 +1,8 @@
 import CorbelAPI
-import Distros
+import Distributions
 import Effects
-import HostPlan
-import ScriptedEffects
+import HostStateMachine
+import TestSupport
 import Testing
 
 @testable import HostAgent

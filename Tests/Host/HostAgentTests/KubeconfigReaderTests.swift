@@ -1,7 +1,7 @@
 import CorbelAPI
 import Effects
 import KubeClient
-import ScriptedEffects
+import TestSupport
 import Synchronization
 import Testing
 
@@ -24,18 +24,18 @@ struct KubeconfigReaderTests {
             return CommandResult(.exited(0), output: json.encoded)
         }
         let host = try TestHost(files: [path: "apiVersion: v1"], commands: commands)
-        let identities = Mutex<[SenderIdentity]>([])
+        let identities = Mutex<[ClientIdentity]>([])
         var effects = host.effects
-        effects.sender = { [sender = host.sender] identity in
+        effects.httpClient = { [httpClient = host.httpClient] identity in
             identities.withLock { $0.append(identity) }
-            return sender
+            return httpClient
         }
         let site = SiteAccess(
-            effects: effects, directory: host.directory, centre: host.centre, balancer: host.site.balancer)
+            effects: effects, directory: host.directory, hub: host.hub, balancer: host.site.balancer)
         for certificate in ["first", "first", "second"] {
             try await host.files.writeDurably(rotated, Array(certificate.utf8), mode: 0o600)
             #expect(try await site.node() != nil)
-            let expected = SenderIdentity(
+            let expected = ClientIdentity(
                 authorities: Self.kubeconfig.authority, certificate: Array(certificate.utf8),
                 privateKey: Array(certificate.utf8))
             #expect(identities.withLock { $0.last } == expected)

@@ -7,26 +7,26 @@ import ResourceClient
 import ResourceStore
 import TestKubernetes
 
-/// A centre in this process and a real kube-apiserver as its site, which both have the cluster `edge`. Its
+/// A hub in this process and a real kube-apiserver as its site, which both have the cluster `edge`. Its
 /// control-plane host `edge-1` links them.
 struct LinkedSite {
     let namespace: String
-    /// The centre, as its administrator `ada` sees it.
-    let centre: any ResourceClient
-    /// The centre, as the host sees it.
-    let centreOfHost: any ResourceClient
+    /// The hub, as its administrator `ada` sees it.
+    let hub: any ResourceClient
+    /// The hub, as the host sees it.
+    let hubOfHost: any ResourceClient
     let site: any ResourceClient
 
-    init(centreKinds: ResourceRegistry = .centre) async throws {
+    init(hubKinds: ResourceRegistry = .hub) async throws {
         let (clock, random) = (SystemClock(), SystemRandom())
-        let centreStore = MemoryStore()
-        func centre(as user: UserInfo, _ authorizer: any Authorizer) -> any ResourceClient {
+        let hubStore = MemoryStore()
+        func hub(as user: UserInfo, _ authorizer: any Authorizer) -> any ResourceClient {
             APIServer(
-                .init(registry: centreKinds, authorizer: authorizer, version: "1"), store: centreStore, clock: clock,
+                .init(registry: hubKinds, authorizer: authorizer, version: "1"), store: hubStore, clock: clock,
                 random: random
             ).client(as: user)
         }
-        let ada = centre(as: UserInfo(name: "ada", groups: [UserInfo.mastersGroup]), MastersAuthorizer())
+        let ada = hub(as: UserInfo(name: "ada", groups: [UserInfo.mastersGroup]), MastersAuthorizer())
         let controlPlane = try await TestControlPlane.site
         site = try controlPlane.client()
         namespace = try await controlPlane.createNamespace()
@@ -37,8 +37,8 @@ struct LinkedSite {
         host.consumerCluster = "edge"
         let uid = try await ada.create(host, by: "test").uid
         let user = HostIdentity(namespace: namespace, name: "edge-1").user(uid: uid)
-        self.centre = ada
-        centreOfHost = centre(as: user, HostAuthorizer { try await ada.find($0) })
+        self.hub = ada
+        hubOfHost = hub(as: user, HostAuthorizer { try await ada.find($0) })
     }
 
     static func cluster(_ name: String, in namespace: String) -> EdgeCluster {

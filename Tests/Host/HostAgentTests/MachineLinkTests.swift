@@ -1,8 +1,8 @@
 import CorbelAPI
 import Effects
-import HostPlan
+import HostStateMachine
 import KubeClient
-import ScriptedEffects
+import TestSupport
 import Synchronization
 import Testing
 
@@ -29,7 +29,7 @@ struct MachineLinkTests {
             let refusal = StatusError(.tooManyRequests, "later", retryAfter: .seconds(60))
             return HTTPResponse(refusal.json, status: refusal.code)
         }
-        func reports() -> Int { host.sender.calls.count { $0.method == "PUT" } }
+        func reports() -> Int { host.httpClient.calls.count { $0.method == "PUT" } }
         let link = try await link(of: host)
         #expect(reports() == 1)
         host.time.pass(.seconds(59))
@@ -51,7 +51,7 @@ struct MachineLinkTests {
         }
         let link = try await link(of: host)
         isHanging.withLock { $0 = true }
-        let before = host.sender.calls.count
+        let before = host.httpClient.calls.count
         await withTaskGroup(of: Void.self) { group in
             group.addTask { await link.deliverNews() }
             await link.take(serving(at: "first:6443"))
@@ -62,7 +62,7 @@ struct MachineLinkTests {
             #expect(await silence.waitForSleepers(1))
             group.cancelAll()
         }
-        let bodies = host.sender.calls.dropFirst(before).map { String(decoding: $0.body, as: UTF8.self) }
+        let bodies = host.httpClient.calls.dropFirst(before).map { String(decoding: $0.body, as: UTF8.self) }
         #expect(bodies.count == 2)
         #expect(bodies.first?.contains("first:6443") == true)
         #expect(bodies.last?.contains("third:6443") == true)
@@ -242,9 +242,9 @@ struct MachineLinkTests {
 
     /// Returns a link that has found its machine.
     private func link(of host: TestHost) async throws -> MachineLink {
-        let client = KubeClient(server: "https://centre", sender: host.sender, registry: .centre, userAgent: "test")
+        let client = KubeClient(server: "https://hub", httpClient: host.httpClient, registry: .hub, userAgent: "test")
         let link = MachineLink(
-            hostName: TestHost.name, address: TestHost.address, namespace: "default", planes: { [("centre", client)] },
+            hostName: TestHost.name, address: TestHost.address, namespace: "default", planes: { [("hub", client)] },
             time: host.time, logger: host.logger)
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask {

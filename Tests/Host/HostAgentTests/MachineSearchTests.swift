@@ -1,7 +1,7 @@
 import CorbelAPI
 import Effects
 import KubeClient
-import ScriptedEffects
+import TestSupport
 import Synchronization
 import Testing
 
@@ -37,7 +37,7 @@ final class MachineSearchTests: Sendable {
 
     /// Returns the read requests in order, each with the name of the machine that it selects, or `all`.
     private func reads(to host: TestHost) -> [String] {
-        host.sender.calls.filter { $0.method == "GET" }.map { call in
+        host.httpClient.calls.filter { $0.method == "GET" }.map { call in
             let verb = call.url.contains("watch=true") ? "watch" : "list"
             let selector = call.url.split(separator: "metadata.name%3D").dropFirst().first?.prefix { $0 != "&" }
             return "\(verb) \(selector ?? "all")"
@@ -47,7 +47,7 @@ final class MachineSearchTests: Sendable {
     @Test("A host lists all machines once, then only its own until that gets another name")
     func selectsByName() async throws {
         let host = try TestHost { self.answer(to: $0) }
-        let client = KubeClient(server: "https://site.example", sender: host.sender, registry: .site)
+        let client = KubeClient(server: "https://site.example", httpClient: host.httpClient, registry: .site)
         let link = MachineLink(
             hostName: TestHost.name, address: TestHost.address, namespace: "default",
             planes: { [("site", client)] }, time: host.time, logger: host.logger)

@@ -2,8 +2,8 @@ import APIMachinery
 import CorbelAPI
 import Effects
 import KubeClient
-import Lifecycle
-import ScriptedEffects
+import ClusterControllers
+import TestSupport
 import TestKubernetes
 import Testing
 
@@ -14,21 +14,21 @@ import Testing
 struct PivotImportSiteTests {
     private static let namespace = SimulatedWorld.namespace
 
-    /// Returns a cluster and its bundle as the reconcilers seal them, with the defaults that the centre's server adds.
+    /// Returns a cluster and its bundle as the reconcilers seal them, with the defaults that the hub's server adds.
     private static func sealed() -> (cluster: EdgeCluster, bundle: PivotBundle) {
         func withDefaults(_ object: Unstructured) -> Unstructured {
-            ResourceRegistry.centre[object.groupKind]?.applyDefaults(to: object) ?? object
+            ResourceRegistry.hub[object.groupKind]?.applyDefaults(to: object) ?? object
         }
         var world = SimulatedWorld(seed: 1, configuration: .one)
-        while PivotStatus(of: world.clusterAtCentre(0)) == nil, world.step() {}
-        var cluster = world.clusterAtCentre(0)
-        let plain = PivotBundle(of: cluster, in: world.centre.snapshot)
+        while PivotStatus(of: world.clusterAtHub(0)) == nil, world.step() {}
+        var cluster = world.clusterAtHub(0)
+        let plain = PivotBundle(of: cluster, in: world.hub.snapshot)
         let bundle = PivotBundle(moved: plain.moved.map(withDefaults), copied: plain.copied.map(withDefaults))
         cluster.json["status", "pivot", "digest"] = .string(bundle.digest)
         return (cluster, bundle)
     }
 
-    /// Returns a host whose requests reach a real site, and a centre that has sealed `bundle`.
+    /// Returns a host whose requests reach a real site, and a hub that has sealed `bundle`.
     private func host(of cluster: EdgeCluster, sealing bundle: PivotBundle) async throws -> TestHost {
         let site = try await TestControlPlane.site
         var files = TestHost.registeredFiles
@@ -41,27 +41,27 @@ struct PivotImportSiteTests {
         let status = try #require(PivotStatus(of: cluster))
         let sealed: JSONValue = ["cluster": cluster.json, "bundle": bundle.json(status)]
         return try TestHost(files: files) { [edgeHost] call in
-            if call.url.hasPrefix(site.kubeconfig.server) { return try await site.sender.send(call, limit: 1 << 24) }
+            if call.url.hasPrefix(site.kubeconfig.server) { return try await site.httpClient.send(call, limit: 1 << 24) }
             if call.url.contains("/pivot/") { return HTTPResponse(sealed) }
             return HTTPResponse(call.url.contains("/edgeclusters/") ? cluster.json : edgeHost.json)
         }
     }
 
-    @Test("The server stores every object unchanged, so the host reports the digest that the centre has sealed")
+    @Test("The server stores every object unchanged, so the host reports the digest that the hub has sealed")
     func imports() async throws {
         let (cluster, bundle) = Self.sealed()
         #expect(bundle.moved.contains { $0.groupKind == HostMachine.groupKind })
         let host = try await host(of: cluster, sealing: bundle)
-        let (centre, log) = (host.centre, RecordedLog())
+        let (hub, log) = (host.hub, RecordedLog())
         let machine = MachineLink(
             hostName: TestHost.name, address: TestHost.address, namespace: Self.namespace, planes: { [] },
             time: host.time, logger: host.logger)
         let importer = PivotImporter(
-            registration: try await centre.register(), configuration: host.configuration, effects: host.effects,
-            centre: centre, machine: machine, access: host.site, logger: log.logger)
+            registration: try await hub.register(), configuration: host.configuration, effects: host.effects,
+            hub: hub, machine: machine, access: host.site, logger: log.logger)
         try await runTogether([importer.run, { [time = host.time] in await time.waitForSleeper() }])
         let report = try #require(
-            host.sender.calls.first { $0.method == "POST" && $0.url.contains("/pivot/") }, "\(log.messages)")
+            host.httpClient.calls.first { $0.method == "POST" && $0.url.contains("/pivot/") }, "\(log.messages)")
         #expect(try JSONValue(parsing: report.body)["importedDigest"]?.stringValue == bundle.digest)
     }
 }

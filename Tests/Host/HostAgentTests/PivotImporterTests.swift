@@ -3,7 +3,7 @@ import Effects
 import KubeClient
 import PKI
 import Revisions
-import ScriptedEffects
+import TestSupport
 import Synchronization
 import Testing
 
@@ -19,7 +19,7 @@ struct PivotImporterTests {
         "/etc/kubernetes/admin.conf": kubeconfig.json.encodedText
     ]) { $1 }
 
-    /// The cluster as the centre has sealed it, or as held by a site that drops some of its fields.
+    /// The cluster as the hub has sealed it, or as held by a site that drops some of its fields.
     private static func cluster(_ spec: JSONValue) -> EdgeCluster {
         var cluster = EdgeCluster(namespace: "default", name: "edge")
         cluster.resourceVersion = "1"
@@ -28,7 +28,7 @@ struct PivotImporterTests {
     }
 
     /// - Parameter version: The version of the EdgeCluster. Each has sealed another bundle.
-    private static func centreAnswer(
+    private static func hubAnswer(
         to call: HTTPRequest, sealing others: [JSONValue] = [], version: Int = 1
     ) -> JSONValue {
         var sealed = cluster(["novelty": "on"])
@@ -60,9 +60,9 @@ struct PivotImporterTests {
     func pauses() async throws {
         let host = try TestHost(files: Self.files) { call in
             try Task.checkCancellation()
-            return HTTPResponse(call.url.hasPrefix(Self.site) ? Self.siteAnswer(to: call) : Self.centreAnswer(to: call))
+            return HTTPResponse(call.url.hasPrefix(Self.site) ? Self.siteAnswer(to: call) : Self.hubAnswer(to: call))
         }
-        func writes() -> Int { host.sender.calls.count { $0.method == "PUT" } }
+        func writes() -> Int { host.httpClient.calls.count { $0.method == "PUT" } }
         try await running(on: host) {
             #expect(writes() == 2)
             await host.time.advance(by: .seconds(2))
@@ -74,7 +74,7 @@ struct PivotImporterTests {
     func reset() async throws {
         let host = try TestHost(files: Self.files) { call in
             try Task.checkCancellation()
-            return HTTPResponse(call.url.hasPrefix(Self.site) ? Self.siteAnswer(to: call) : Self.centreAnswer(to: call))
+            return HTTPResponse(call.url.hasPrefix(Self.site) ? Self.siteAnswer(to: call) : Self.hubAnswer(to: call))
         }
         let machine = Self.machine(of: host)
         try await running(on: host, machine) {
@@ -95,10 +95,10 @@ struct PivotImporterTests {
     private func running(
         on host: TestHost, _ machine: MachineLink? = nil, _ body: () async throws -> Void
     ) async throws {
-        let centre = host.centre
+        let hub = host.hub
         let importer = PivotImporter(
-            registration: try await centre.register(), configuration: host.configuration, effects: host.effects,
-            centre: centre, machine: machine ?? Self.machine(of: host), access: host.site, logger: host.logger)
+            registration: try await hub.register(), configuration: host.configuration, effects: host.effects,
+            hub: hub, machine: machine ?? Self.machine(of: host), access: host.site, logger: host.logger)
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try? await importer.run() }
             #expect(await host.time.waitForSleepers(1))
@@ -116,10 +116,10 @@ struct PivotImporterTests {
             try Task.checkCancellation()
             return HTTPResponse(
                 call.url.hasPrefix(Self.site)
-                    ? Self.siteAnswer(to: call) : Self.centreAnswer(to: call, sealing: [sealed]))
+                    ? Self.siteAnswer(to: call) : Self.hubAnswer(to: call, sealing: [sealed]))
         }
         try await running(on: host) {}
-        return host.sender.calls.contains { $0.method == "POST" && $0.url.hasPrefix(Self.site) }
+        return host.httpClient.calls.contains { $0.method == "POST" && $0.url.hasPrefix(Self.site) }
     }
 
     @Test("A pivot brings nothing to the site that is no part of the cluster")
@@ -154,7 +154,7 @@ struct PivotImporterTests {
         #expect(try await !isImported(revision, trusting: signer))
     }
 
-    @Test("A refused bundle is fetched again less and less often, and at once if the centre seals another")
+    @Test("A refused bundle is fetched again less and less often, and at once if the hub seals another")
     func refusedBundle() async throws {
         let version = Mutex(1)
         let foreign = ClusterRoleBinding(name: "everybody").json
@@ -163,9 +163,9 @@ struct PivotImporterTests {
             return HTTPResponse(
                 call.url.hasPrefix(Self.site)
                     ? Self.siteAnswer(to: call)
-                    : Self.centreAnswer(to: call, sealing: [foreign], version: version.withLock { $0 }))
+                    : Self.hubAnswer(to: call, sealing: [foreign], version: version.withLock { $0 }))
         }
-        func fetches() -> Int { host.sender.calls.count { $0.url.contains("/pivot/") } }
+        func fetches() -> Int { host.httpClient.calls.count { $0.url.contains("/pivot/") } }
         try await running(on: host) {
             for _ in 0..<10 { await host.time.advance(by: .seconds(2)) }
             #expect(fetches() == 4, "at the 1st, 2nd, 4th and 8th of 11 polls")
@@ -175,15 +175,15 @@ struct PivotImporterTests {
         }
     }
 
-    @Test("After a pivot, the centre is asked once a minute, and at once when the host joins another cluster")
+    @Test("After a pivot, the hub is asked once a minute, and at once when the host joins another cluster")
     func finishedPivot() async throws {
         let host = try TestHost(files: Self.files) { call in
             try Task.checkCancellation()
-            var answer = Self.centreAnswer(to: call)
+            var answer = Self.hubAnswer(to: call)
             if call.url.contains("/edgeclusters/") { answer["status", "pivot", "step"] = "Deleted" }
             return HTTPResponse(answer)
         }
-        func polls() -> Int { host.sender.calls.count { $0.url.contains("/edgeclusters/") } }
+        func polls() -> Int { host.httpClient.calls.count { $0.url.contains("/edgeclusters/") } }
         try await running(on: host) {
             for _ in 0..<11 { await host.time.advance(by: .seconds(5)) }
             #expect(polls() == 1)

@@ -1,7 +1,7 @@
 import CorbelAPI
 import Effects
 import PKI
-import ScriptedEffects
+import TestSupport
 import Synchronization
 import Testing
 
@@ -90,21 +90,21 @@ struct RecoverableFileTests {
         #expect(try await store.key(logger: log.logger).publicKeyDigest == digest)
     }
 
-    @Test("A host continues to trust its centre if the file of the authority is damaged", arguments: [0, 100])
+    @Test("A host continues to trust its hub if the file of the authority is damaged", arguments: [0, 100])
     func authority(length: Int) async throws {
-        let path = "/etc/corbel/centre-ca.pem"
+        let path = "/etc/corbel/hub-ca.pem"
         let authority = try CertificateAuthority.selfSigned(
-            commonName: "centre", now: ManualClock.start, random: CountedRandom())
+            commonName: "hub", now: ManualClock.start, random: CountedRandom())
         let host = try TestHost(files: TestHost.registeredFiles.merging([path: authority.certificate.text]) { $1 })
         let trusted = Mutex<[[UInt8]]>([])
         var effects = host.effects
-        effects.sender = { [sender = host.sender] identity in
+        effects.httpClient = { [httpClient = host.httpClient] identity in
             trusted.withLock { $0.append(identity.authorities) }
-            return sender
+            return httpClient
         }
-        _ = try await CentreLink(host.configuration, effects: effects, logger: host.logger).register()
+        _ = try await HubLink(host.configuration, effects: effects, logger: host.logger).register()
         try await host.files.writeDurably(path, Array(authority.certificate.bytes.prefix(length)), mode: 0o644)
-        _ = try await CentreLink(host.configuration, effects: effects, logger: host.logger).register()
+        _ = try await HubLink(host.configuration, effects: effects, logger: host.logger).register()
         #expect(trusted.withLock { $0 } == [authority.certificate.bytes, authority.certificate.bytes])
     }
 }

@@ -1,7 +1,7 @@
 import CorbelAPI
 import Effects
-import HostPlan
-import ScriptedEffects
+import HostStateMachine
+import TestSupport
 import Testing
 
 @testable import HostAgent
@@ -57,7 +57,7 @@ struct ResetTests {
         for other in [OtherMember.removesMember, .knowsNoMember] {
             let host = try host(other)
             _ = try await host.executor.perform(.resetHost) { _ in }
-            #expect(host.sender.calls.contains { $0.url.hasSuffix("member/remove") } == (other == .removesMember))
+            #expect(host.httpClient.calls.contains { $0.url.hasSuffix("member/remove") } == (other == .removesMember))
             #expect(isReset(host))
         }
     }
@@ -66,7 +66,7 @@ struct ResetTests {
     func removesOwnMember() async throws {
         let host = try host(.removesMember)
         _ = try await host.executor.perform(.removeEtcdMember("1a", of: TestHost.name)) { _ in }
-        let removals = host.sender.calls.filter { $0.url.hasSuffix("member/remove") }
+        let removals = host.httpClient.calls.filter { $0.url.hasSuffix("member/remove") }
         #expect(removals.map { $0.url.hasPrefix("https://192.0.2.12:2379/") } == [true])
     }
 

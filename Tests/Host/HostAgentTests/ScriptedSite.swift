@@ -1,6 +1,6 @@
 import CorbelAPI
 import Effects
-import ScriptedEffects
+import TestSupport
 import Synchronization
 
 @testable import HostAgent
@@ -42,7 +42,7 @@ final class ScriptedSite: Sendable {
         let isWatch = call.url.contains("watch=true")
         if hangs.withLock({ $0 }) || isWatch && !call.url.contains("/leases") { await Signal().wait() }
         try Task.checkCancellation()
-        guard answers.withLock({ $0 }), !call.url.contains("centre.example") else {
+        guard answers.withLock({ $0 }), !call.url.contains("hub.example") else {
             throw StatusError(.serviceUnavailable, "no connection")
         }
         if isWatch {

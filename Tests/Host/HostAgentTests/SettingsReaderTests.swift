@@ -1,10 +1,10 @@
 import CorbelAPI
 import Effects
-import HostPlan
+import HostStateMachine
 import KubeClient
 import PKI
 import Revisions
-import ScriptedEffects
+import TestSupport
 import Synchronization
 import Testing
 
@@ -48,7 +48,7 @@ struct SettingsReaderTests {
 
     private func reader(_ plane: Plane, trusting key: SignatureVerifier? = nil) throws -> SettingsReader {
         let host = try TestHost { try plane.reply($0) }
-        let client = KubeClient(server: "https://centre.example", sender: host.sender, registry: .centre)
+        let client = KubeClient(server: "https://hub.example", httpClient: host.httpClient, registry: .hub)
         return SettingsReader(
             configuration: host.configuration,
             record: HostRecordFiles(directory: "/var/lib/corbel", files: host.files),
@@ -126,7 +126,7 @@ struct SettingsReaderTests {
         #expect(stage(try await reader.lastNode()) == "r1")
     }
 
-    @Test("A host accepts settings from the centre only if their revision is signed with the key that it knows")
+    @Test("A host accepts settings from the hub only if their revision is signed with the key that it knows")
     func forgedRevision() async throws {
         let plane = Plane()
         let reader = try reader(plane, trusting: try plane.signer.withLock { try $0.verifier })

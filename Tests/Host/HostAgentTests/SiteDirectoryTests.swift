@@ -1,6 +1,6 @@
 import CorbelAPI
 import Effects
-import ScriptedEffects
+import TestSupport
 import Testing
 
 @testable import HostAgent
@@ -25,7 +25,7 @@ struct SiteDirectoryTests {
         if isUnreadable { host.files.damage(path, at: 0) }
         let directory = host.directory
         #expect(await directory.servers().isEmpty)
-        #expect(try await directory.authority() == nil, "the host asks the centre")
+        #expect(try await directory.authority() == nil, "the host asks the hub")
         try await directory.learn(SiteAddress(endpoints: ["192.0.2.12:6443"], authority: "pem"))
         let servers = [SocketEndpoint(host: "192.0.2.12", port: 6443)]
         #expect(await directory.servers() == servers)

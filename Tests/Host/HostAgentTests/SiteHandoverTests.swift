@@ -1,7 +1,7 @@
 import CorbelAPI
 import Effects
-import HostPlan
-import ScriptedEffects
+import HostStateMachine
+import TestSupport
 import Synchronization
 import Testing
 
@@ -37,7 +37,7 @@ struct SiteHandoverTests {
     private func untilWaitingForSuccessor(_ host: TestHost) async throws {
         try await until { site.lease.holder != "host-1" }
         // The first three reads precede acquiring the lease, taking the address, and releasing the lease.
-        try await until { host.sender.calls.count { $0.url.contains("/leases/") && $0.method == "GET" } >= 4 }
+        try await until { host.httpClient.calls.count { $0.url.contains("/leases/") && $0.method == "GET" } >= 4 }
         // The other sleepers are the timeouts of the handover and of that wait, and the pause before the next election.
         try #require(await host.time.waitForSleepers(4))
     }
@@ -51,7 +51,7 @@ struct SiteHandoverTests {
             let gate = Signal()
             site.patchGate.withLock { $0 = gate }
             group.addTask { try await successor.run() }
-            try await until { new.sender.calls.contains { $0.url.contains("watch=true") } }
+            try await until { new.httpClient.calls.contains { $0.url.contains("watch=true") } }
             group.addTask { try await power.reboot() }
             // No time passes on the successor.
             try await until { new.addressChanges == [taken] }

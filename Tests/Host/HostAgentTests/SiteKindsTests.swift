@@ -4,7 +4,7 @@ import Effects
 import KubeClient
 import Logging
 import ResourceClient
-import ScriptedEffects
+import TestSupport
 import TestKubernetes
 import Testing
 
@@ -25,9 +25,9 @@ struct SiteKindsTests {
 
     /// Runs `define`, and returns the URLs to which it wrote.
     private func define() async throws -> [String] {
-        let sender = ScriptedSender { [controlPlane] in try await controlPlane.sender.send($0, limit: 1 << 24) }
-        try await SiteKinds(site: try controlPlane.client(through: sender), logger: Logger(label: "test")).define()
-        return sender.calls.filter { $0.method != "GET" }.map(\.url)
+        let httpClient = ScriptedHTTPClient { [controlPlane] in try await controlPlane.httpClient.send($0, limit: 1 << 24) }
+        try await SiteKinds(site: try controlPlane.client(through: httpClient), logger: Logger(label: "test")).define()
+        return httpClient.calls.filter { $0.method != "GET" }.map(\.url)
     }
 
     private func setPacks(version: JSONValue, shortNames: JSONValue = .null) async throws {

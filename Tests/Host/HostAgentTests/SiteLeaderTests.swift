@@ -1,6 +1,6 @@
 import CorbelAPI
 import Effects
-import ScriptedEffects
+import TestSupport
 import Synchronization
 import Testing
 
@@ -49,8 +49,8 @@ struct SiteLeaderTests {
     func refusedRoles() async throws {
         let host = try TestHost(files: Self.files) { try await Self.answer(to: $0) }
         let leader = try await host.leader()
-        let isCalled: @Sendable (String) -> Bool = { [sender = host.sender] part in
-            sender.calls.contains { $0.url.contains(part) }
+        let isCalled: @Sendable (String) -> Bool = { [httpClient = host.httpClient] part in
+            httpClient.calls.contains { $0.url.contains(part) }
         }
         // Only the reconcilers read machines. If the leader fails, so does this.
         try await runTogether([

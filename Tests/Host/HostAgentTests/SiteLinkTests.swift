@@ -9,15 +9,15 @@ import Testing
 
 @testable import HostAgent
 
-/// A centre of the next release, a site of this one, and a control-plane host that links them.
-@Suite("Link between a site and its centre", .timeLimit(.minutes(3)))
+/// A hub of the next release, a site of this one, and a control-plane host that links them.
+@Suite("Link between a site and its hub", .timeLimit(.minutes(3)))
 struct SiteLinkTests {
     private static let copiedKinds = [EdgeCluster.groupKind, ClusterRevision.groupKind, ClusterUpdate.groupKind]
 
     /// The kinds of the next release. Those copied to sites have a new field with a default, one more distribution, and
     /// one more policy for certificates.
     private static let nextRelease = ResourceRegistry(
-        ResourceRegistry.centre.definitions.map { definition in
+        ResourceRegistry.hub.definitions.map { definition in
             guard copiedKinds.contains(definition.groupKind) else { return definition }
             var next = definition
             next.schema.properties["spec"]?.properties["novelty"] = Schema.string("New.").defaulting(to: "on")
@@ -25,28 +25,28 @@ struct SiteLinkTests {
             next.schema.properties["spec"]?.properties["certificates"]?.properties["renewal"]?.allowedValues
                 .append("Next")
             return next
-        }, reviews: ResourceRegistry.centre.reviews)
+        }, reviews: ResourceRegistry.hub.reviews)
 
     private let namespace: String
-    private let centreClient: any ResourceClient
+    private let hubClient: any ResourceClient
     private let site: any ResourceClient
-    private let centre: WatchedCentre
+    private let hub: WatchedHub
     private var link: SiteLink
 
     init() async throws {
-        let linked = try await LinkedSite(centreKinds: Self.nextRelease)
+        let linked = try await LinkedSite(hubKinds: Self.nextRelease)
         namespace = linked.namespace
-        (centreClient, site) = (linked.centre, linked.site)
-        centre = WatchedCentre(base: linked.centreOfHost)
+        (hubClient, site) = (linked.hub, linked.site)
+        hub = WatchedHub(base: linked.hubOfHost)
         link = SiteLink(namespace: namespace, site: site, time: SystemClock())
-        for client in [centreClient, site] {
+        for client in [hubClient, site] {
             var cluster = EdgeCluster(try await client.get(EdgeCluster.key(namespace: namespace, name: "edge")))
             cluster.json["status"] = ["plane": "Site", "epoch": 2]
             _ = try await client.updateStatus(cluster, by: "test")
         }
     }
 
-    /// Proposes an update to the named revision, as the centre's reconciler does.
+    /// Proposes an update to the named revision, as the hub's reconciler does.
     ///
     /// - Parameters:
     ///   - secret: The Secret with the value of the revision's only variable, if it has one.
@@ -67,54 +67,54 @@ struct SiteLinkTests {
         // The server adds the default before it signs.
         revision.spec["novelty"] = "on"
         revision.objectSignature = try sign(revision).map { Base64.encode($0) }
-        _ = try await centreClient.create(revision, by: "test")
+        _ = try await hubClient.create(revision, by: "test")
         var update = ClusterUpdate(namespace: namespace, name: name)
         update.spec = ["clusterName": "edge", "fromRevision": "edge-1", "toRevision": .string(name)]
-        _ = try await centreClient.create(update, by: "test")
-        var cluster = EdgeCluster(try await centreClient.get(EdgeCluster.key(namespace: namespace, name: "edge")))
+        _ = try await hubClient.create(update, by: "test")
+        var cluster = EdgeCluster(try await hubClient.get(EdgeCluster.key(namespace: namespace, name: "edge")))
         cluster.latestRevision = name
         cluster.openUpdates.append(name)
-        _ = try await centreClient.updateStatus(cluster, by: "test")
+        _ = try await hubClient.updateStatus(cluster, by: "test")
     }
 
-    @Test("The link carries changes, and the centre sends nothing while there are none")
+    @Test("The link carries changes, and the hub sends nothing while there are none")
     mutating func rests() async throws {
-        try await link.exchange(with: centre)
-        centre.forget()
-        try await link.exchange(with: centre)
-        #expect(centre.sent.isEmpty)
+        try await link.exchange(with: hub)
+        hub.forget()
+        try await link.exchange(with: hub)
+        #expect(hub.sent.isEmpty)
         try await propose("edge-2")
-        try await link.exchange(with: centre)
+        try await link.exchange(with: hub)
         #expect(try await site.find(ClusterRevision.self, namespace: namespace, name: "edge-2") != nil)
         #expect(try await site.find(ClusterUpdate.self, namespace: namespace, name: "edge-2") != nil)
-        #expect(centre.sent == ["EdgeCluster edge", "ClusterUpdate edge-2", "ClusterRevision edge-2"])
-        centre.forget()
-        try await link.exchange(with: centre)
-        #expect(centre.sent.isEmpty)
+        #expect(hub.sent == ["EdgeCluster edge", "ClusterUpdate edge-2", "ClusterRevision edge-2"])
+        hub.forget()
+        try await link.exchange(with: hub)
+        #expect(hub.sent.isEmpty)
     }
 
-    @Test("The link reports the outcome of an update to the centre")
+    @Test("The link reports the outcome of an update to the hub")
     mutating func reports() async throws {
         try await propose("edge-2")
-        try await link.exchange(with: centre)
+        try await link.exchange(with: hub)
         var update = ClusterUpdate(try await site.get(ClusterUpdate.key(namespace: namespace, name: "edge-2")))
         update.phase = .completed
         _ = try await site.updateStatus(update, by: "test")
-        try await link.exchange(with: centre)
-        #expect(ClusterUpdate(try await centreClient.get(update.key)).phase == .completed)
+        try await link.exchange(with: hub)
+        #expect(ClusterUpdate(try await hubClient.get(update.key)).phase == .completed)
     }
 
     @Test("New fields reach a site that does not know them, and are kept")
     mutating func carriesNewFields() async throws {
         try await propose("edge-2")
-        try await link.exchange(with: centre)
+        try await link.exchange(with: hub)
         for kind in Self.copiedKinds {
             let key = ObjectKey(kind, namespace: namespace, name: kind == EdgeCluster.groupKind ? "edge" : "edge-2")
-            let original = try await centreClient.get(key)
+            let original = try await hubClient.get(key)
             #expect(original.spec["novelty"] == "on")
             let copy = try await site.get(key)
             #expect(copy.spec == original.spec)
-            try await link.exchange(with: centre)
+            try await link.exchange(with: hub)
             #expect(try await site.get(key).resourceVersion == copy.resourceVersion, "it is written once")
         }
     }
@@ -122,7 +122,7 @@ struct SiteLinkTests {
     /// Returns the error with which the site refuses an exchange; `nil` if it accepts.
     private mutating func refusal() async throws -> StatusError? {
         do {
-            try await link.exchange(with: centre)
+            try await link.exchange(with: hub)
             return nil
         } catch let error as StatusError {
             return error
@@ -132,31 +132,31 @@ struct SiteLinkTests {
     @Test("A site that refuses a revision still learns of an abort and of changed pools")
     mutating func continuesAfterRejectedRevision() async throws {
         try await propose("edge-2")
-        try await link.exchange(with: centre)
+        try await link.exchange(with: hub)
         try await propose("edge-3", distribution: "next")
-        var update = ClusterUpdate(try await centreClient.get(ClusterUpdate.key(namespace: namespace, name: "edge-2")))
+        var update = ClusterUpdate(try await hubClient.get(ClusterUpdate.key(namespace: namespace, name: "edge-2")))
         update.json["spec", "aborted"] = true
-        _ = try await centreClient.update(update, by: "test")
+        _ = try await hubClient.update(update, by: "test")
         let key = EdgeCluster.key(namespace: namespace, name: "edge")
-        var cluster = EdgeCluster(try await centreClient.get(key))
+        var cluster = EdgeCluster(try await hubClient.get(key))
         cluster.json["status", "pools"] = [["name": "workers", "role": "worker", "hosts": ["edge-2"]]]
-        _ = try await centreClient.updateStatus(cluster, by: "test")
+        _ = try await hubClient.updateStatus(cluster, by: "test")
         for _ in 0..<3 { #expect(try await refusal()?.reason == .invalid) }
         #expect(try await site.get(key).json["status", "pools"]?.arrayValue?.first?["name"] == "workers")
         #expect(ClusterUpdate(try await site.get(update.key)).isAborted)
         #expect(try await site.find(ClusterUpdate.self, namespace: namespace, name: "edge-3") == nil)
     }
 
-    @Test("A site that refuses the cluster's spec gets updates all the same, and the centre shows what it waits for")
+    @Test("A site that refuses the cluster's spec gets updates all the same, and the hub shows what it waits for")
     mutating func goesOnAfterRefusedCluster() async throws {
         let key = EdgeCluster.key(namespace: namespace, name: "edge")
         func renew(_ policy: JSONValue) async throws {
-            var cluster = EdgeCluster(try await centreClient.get(key))
+            var cluster = EdgeCluster(try await hubClient.get(key))
             cluster.json["spec", "certificates"] = ["renewal": policy]
-            _ = try await centreClient.update(cluster, by: "test")
+            _ = try await hubClient.update(cluster, by: "test")
         }
         func waits() async throws -> [JSONValue] {
-            try await centreClient.get(key).json["status", "waits"]?.arrayValue ?? []
+            try await hubClient.get(key).json["status", "waits"]?.arrayValue ?? []
         }
         try await renew("Next")
         try await propose("edge-2")
@@ -180,18 +180,18 @@ struct SiteLinkTests {
             try await site.exists(ClusterUpdate.key(namespace: namespace, name: name))
         }
         func waits() async throws -> [JSONValue] {
-            try await centreClient.get(key).json["status", "waits"]?.arrayValue ?? []
+            try await hubClient.get(key).json["status", "waits"]?.arrayValue ?? []
         }
         var secret = Secret(namespace: namespace, name: "registry")
         secret.json["data"] = ["token": "bmV3"]
-        _ = try await centreClient.create(secret, by: "test")
+        _ = try await hubClient.create(secret, by: "test")
         secret.json["data"] = ["token": "b2xk"]
         secret.json["immutable"] = true
         _ = try await site.create(secret, by: "test")
-        var cluster = EdgeCluster(try await centreClient.get(key))
+        var cluster = EdgeCluster(try await hubClient.get(key))
         cluster.json["spec", "variablesFrom"] = [["name": "registry"]]
         cluster.json["spec", "paused"] = true
-        _ = try await centreClient.update(cluster, by: "test")
+        _ = try await hubClient.update(cluster, by: "test")
         try await propose("edge-2", needing: "registry")
         try await propose("edge-3")
         for _ in 0..<4 { #expect(try await refusal()?.reason == .invalid) }
@@ -215,7 +215,7 @@ struct SiteLinkTests {
         let signer = Signer()
         link.revisionKey = try signer.verifier
         try await propose("edge-2") { try signer.sign($0.signedBytes(as: $0.key)) }
-        try await link.exchange(with: centre)
+        try await link.exchange(with: hub)
         #expect(try await site.find(ClusterRevision.self, namespace: namespace, name: "edge-2") != nil)
         try await propose("edge-3") { revision in
             var key = revision.key
@@ -237,21 +237,21 @@ struct SiteLinkTests {
     mutating func impostor() async throws {
         try await propose("edge-2")
         let key = ClusterRevision.key(namespace: namespace, name: "edge-2")
-        var impostor = try await centreClient.get(key)
+        var impostor = try await hubClient.get(key)
         impostor.json["apiVersion"] = "v1"
         impostor.json["kind"] = "ConfigMap"
-        centre.impostors.withLock { $0[key] = impostor }
+        hub.impostors.withLock { $0[key] = impostor }
         #expect(try await refusal()?.message.contains("instead of") == true)
         #expect(try await !site.exists(impostor.key))
-        centre.impostors.withLock { $0 = [:] }
+        hub.impostors.withLock { $0 = [:] }
         #expect(try await refusal() == nil, "the wrong response is not cached")
         #expect(try await site.exists(key))
     }
 
-    @Test("The cluster's waits at the centre show what the site refuses, until it accepts it")
+    @Test("The cluster's waits at the hub show what the site refuses, until it accepts it")
     mutating func showsRefusals() async throws {
         func waits() async throws -> [JSONValue] {
-            try await centreClient.get(EdgeCluster.key(namespace: namespace, name: "edge")).json["status", "waits"]?
+            try await hubClient.get(EdgeCluster.key(namespace: namespace, name: "edge")).json["status", "waits"]?
                 .arrayValue ?? []
         }
         link.revisionKey = try Signer().verifier
@@ -262,24 +262,24 @@ struct SiteLinkTests {
         #expect(wait["reason"] == "WriteRefused" && wait["message"]?.stringValue?.contains("edge-2") == true)
         #expect(try await waits().count == 1)
         link.revisionKey = nil
-        try await link.exchange(with: centre)
+        try await link.exchange(with: hub)
         #expect(try await waits().isEmpty)
     }
 
-    @Test("A centre that another one has replaced changes nothing at the site, and shows why")
-    mutating func outdatedCentre() async throws {
+    @Test("A hub that another one has replaced changes nothing at the site, and shows why")
+    mutating func outdatedHub() async throws {
         let key = EdgeCluster.key(namespace: namespace, name: "edge")
         var held = EdgeCluster(try await site.get(key))
         held.json["status", "epoch"] = 3
         _ = try await site.updateStatus(held, by: "test")
         try await propose("edge-2")
-        for _ in 0..<2 { try await link.exchange(with: centre) }
+        for _ in 0..<2 { try await link.exchange(with: hub) }
         #expect(try await site.find(ClusterUpdate.self, namespace: namespace, name: "edge-2") == nil)
-        let waits = try await centreClient.get(key).json["status", "waits"]?.arrayValue ?? []
-        #expect(waits.map { $0["reason"] } == ["CentreOutdated"])
+        let waits = try await hubClient.get(key).json["status", "waits"]?.arrayValue ?? []
+        #expect(waits.map { $0["reason"] } == ["HubOutdated"])
     }
 
-    @Test("The centre learns the cluster's health even while the site refuses an update")
+    @Test("The hub learns the cluster's health even while the site refuses an update")
     mutating func reportsDespiteRefusals() async throws {
         try await propose("edge-2", distribution: "next")
         let key = EdgeCluster.key(namespace: namespace, name: "edge")
@@ -287,7 +287,7 @@ struct SiteLinkTests {
         held.json["status", "health"] = ["level": "Red"]
         _ = try await site.updateStatus(held, by: "test")
         #expect(try await refusal()?.reason == .invalid)
-        #expect(try await centreClient.get(key).json["status", "health", "level"] == "Red")
+        #expect(try await hubClient.get(key).json["status", "health", "level"] == "Red")
         #expect(try await site.find(ClusterUpdate.self, namespace: namespace, name: "edge-2") == nil)
     }
 
@@ -297,7 +297,7 @@ struct SiteLinkTests {
         head.spec = ["paused": false]
         head.annotations["corbel.dev/revision"] = "edge-1"
         _ = try await site.create(head, by: "test")
-        try await link.exchange(with: centre)
+        try await link.exchange(with: hub)
         let key = EdgeCluster.key(namespace: namespace, name: "edge")
         try await site.delete(key)
         var held = EdgeCluster(try await site.get(key))
@@ -305,14 +305,14 @@ struct SiteLinkTests {
         held.finalizers = []
         _ = try await site.update(held, by: "test")
         #expect(try await site.find(EdgeCluster.self, namespace: namespace, name: "edge") == nil)
-        try await link.exchange(with: centre)
+        try await link.exchange(with: hub)
         let made = EdgeCluster(try await site.get(key))
         #expect(made.isAtSite && made.epoch == 2 && !made.isDeleting)
     }
 }
 
-/// The centre as the host sees it. Records every object that it had to send.
-private final class WatchedCentre: ResourceClient {
+/// The hub as the host sees it. Records every object that it had to send.
+private final class WatchedHub: ResourceClient {
     private let base: any ResourceClient
     private let objects = Mutex<[String]>([])
     /// Objects that it returns instead of those with these keys.

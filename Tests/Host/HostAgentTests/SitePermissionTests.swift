@@ -2,12 +2,12 @@ import APIMachinery
 import CorbelAPI
 import KubeClient
 import ResourceClient
-import ScriptedEffects
+import TestSupport
 import TestKubernetes
 import Testing
 
 @testable import HostAgent
-@testable import Lifecycle
+@testable import ClusterControllers
 
 @Suite("Permissions at a site, as kube-apiserver enforces them", .timeLimit(.minutes(3)))
 struct SitePermissionTests {

@@ -1,9 +1,9 @@
 import CorbelAPI
 import Effects
-import HostPlan
+import HostStateMachine
 import KubeClient
 import Logging
-import ScriptedEffects
+import TestSupport
 import Testing
 
 @testable import HostAgent

@@ -5,7 +5,7 @@ import EffectsLinux
 import KubeClient
 import Logging
 import ResourceClient
-import ScriptedEffects
+import TestSupport
 import TestKubernetes
 
 @testable import HostAgent

@@ -1,10 +1,10 @@
 import CorbelAPI
 import Effects
-import HostPlan
+import HostStateMachine
 import KubeClient
 import Logging
 import PKI
-import ScriptedEffects
+import TestSupport
 import Synchronization
 
 @testable import HostAgent
@@ -20,9 +20,9 @@ struct TestHost {
         "/etc/kubernetes/pki/etcd/healthcheck-client.key": "key",
     ]
 
-    /// The files on the disk of a host that has registered with its centre.
+    /// The files on the disk of a host that has registered with its hub.
     static let registeredFiles = [
-        "/etc/corbel/centre-ca.pem": "authority",
+        "/etc/corbel/hub-ca.pem": "authority",
         "/var/lib/corbel/identity/registration.json":
             #"{"namespace": "default", "name": "host-1", "authority": "hosts"}"#,
         "/var/lib/corbel/identity/host.pem": "certificate",
@@ -41,7 +41,7 @@ struct TestHost {
     let commands: RecordedCommands
     /// The programs of the slot that is not booted.
     var inactiveSlot = RecordedCommands(.exited(0))
-    let sender: ScriptedSender
+    let httpClient: ScriptedHTTPClient
     let power = ScriptedPower()
     let balancer = RecordedBalancer()
     let announcer = RecordedAnnouncer()
@@ -60,10 +60,10 @@ struct TestHost {
         self.files = MemoryFiles(files)
         self.commands = commands
         self.services = services
-        sender = ScriptedSender(answers)
+        httpClient = ScriptedHTTPClient(answers)
         configuration = try AgentConfiguration(json: [
             "name": .string(Self.name), "address": .string(Self.address), "dataDirectory": "/var/lib/corbel",
-            "centre": ["url": "https://centre.example:7443", "authorityFile": "/etc/corbel/centre-ca.pem"],
+            "hub": ["url": "https://hub.example:7443", "authorityFile": "/etc/corbel/hub-ca.pem"],
         ])
     }
 
@@ -74,18 +74,18 @@ struct TestHost {
             bootLoader: bootLoader,
             power: power, time: skippingTime ?? time as any TimeSource, realTime: time, balancer: balancer,
             announcer: announcer, random: Zeros(),
-            sender: { [sender] _ in sender })
+            httpClient: { [httpClient] _ in httpClient })
     }
 
     var logger: Logger { Logger(label: "test") { _ in SwiftLogNoOpLogHandler() } }
 
-    var centre: CentreLink { CentreLink(configuration, effects: effects, logger: logger) }
+    var hub: HubLink { HubLink(configuration, effects: effects, logger: logger) }
 
     var directory: SiteDirectory { SiteDirectory(configuration, files: files) }
 
     var site: SiteAccess {
         SiteAccess(
-            effects: effects, directory: directory, centre: centre,
+            effects: effects, directory: directory, hub: hub,
             balancer: SocketEndpoint(host: "127.0.0.1", port: configuration.balancerPort))
     }
 
@@ -100,9 +100,9 @@ struct TestHost {
     }
 
     func leader() async throws -> SiteLeader {
-        let centre = centre
+        let hub = hub
         return SiteLeader(
-            registration: try await centre.register(), effects: effects, centre: centre, access: site,
+            registration: try await hub.register(), effects: effects, hub: hub, access: site,
             leadership: leadership, holder: holder(logger: logger), logger: logger)
     }
 
@@ -127,7 +127,7 @@ struct TestHost {
         return ActionExecutor(
             configuration: configuration, effects: effects, record: record,
             images: ImageDownloader(
-                configuration: configuration, effects: effects, record: record, sender: { [sender] in sender },
+                configuration: configuration, effects: effects, record: record, httpClient: { [httpClient] in httpClient },
                 logger: logger),
             settings: SettingsReader(configuration: configuration, record: record, plane: { nil }), site: site,
             logger: logger)

@@ -1,5 +1,5 @@
 import Effects
-import HostPlan
+import HostStateMachine
 import Testing
 
 @testable import HostAgent

@@ -1,7 +1,7 @@
 import Effects
 import EffectsLinux
-import HostPlan
-import ScriptedEffects
+import HostStateMachine
+import TestSupport
 import Testing
 
 @testable import HostAgent

@@ -1,6 +1,6 @@
 import CorbelAPI
 import Effects
-import ScriptedEffects
+import TestSupport
 import Synchronization
 import Testing
 
@@ -8,7 +8,7 @@ import Testing
 
 @Suite("Users' connections to a site, on its hosts", .timeLimit(.minutes(1)))
 struct UserConnectionsTests {
-    /// Runs a host until it has nothing to do. Each connection at the centre sends `hello`.
+    /// Runs a host until it has nothing to do. Each connection at the hub sends `hello`.
     ///
     /// - Parameters:
     ///   - requests: What comes with the heartbeats.
@@ -20,12 +20,12 @@ struct UserConnectionsTests {
             if call.url.contains("/connections/") { return HTTPResponse(status: 200, body: Array("hello".utf8)) }
             return HTTPResponse(["state": "Approved", "requests": requests])
         }
-        let centre = host.centre
-        _ = try await centre.register()
+        let hub = host.hub
+        _ = try await hub.register()
         let connections = UserConnections(
-            namespace: "default", effects: host.effects, centre: centre, access: host.site, logger: host.logger)
+            namespace: "default", effects: host.effects, hub: hub, access: host.site, logger: host.logger)
         try await withThrowingDiscardingTaskGroup { group in
-            group.addTask { try? await centre.keepAlive() }
+            group.addTask { try? await hub.keepAlive() }
             await host.time.waitForSleeper()
             group.addTask { try? await connections.run() }
             #expect(await host.time.waitForSleepers(2))
@@ -42,8 +42,8 @@ struct UserConnectionsTests {
         let forwarded = host.balancer.forwarded.withLock { $0 }
         #expect(forwarded.count == 16)
         #expect(forwarded.allSatisfy { "\($0.server)" == "127.0.0.1:6444" && $0.bytes == Array("hello".utf8) })
-        let calls = host.sender.calls.filter { $0.url.contains("/connections/") }
-        let start = "https://centre.example:7443/connections/v1alpha1/clusters/default/shop?id="
+        let calls = host.httpClient.calls.filter { $0.url.contains("/connections/") }
+        let start = "https://hub.example:7443/connections/v1alpha1/clusters/default/shop?id="
         #expect(calls.count == 16 && calls.allSatisfy { $0.method == "GET" && $0.url.hasPrefix(start) })
     }
 
@@ -55,7 +55,7 @@ struct UserConnectionsTests {
         ]
         for (files, requests) in cases {
             let host = try await run(files, requests: requests, forwarding: 0)
-            #expect(!host.sender.calls.contains { $0.url.contains("/connections/") })
+            #expect(!host.httpClient.calls.contains { $0.url.contains("/connections/") })
         }
     }
 }

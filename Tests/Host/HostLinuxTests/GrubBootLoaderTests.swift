@@ -1,8 +1,8 @@
 import Effects
 import EffectsLinux
 import HostLinux
-import HostPlan
-import ScriptedEffects
+import HostStateMachine
+import TestSupport
 import Testing
 
 @Suite("Boot variables in files")

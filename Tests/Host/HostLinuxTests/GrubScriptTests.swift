@@ -1,8 +1,8 @@
 import Effects
 import EffectsLinux
 import HostLinux
-import HostPlan
-import ScriptedEffects
+import HostStateMachine
+import TestSupport
 import Testing
 
 /// Tests of `packaging/boot/grub.cfg`, run by GRUB's own emulator from a disk in a file.

@@ -1,6 +1,6 @@
 import Effects
 import PKI
-import ScriptedEffects
+import TestSupport
 import Testing
 
 @testable import HostLinux

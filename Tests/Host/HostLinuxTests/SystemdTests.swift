@@ -1,6 +1,6 @@
 import Effects
 import HostLinux
-import ScriptedEffects
+import TestSupport
 import Testing
 
 @Suite("Services and power through systemd")

@@ -1,5 +1,5 @@
 import CorbelAPI
-import ScriptedEffects
+import TestSupport
 import Testing
 
 @testable import Audit

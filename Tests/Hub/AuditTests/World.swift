@@ -2,7 +2,7 @@ import APIServer
 import CorbelAPI
 import Effects
 import Logging
-import ScriptedEffects
+import TestSupport
 
 @testable import Audit
 

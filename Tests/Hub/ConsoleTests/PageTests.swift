@@ -48,7 +48,7 @@ struct PageTests {
         var host = Samples.host("a", of: "site")
         host.set(Condition("Reachable", .isFalse, reason: "Silent"), now: Self.now)
         let text = fleet([Samples.cluster("site", ["plane": "Site", "members": ["a"]])], hosts: [host])
-        #expect(text.contains("Needs attention") && text.contains("the centre does not hear from a"))
+        #expect(text.contains("Needs attention") && text.contains("the hub does not hear from a"))
     }
 
     @Test("The squares of a cluster agree with its number of ready hosts, and show no silent host as ready")

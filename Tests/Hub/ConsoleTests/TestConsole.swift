@@ -3,7 +3,7 @@ import CorbelAPI
 import Effects
 import ResourceClient
 import ResourceStore
-import ScriptedEffects
+import TestSupport
 
 @testable import Console
 
@@ -21,7 +21,7 @@ struct TestConsole {
         authorizer: any Authorizer = MastersAuthorizer(), provider: (any SignInProvider)? = nil
     ) async throws {
         let api = APIServer(
-            .init(registry: .centre, authorizer: authorizer, version: "1.2.3"), store: store, clock: time,
+            .init(registry: .hub, authorizer: authorizer, version: "1.2.3"), store: store, clock: time,
             random: CountedRandom())
         self.api = api
         console = ConsoleHandler(

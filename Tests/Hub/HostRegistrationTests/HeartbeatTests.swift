@@ -3,7 +3,7 @@ import CorbelAPI
 import HostRegistration
 import Logging
 import ResourceClient
-import ScriptedEffects
+import TestSupport
 import Synchronization
 import Testing
 
@@ -34,16 +34,16 @@ private final class Outage: Authorizer {
 
 @Suite("Heartbeats", .timeLimit(.minutes(1)))
 struct HeartbeatTests {
-    let centre: Centre
+    let hub: Hub
     let user: UserInfo
 
     init() async throws {
-        centre = try await Centre()
-        user = try await centre.approvedHost("h")
+        hub = try await Hub()
+        user = try await hub.approvedHost("h")
     }
 
     private func running(_ monitor: HeartbeatMonitor? = nil, _ body: () async throws -> Void) async throws {
-        let monitor = monitor ?? centre.monitor
+        let monitor = monitor ?? hub.monitor
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask {
                 do {
@@ -52,7 +52,7 @@ struct HeartbeatTests {
                     return
                 }
             }
-            await centre.clock.waitForSleeper()
+            await hub.clock.waitForSleeper()
             try await body()
             group.cancelAll()
         }
@@ -61,13 +61,13 @@ struct HeartbeatTests {
     private func expectReachable(
         _ status: Condition.Status, sourceLocation: SourceLocation = #_sourceLocation
     ) async throws {
-        let condition = try await centre.host("h").condition("Reachable")
+        let condition = try await hub.host("h").condition("Reachable")
         #expect(condition?.status == status, sourceLocation: sourceLocation)
     }
 
-    private func revision() async throws -> String { try await centre.host("h").resourceVersion }
+    private func revision() async throws -> String { try await hub.host("h").resourceVersion }
 
-    private func beat() async { #expect(await centre.post("heartbeat", [:], as: user).status == 200) }
+    private func beat() async { #expect(await hub.post("heartbeat", [:], as: user).status == 200) }
 
     @Test("A heartbeat is written only if it changes something")
     func writesOnlyChanges() async throws {
@@ -77,7 +77,7 @@ struct HeartbeatTests {
             try await expectReachable(.isTrue)
             let before = try await revision()
             for _ in 0..<20 {
-                await centre.clock.advance(by: .seconds(30))
+                await hub.clock.advance(by: .seconds(30))
                 await beat()
             }
             let after = try await revision()
@@ -89,12 +89,12 @@ struct HeartbeatTests {
     func silence() async throws {
         try await running {
             await beat()
-            for _ in 0..<59 { await centre.clock.advance(by: .seconds(5)) }
+            for _ in 0..<59 { await hub.clock.advance(by: .seconds(5)) }
             try await expectReachable(.isTrue)
-            await centre.clock.advance(by: .seconds(5))
+            await hub.clock.advance(by: .seconds(5))
             try await expectReachable(.isFalse)
             let before = try await revision()
-            for _ in 0..<10 { await centre.clock.advance(by: .seconds(60)) }
+            for _ in 0..<10 { await hub.clock.advance(by: .seconds(60)) }
             let after = try await revision()
             #expect(after == before)
             await beat()
@@ -106,14 +106,14 @@ struct HeartbeatTests {
     func lateWrite() async throws {
         try await running {
             await beat()
-            var host = try await centre.host("h")
-            host.set(Condition("Reachable", .unknown, reason: "Test"), now: centre.clock.now)
-            _ = try await centre.client.updateStatus(host, by: "test")
+            var host = try await hub.host("h")
+            host.set(Condition("Reachable", .unknown, reason: "Test"), now: hub.clock.now)
+            _ = try await hub.client.updateStatus(host, by: "test")
             // The monitor learns of the write with a delay. Another heartbeat writes nothing.
-            while try await centre.host("h").condition("Reachable")?.status != .isTrue {
+            while try await hub.host("h").condition("Reachable")?.status != .isTrue {
                 try Task.checkCancellation()
                 await beat()
-                await centre.clock.advance(by: .seconds(5))
+                await hub.clock.advance(by: .seconds(5))
             }
         }
     }
@@ -121,16 +121,16 @@ struct HeartbeatTests {
     @Test("The time in which the store does not answer counts against no host")
     func outage() async throws {
         let outage = Outage()
-        try await running(Centre.monitor(centre.client(observedBy: outage), centre.clock)) {
-            await centre.clock.advance(by: .seconds(200))
+        try await running(Hub.monitor(hub.client(observedBy: outage), hub.clock)) {
+            await hub.clock.advance(by: .seconds(200))
             outage.isUnderWay.withLock { $0 = true }
-            await centre.clock.advance(by: .seconds(600))
+            await hub.clock.advance(by: .seconds(600))
             outage.isUnderWay.withLock { $0 = false }
             for _ in 0..<2 {
-                await centre.clock.advance(by: .seconds(90))
+                await hub.clock.advance(by: .seconds(90))
                 try await expectReachable(.unknown)
             }
-            await centre.clock.advance(by: .seconds(20))
+            await hub.clock.advance(by: .seconds(20))
             try await expectReachable(.isFalse)
         }
     }
@@ -138,24 +138,24 @@ struct HeartbeatTests {
     @Test("All hosts are listed only once, and later ones are still monitored")
     func followedFleet() async throws {
         let reads = FleetReads()
-        try await running(Centre.monitor(centre.client(observedBy: reads), centre.clock)) {
-            _ = try await centre.approvedHost("late")
-            while try await centre.host("late").condition("Reachable") == nil {
+        try await running(Hub.monitor(hub.client(observedBy: reads), hub.clock)) {
+            _ = try await hub.approvedHost("late")
+            while try await hub.host("late").condition("Reachable") == nil {
                 try Task.checkCancellation()
-                await centre.clock.advance(by: .seconds(1))
+                await hub.clock.advance(by: .seconds(1))
             }
-            for _ in 0..<5 { await centre.clock.advance(by: .seconds(5)) }
-            #expect(try await centre.host("late").condition("Reachable")?.status == .unknown)
+            for _ in 0..<5 { await hub.clock.advance(by: .seconds(5)) }
+            #expect(try await hub.host("late").condition("Reachable")?.status == .unknown)
             #expect(reads.count == 1)
         }
     }
 
     @Test("The states of many hosts are written at the same time")
     func manyChanges() async throws {
-        for index in 0..<20 { _ = try await centre.approvedHost("h-\(index)") }
+        for index in 0..<20 { _ = try await hub.approvedHost("h-\(index)") }
         let writes = ConcurrentRequests("update", waitingFor: 10)
-        try await running(Centre.monitor(centre.client(observedBy: writes), centre.clock)) {
-            let hosts = try await centre.client.list(EdgeHost.self)
+        try await running(Hub.monitor(hub.client(observedBy: writes), hub.clock)) {
+            let hosts = try await hub.client.list(EdgeHost.self)
             #expect(hosts.allSatisfy { $0.condition("Reachable")?.status == .unknown })
         }
         #expect(writes.highest >= 10)
@@ -165,8 +165,8 @@ struct HeartbeatTests {
     func clockJump(seconds: Int) async throws {
         try await running {
             await beat()
-            centre.clock.jump(by: .seconds(seconds))
-            await centre.clock.advance(by: .seconds(5))
+            hub.clock.jump(by: .seconds(seconds))
+            await hub.clock.advance(by: .seconds(5))
             try await expectReachable(.isTrue)
         }
     }
@@ -174,12 +174,12 @@ struct HeartbeatTests {
     @Test("After a restart, a host is unknown until its next heartbeat, or until a full timeout has passed")
     func restart() async throws {
         try await running { await beat() }
-        centre.clock.pass(.seconds(3600))
-        try await running(Centre.monitor(centre.client, centre.clock)) {
+        hub.clock.pass(.seconds(3600))
+        try await running(Hub.monitor(hub.client, hub.clock)) {
             try await expectReachable(.unknown)
-            await centre.clock.advance(by: .seconds(295))
+            await hub.clock.advance(by: .seconds(295))
             try await expectReachable(.unknown)
-            await centre.clock.advance(by: .seconds(5))
+            await hub.clock.advance(by: .seconds(5))
             try await expectReachable(.isFalse)
         }
     }
@@ -188,15 +188,15 @@ struct HeartbeatTests {
     func silentBeforeRestart() async throws {
         try await running {
             await beat()
-            for _ in 0..<60 { await centre.clock.advance(by: .seconds(5)) }
+            for _ in 0..<60 { await hub.clock.advance(by: .seconds(5)) }
             try await expectReachable(.isFalse)
         }
-        let before = try await centre.host("h").condition("Reachable")
-        centre.clock.pass(.seconds(3600))
-        try await running(Centre.monitor(centre.client, centre.clock)) {
-            let started = try await centre.host("h").condition("Reachable")
-            for _ in 0..<61 { await centre.clock.advance(by: .seconds(5)) }
-            let judged = try await centre.host("h").condition("Reachable")
+        let before = try await hub.host("h").condition("Reachable")
+        hub.clock.pass(.seconds(3600))
+        try await running(Hub.monitor(hub.client, hub.clock)) {
+            let started = try await hub.host("h").condition("Reachable")
+            for _ in 0..<61 { await hub.clock.advance(by: .seconds(5)) }
+            let judged = try await hub.host("h").condition("Reachable")
             #expect(started == before && judged == before)
         }
         await beat()
@@ -208,13 +208,13 @@ struct HeartbeatTests {
         let names = (10..<50).map { "h-\($0)" }
         try await running {
             for name in names {
-                let user = try await centre.approvedHost(name)
-                #expect(await centre.post("heartbeat", [:], as: user).status == 200)
+                let user = try await hub.approvedHost(name)
+                #expect(await hub.post("heartbeat", [:], as: user).status == 200)
             }
-            let early = try await centre.client.list(ConfigMap.self, namespace: "kube-system")
+            let early = try await hub.client.list(ConfigMap.self, namespace: "kube-system")
             #expect(early.isEmpty)
-            for _ in 0..<12 { await centre.clock.advance(by: .seconds(5)) }
-            let kept = try await centre.client.list(ConfigMap.self, namespace: "kube-system")
+            for _ in 0..<12 { await hub.clock.advance(by: .seconds(5)) }
+            let kept = try await hub.client.list(ConfigMap.self, namespace: "kube-system")
             #expect((8...16).contains(kept.count))
             let times = kept.flatMap { Array($0.data) }.sorted { $0.key < $1.key }
             #expect(times.map(\.key) == names.map { "default_" + $0 })
@@ -222,19 +222,19 @@ struct HeartbeatTests {
         }
     }
 
-    @Test("The saved time of a deleted host is removed, even if the centre was down", arguments: [true, false])
+    @Test("The saved time of a deleted host is removed, even if the hub was down", arguments: [true, false])
     func deleted(whileRunning: Bool) async throws {
         func kept() async throws -> [String] {
-            try await centre.client.list(ConfigMap.self, namespace: "kube-system").flatMap(\.data.keys)
+            try await hub.client.list(ConfigMap.self, namespace: "kube-system").flatMap(\.data.keys)
         }
-        func passMinute() async { for _ in 0..<12 { await centre.clock.advance(by: .seconds(5)) } }
-        let host = try await centre.host("h").key
+        func passMinute() async { for _ in 0..<12 { await hub.clock.advance(by: .seconds(5)) } }
+        let host = try await hub.host("h").key
         try await running {
             await beat()
             await passMinute()
             #expect(try await kept() == ["default_h"])
             guard whileRunning else { return }
-            try await centre.client.delete(host)
+            try await hub.client.delete(host)
             // The monitor learns of the deletion with a delay.
             while try await !kept().isEmpty {
                 try Task.checkCancellation()
@@ -242,23 +242,23 @@ struct HeartbeatTests {
             }
         }
         if whileRunning { return }
-        try await centre.client.delete(host)
-        try await running(Centre.monitor(centre.client, centre.clock)) { await passMinute() }
+        try await hub.client.delete(host)
+        try await running(Hub.monitor(hub.client, hub.clock)) { await passMinute() }
         #expect(try await kept() == [])
     }
 
-    @Test("Of several centres with one store, one marks silent hosts, and heartbeats at the others count")
+    @Test("Of several hubs with one store, one marks silent hosts, and heartbeats at the others count")
     func shared() async throws {
         let configuration = HeartbeatMonitor.Configuration(
             timeout: .seconds(300), checkInterval: .seconds(60), isShared: true)
         let monitor = HeartbeatMonitor(
-            configuration, client: centre.client, time: centre.clock, logger: Logger(label: "test"))
+            configuration, client: hub.client, time: hub.clock, logger: Logger(label: "test"))
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask {
                 do { try await monitor.run() } catch is CancellationError { return }
             }
-            for _ in 0..<7 { await centre.clock.advance(by: .seconds(60)) }
-            let unjudged = try await centre.host("h").condition("Reachable")
+            for _ in 0..<7 { await hub.clock.advance(by: .seconds(60)) }
+            let unjudged = try await hub.host("h").condition("Reachable")
             #expect(unjudged == nil)
             group.addTask {
                 do { try await monitor.lead() } catch is CancellationError { return }
@@ -275,28 +275,28 @@ struct HeartbeatTests {
     private func pass(minutes: Int, _ body: (Int) async throws -> Void) async throws {
         for minute in 0..<minutes {
             try await body(minute)
-            await centre.clock.advance(by: .seconds(60), withSleepers: 2)
-            #expect(await centre.clock.waitForSleepers(2))
+            await hub.clock.advance(by: .seconds(60), withSleepers: 2)
+            #expect(await hub.clock.waitForSleepers(2))
         }
     }
 
-    /// Saves a heartbeat as another centre would. Only a change of the time matters, since clocks may differ.
+    /// Saves a heartbeat as another hub would. Only a change of the time matters, since clocks may differ.
     private func saveHeartbeatElsewhere(_ time: String) async throws {
         let name = "corbel-heartbeats"
-        if var known = try await centre.client.find(ConfigMap.self, namespace: "kube-system", name: name) {
+        if var known = try await hub.client.find(ConfigMap.self, namespace: "kube-system", name: name) {
             known.data["default_h"] = time
-            _ = try await centre.client.update(known, by: "test")
+            _ = try await hub.client.update(known, by: "test")
         } else {
             var new = ConfigMap(namespace: "kube-system", name: name)
             new.data = ["default_h": time]
-            _ = try await centre.client.create(new, by: "test")
+            _ = try await hub.client.create(new, by: "test")
         }
     }
 
     @Test("A heartbeat without a host's certificate is refused")
     func anonymous() async {
-        #expect(await centre.post("heartbeat", [:]).status == 401)
+        #expect(await hub.post("heartbeat", [:]).status == 401)
         #expect(
-            await centre.post("heartbeat", [:], as: UserInfo(name: "admin", groups: ["system:masters"])).status == 401)
+            await hub.post("heartbeat", [:], as: UserInfo(name: "admin", groups: ["system:masters"])).status == 401)
     }
 }

@@ -5,22 +5,22 @@ import Effects
 import HostRegistration
 import ResourceClient
 import ResourceStore
-import ScriptedEffects
+import TestSupport
 import Testing
 
 /// Two clusters in the namespace `default`, whose hosts send allowed and forbidden requests.
 @Suite("Host permissions", .timeLimit(.minutes(1)))
 struct HostAuthorizerTests {
-    let centre: Centre
+    let hub: Hub
     let controlPlane: UserInfo
     let worker: UserInfo
 
     init() async throws {
-        centre = try await Centre()
-        controlPlane = try await centre.approvedHost("cp1", cluster: "c1")
-        worker = try await centre.approvedHost("w1", cluster: "c1")
-        _ = try await centre.approvedHost("x1", cluster: "c2")
-        _ = try await centre.approvedHost("cp1", in: "other", cluster: "c1")
+        hub = try await Hub()
+        controlPlane = try await hub.approvedHost("cp1", cluster: "c1")
+        worker = try await hub.approvedHost("w1", cluster: "c1")
+        _ = try await hub.approvedHost("x1", cluster: "c2")
+        _ = try await hub.approvedHost("cp1", in: "other", cluster: "c1")
         for (cluster, host) in [("c1", "cp1"), ("c2", "x1")] {
             var object = EdgeCluster(namespace: "default", name: cluster)
             object.spec = [
@@ -70,13 +70,13 @@ struct HostAuthorizerTests {
 
     /// Writes without admission, since these tests are about permissions and not about valid objects.
     private func store(_ object: Unstructured) async throws {
-        let definition = try #require(ResourceRegistry.centre[object.groupKind])
+        let definition = try #require(ResourceRegistry.hub[object.groupKind])
         var object = object
-        object.uid = centre.random.uuid()
+        object.uid = hub.random.uuid()
         let group = definition.group.isEmpty ? "core" : definition.group
         let place = object.namespace.isEmpty ? object.name : "\(object.namespace)/\(object.name)"
         let path = "/default/\(group)/\(definition.plural)/\(place)"
-        _ = try await centre.store.put(.init(path), object.json.encoded, expecting: .absent)
+        _ = try await hub.store.put(.init(path), object.json.encoded, expecting: .absent)
     }
 
     private func status(_ method: String, _ path: String, _ user: UserInfo) async -> Int {
@@ -90,7 +90,7 @@ struct HostAuthorizerTests {
             method: method, path: String(parts[0]), query: query,
             contentType: method == "PATCH" ? "application/merge-patch+json" : "application/json",
             body: method == "GET" || method == "DELETE" ? [] : body.encoded, user: user)
-        switch await centre.server.handle(request) {
+        switch await hub.server.handle(request) {
         case .document(let document): return document.status
         case .stream, .content: return 200
         }
@@ -171,16 +171,16 @@ struct HostAuthorizerTests {
         #expect(await status(request, worker) == 403)
     }
 
-    @Test("A host can read and write its machine at the centre only while the centre runs the cluster")
+    @Test("A host can read and write its machine at the hub only while the hub runs the cluster")
     func machinesAtSite() async throws {
-        for (plane, expected) in [("Centre", 200), ("Site", 403), ("Centre", 200)] {
+        for (plane, expected) in [("Hub", 200), ("Site", 403), ("Hub", 200)] {
             let key = EdgeCluster.key(namespace: "default", name: "c1")
             let patch: JSONValue = ["status": ["plane": .string(plane)]]
-            _ = try await centre.client.patch(
+            _ = try await hub.client.patch(
                 key, .merge, patch, subresource: .status, WriteOptions(fieldManager: "test"))
             #expect(await status("PATCH MACHINES/m-w1/status", worker) == expected)
             #expect(await status("GET MACHINES/m-w1", worker) == expected)
-            let shown = try await centre.server.client(as: worker).list(HostMachine.self, namespace: "default")
+            let shown = try await hub.server.client(as: worker).list(HostMachine.self, namespace: "default")
             #expect(shown.map(\.name) == (expected == 200 ? ["m-w1"] : []))
         }
     }
@@ -190,17 +190,17 @@ struct HostAuthorizerTests {
         let key = EdgeCluster.key(namespace: "default", name: "c1")
         for (mark, expected) in [(.string("now"), 403), (.null, 200)] as [(JSONValue, Int)] {
             let patch: JSONValue = ["metadata": ["annotations": ["restored": mark]]]
-            _ = try await centre.client.patch(
+            _ = try await hub.client.patch(
                 key, .merge, patch, subresource: nil, WriteOptions(fieldManager: "test"))
             #expect(await status("GET MACHINES/m-w1", worker) == expected)
         }
     }
 
-    @Test("A host that its site has handed back can report its reset to the centre")
+    @Test("A host that its site has handed back can report its reset to the hub")
     func handedBack() async throws {
         let key = EdgeCluster.key(namespace: "default", name: "c1")
         let patch: JSONValue = ["status": ["plane": "Site"]]
-        _ = try await centre.client.patch(key, .merge, patch, subresource: .status, WriteOptions(fieldManager: "test"))
+        _ = try await hub.client.patch(key, .merge, patch, subresource: .status, WriteOptions(fieldManager: "test"))
         var order = HostMachine(namespace: "default", name: "c1-w1-reset")
         order.json["spec"] = ["clusterName": "c1", "hostName": "w1", "role": "worker"]
         try await store(Unstructured(order))
@@ -210,10 +210,10 @@ struct HostAuthorizerTests {
 
     @Test("A host cannot read the bootstrap Secret of another cluster, even if its own would have the same name")
     func namesakeSecret() async throws {
-        let host = try await centre.approvedHost("a", cluster: "c1-1")
+        let host = try await hub.approvedHost("a", cluster: "c1-1")
         try await storeBootstrapSecret(of: "1-a", in: "c1")
         #expect(await status("GET SECRETS/c1-1-a-bootstrap", host) == 403)
-        let other = try await centre.approvedHost("1-a", cluster: "c1")
+        let other = try await hub.approvedHost("1-a", cluster: "c1")
         #expect(await status("GET SECRETS/c1-1-a-bootstrap", other) == 200)
     }
 
@@ -232,7 +232,7 @@ struct HostAuthorizerTests {
         #expect(await status("GET SECRETS/c2-passwords", controlPlane) == 403)
     }
 
-    @Test("A host that users have named for that can report to a restored centre, but gets no Secrets of the cluster")
+    @Test("A host that users have named for that can report to a restored hub, but gets no Secrets of the cluster")
     func confirmedHost() async throws {
         let key = EdgeCluster.key(namespace: "default", name: "c1")
         let path = Self.corbel + "/edgeclusters/c1/status"
@@ -241,7 +241,7 @@ struct HostAuthorizerTests {
             ([EdgeCluster.confirmationAnnotation: "edgehost/w1"], 403),
         ] as [(JSONValue, Int)] {
             let patch: JSONValue = ["metadata": ["annotations": annotations]]
-            _ = try await centre.client.patch(key, .merge, patch, subresource: nil, WriteOptions(fieldManager: "test"))
+            _ = try await hub.client.patch(key, .merge, patch, subresource: nil, WriteOptions(fieldManager: "test"))
             #expect(await status("PATCH", path, worker) == expected)
             #expect(await status("GET SECRETS/c1-passwords", worker) == 403)
         }
@@ -251,11 +251,11 @@ struct HostAuthorizerTests {
     func leavingHost() async throws {
         let key = EdgeCluster.key(namespace: "default", name: "c1")
         let pools: JSONValue = [["name": "masters", "role": "control-plane", "hosts": ["cp2"]]]
-        _ = try await centre.client.patch(
+        _ = try await hub.client.patch(
             key, .merge, ["spec": ["pools": pools]], subresource: nil, WriteOptions(fieldManager: "test"))
         for (members, expected) in [(["cp1", "cp2"], 200), (["cp2"], 403)] {
             let patch: JSONValue = ["status": ["controlPlaneMembers": JSONValue(members)]]
-            _ = try await centre.client.patch(
+            _ = try await hub.client.patch(
                 key, .merge, patch, subresource: .status, WriteOptions(fieldManager: "test"))
             #expect(await status("PATCH", Self.corbel + "/edgeclusters/c1/status", controlPlane) == expected)
             #expect(await status("GET SECRETS/c1-passwords", controlPlane) == expected)
@@ -290,7 +290,7 @@ struct HostAuthorizerTests {
     @Test("Lists of requests contain only those of the host's site")
     func requestLists() async throws {
         try await storeRequests()
-        let client = centre.server.client(as: controlPlane)
+        let client = hub.server.client(as: controlPlane)
         #expect(try await client.list(CertificateSigningRequest.self).map(\.name) == ["c1-1"])
     }
 
@@ -303,13 +303,13 @@ struct HostAuthorizerTests {
 
     @Test("Lists contain only what belongs to the host")
     func lists() async throws {
-        let client = centre.server.client(as: worker)
+        let client = hub.server.client(as: worker)
         #expect(try await client.list(HostMachine.self, namespace: "default").map(\.name) == ["m-w1"])
     }
 
     @Test("Pages of a list reveal nothing about hidden objects")
     func pages() async throws {
-        let client = centre.server.client(as: worker)
+        let client = hub.server.client(as: worker)
         var options = ListOptions(namespace: "default")
         options.limit = 1
         let page = try await client.list(HostMachine.groupKind, options)
@@ -319,19 +319,19 @@ struct HostAuthorizerTests {
 
     @Test("A watch reports an object as added when it becomes the host's, and as deleted when it no longer is")
     func watches() async throws {
-        let client = centre.server.client(as: worker)
+        let client = hub.server.client(as: worker)
         let list = try await client.list(HostMachine.groupKind, ListOptions(namespace: "default"))
         var options = ListOptions(namespace: "default")
         options.resourceVersion = list.resourceVersion
         var events = try await client.watch(HostMachine.groupKind, options).makeAsyncIterator()
         let key = HostMachine.key(namespace: "default", name: "m-x1")
         for host in ["w1", "x1"] {
-            var object = try await centre.client.get(key)
+            var object = try await hub.client.get(key)
             object.json["spec", "hostName"] = .string(host)
             object.json["metadata", "resourceVersion"] = nil
             let entry = try #require(
-                try await centre.store.get("/default/infrastructure.cluster.x-k8s.io/hostmachines/default/m-x1"))
-            _ = try await centre.store.put(entry.key, object.json.encoded, expecting: .revision(entry.revision))
+                try await hub.store.get("/default/infrastructure.cluster.x-k8s.io/hostmachines/default/m-x1"))
+            _ = try await hub.store.put(entry.key, object.json.encoded, expecting: .revision(entry.revision))
         }
         guard case .added(let added) = try await events.next(), case .deleted(let deleted) = try await events.next()
         else {
@@ -344,15 +344,15 @@ struct HostAuthorizerTests {
 
     @Test("A host sees no more of its cluster once it has left, even in a watch that began before")
     func formerCluster() async throws {
-        let cluster = try await centre.client.get(EdgeCluster.key(namespace: "default", name: "c1"))
-        #expect(await centre.authorizer.maySee(cluster, user: worker) == true)
-        try await centre.change("w1") { $0.consumerCluster = nil }
-        #expect(await centre.authorizer.maySee(cluster, user: worker) == false)
+        let cluster = try await hub.client.get(EdgeCluster.key(namespace: "default", name: "c1"))
+        #expect(await hub.authorizer.maySee(cluster, user: worker) == true)
+        try await hub.change("w1") { $0.consumerCluster = nil }
+        #expect(await hub.authorizer.maySee(cluster, user: worker) == false)
     }
 
     @Test("A host that is revoked or no longer approved has no access", arguments: ["revoked", "approved"])
     func revoked(field: String) async throws {
-        try await centre.change("w1") { $0.json["spec", field] = .bool(field == "revoked") }
+        try await hub.change("w1") { $0.json["spec", field] = .bool(field == "revoked") }
         #expect(await status("GET", Self.corbel + "/edgehosts/w1", worker) == 403)
     }
 

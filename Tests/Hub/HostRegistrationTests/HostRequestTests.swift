@@ -2,49 +2,49 @@ import APIServer
 import CorbelAPI
 import Logging
 import ResourceClient
-import ScriptedEffects
+import TestSupport
 import Testing
 
 @testable import HostRegistration
 
-@Suite("Users' requests to a host, at the centre")
+@Suite("Users' requests to a host, at the hub")
 struct HostRequestTests {
-    let centre: Centre
+    let hub: Hub
     let user: UserInfo
 
     init() async throws {
-        centre = try await Centre()
-        user = try await centre.approvedHost("h")
+        hub = try await Hub()
+        user = try await hub.approvedHost("h")
     }
 
     private func ask(_ request: HostRequest) async throws {
-        _ = try await centre.client.amend(try await centre.host("h").key, by: "test") { _ in request.patch }
+        _ = try await hub.client.amend(try await hub.host("h").key, by: "test") { _ in request.patch }
     }
 
     private func askForLogs(id: String = "logs", for time: Duration = .seconds(600)) async throws {
-        try await ask(.logs(of: .seconds(3600), id: id, expires: centre.clock.now + time))
+        try await ask(.logs(of: .seconds(3600), id: id, expires: hub.clock.now + time))
     }
 
     /// Returns the requests that the host receives with a heartbeat, by kind.
-    private func received() async -> JSONValue? { await centre.post("heartbeat", [:], as: user).json["requests"] }
+    private func received() async -> JSONValue? { await hub.post("heartbeat", [:], as: user).json["requests"] }
 
-    /// Cleans up as the centre does regularly.
+    /// Cleans up as the hub does regularly.
     private func clean() async throws {
-        try await HostRequestCleaner(client: centre.client, time: centre.clock, logger: Logger(label: "test")).pass()
+        try await HostRequestCleaner(client: hub.client, time: hub.clock, logger: Logger(label: "test")).pass()
     }
 
     private func answer(_ text: String, to id: String, as user: UserInfo) async -> Int {
-        await centre.post("answer", ["id": .string(id), "text": .string(text)], as: user).status
+        await hub.post("answer", ["id": .string(id), "text": .string(text)], as: user).status
     }
 
     private func logs() async throws -> Secret? {
-        try await centre.client.find(try await centre.host("h").logsKey).map(Secret.init(_:))
+        try await hub.client.find(try await hub.host("h").logsKey).map(Secret.init(_:))
     }
 
     @Test("The host receives each request until it has answered")
     func untilAnswered() async throws {
         #expect(await received() == nil)
-        try await ask(.restart(endingBoot: "boot-1", id: "restart", expires: centre.clock.now + .seconds(600)))
+        try await ask(.restart(endingBoot: "boot-1", id: "restart", expires: hub.clock.now + .seconds(600)))
         try await askForLogs()
         for _ in 0..<2 {
             let requests = await received()
@@ -55,7 +55,7 @@ struct HostRequestTests {
         #expect(rest?["restart"] == nil && rest?["logs"] != nil)
         #expect(await answer("a line", to: "logs", as: user) == 200)
         #expect(await received() == nil)
-        let host = try await centre.host("h")
+        let host = try await hub.host("h")
         #expect(host.request(.restart)?.answer == "it is busy" && host.request(.logs)?.answer == "")
     }
 
@@ -70,24 +70,24 @@ struct HostRequestTests {
         #expect(secret.ownerReferences.map(\.name) == ["h"])
         try await clean()
         #expect(try await logs() != nil)
-        centre.clock.pass(.seconds(600))
+        hub.clock.pass(.seconds(600))
         // Without a heartbeat: the host may never return.
         try await clean()
         #expect(try await logs() == nil)
-        #expect(try await centre.host("h").request(.logs) == nil)
+        #expect(try await hub.host("h").request(.logs) == nil)
     }
 
     @Test("A host that returns after the request has expired does not receive it")
     func expired() async throws {
-        try await ask(.restart(endingBoot: "boot-1", id: "restart", expires: centre.clock.now + .seconds(600)))
-        centre.clock.pass(.seconds(600))
+        try await ask(.restart(endingBoot: "boot-1", id: "restart", expires: hub.clock.now + .seconds(600)))
+        hub.clock.pass(.seconds(600))
         #expect(await answer("late", to: "restart", as: user) == 409)
         #expect(await received() == nil)
     }
 
-    @Test("The centre stores only what a user has asked this host for, and cuts what is too long")
+    @Test("The hub stores only what a user has asked this host for, and cuts what is too long")
     func unasked() async throws {
-        let other = try await centre.approvedHost("other")
+        let other = try await hub.approvedHost("other")
         try await askForLogs()
         #expect(await answer("x", to: "another", as: user) == 409)
         #expect(await answer("x", to: "logs", as: other) == 409)
@@ -101,12 +101,12 @@ struct HostRequestTests {
 
     @Test("A Secret of a user that has the name of a host's logs stays as it is")
     func foreignSecret() async throws {
-        var secret = Secret(namespace: "default", name: try await centre.host("h").logsKey.name)
+        var secret = Secret(namespace: "default", name: try await hub.host("h").logsKey.name)
         secret.json["data"] = ["logs": "eA=="]
-        let created = try await centre.client.create(secret, by: "test")
+        let created = try await hub.client.create(secret, by: "test")
         try await askForLogs()
         #expect(await answer("x", to: "logs", as: user) == 422)
-        centre.clock.pass(.seconds(600))
+        hub.clock.pass(.seconds(600))
         try await clean()
         #expect(try await logs()?.resourceVersion == created.resourceVersion)
     }

@@ -1,7 +1,7 @@
 import CorbelAPI
 import PKI
 import ResourceClient
-import ScriptedEffects
+import TestSupport
 import Testing
 
 @testable import APIServer
@@ -72,15 +72,15 @@ struct HostWriteTests {
 
     @Test("Repeated registrations count towards the write limit of a host")
     func registrations() async throws {
-        let centre = try await Centre()
+        let hub = try await Hub()
         var host = EdgeHost(namespace: "default", name: "h1")
         host.json["spec", "consumerRef"] = ["name": .string(String(repeating: "x", count: 1 << 20))]
-        _ = try await centre.client.create(host, by: "test")
-        let (key, token) = (PrivateKey(), try await centre.token())
+        _ = try await hub.client.create(host, by: "test")
+        let (key, token) = (PrivateKey(), try await hub.token())
         var statuses: Set<Int> = []
         for round in 0..<20 {
             let news: JSONValue = ["address": .string("192.0.2.\(round)")]
-            statuses.insert(try await centre.register("h1", key, token: token, news).status)
+            statuses.insert(try await hub.register("h1", key, token: token, news).status)
         }
         #expect(statuses == [201, 429])
     }
@@ -105,17 +105,17 @@ struct HostWriteTests {
 
     @Test("A registration that has to wait creates nothing, and does not use up the token")
     func waitingRegistration() async throws {
-        var centre = try await Centre()
-        let budget = HostWriteBudget(time: centre.clock)
-        centre.handler = RegistrationHandler(
-            client: centre.client, authority: centre.authority, time: centre.clock, random: centre.random,
-            monitor: centre.monitor, budget: budget, revisionKey: try centre.signer.verifier.pem,
-            connections: centre.connections)
-        let token = try await centre.token(in: "default", ["maxUses": 1])
+        var hub = try await Hub()
+        let budget = HostWriteBudget(time: hub.clock)
+        hub.handler = RegistrationHandler(
+            client: hub.client, authority: hub.authority, time: hub.clock, random: hub.random,
+            monitor: hub.monitor, budget: budget, revisionKey: try hub.signer.verifier.pem,
+            connections: hub.connections)
+        let token = try await hub.token(in: "default", ["maxUses": 1])
         try budget.spend(on: largeHost("other", token: String(token.prefix { $0 != "." }), megabytes: 16))
-        #expect(try await centre.register("h1", PrivateKey(), token: token).status == 429)
-        #expect(try await centre.client.list(EdgeHost.self).isEmpty)
-        centre.clock.pass(.seconds(1))
-        #expect(try await centre.register("h1", PrivateKey(), token: token).status == 201)
+        #expect(try await hub.register("h1", PrivateKey(), token: token).status == 429)
+        #expect(try await hub.client.list(EdgeHost.self).isEmpty)
+        hub.clock.pass(.seconds(1))
+        #expect(try await hub.register("h1", PrivateKey(), token: token).status == 201)
     }
 }

@@ -4,7 +4,7 @@ import CorbelAPI
 import HostRegistration
 import PKI
 import ResourceClient
-import ScriptedEffects
+import TestSupport
 import Synchronization
 import Testing
 
@@ -26,129 +26,129 @@ private final class TokenUses: Authorizer {
 
 @Suite("Registration")
 struct RegistrationTests {
-    let centre: Centre
+    let hub: Hub
     let key = PrivateKey()
 
-    init() async throws { centre = try await Centre() }
+    init() async throws { hub = try await Hub() }
 
-    /// Returns the centre with a registration whose reads and writes an authorizer sees.
-    private func observedCentre(by authorizer: any Authorizer) throws -> Centre {
-        var observed = centre
+    /// Returns the hub with a registration whose reads and writes an authorizer sees.
+    private func observedHub(by authorizer: any Authorizer) throws -> Hub {
+        var observed = hub
         observed.handler = RegistrationHandler(
-            client: centre.client(observedBy: authorizer), authority: centre.authority, time: centre.clock,
-            random: centre.random, monitor: centre.monitor, budget: HostWriteBudget(time: centre.clock),
-            revisionKey: try centre.signer.verifier.pem, connections: centre.connections)
+            client: hub.client(observedBy: authorizer), authority: hub.authority, time: hub.clock,
+            random: hub.random, monitor: hub.monitor, budget: HostWriteBudget(time: hub.clock),
+            revisionKey: try hub.signer.verifier.pem, connections: hub.connections)
         return observed
     }
 
     @Test("A valid token registers an approved host in its namespace, with a certificate for only that name")
     func validToken() async throws {
-        let token = try await centre.token(in: "other", ["hostLabels": ["site": "a"]])
-        let answer = try await centre.register(
+        let token = try await hub.token(in: "other", ["hostLabels": ["site": "a"]])
+        let answer = try await hub.register(
             "h1", key, token: token, ["address": "10.0.0.1", "inventory": ["cpus": 4]])
         #expect(answer.status == 201)
         let certificate = try answer.certificate()
         #expect(certificate.subject.commonName == "corbel:host:other:h1")
         #expect(!certificate.subject.organizations.contains("system:masters"))
         #expect(
-            certificate.rejection(by: centre.authority.info, for: .clientAuthentication, at: centre.clock.now) == nil)
+            certificate.rejection(by: hub.authority.info, for: .clientAuthentication, at: hub.clock.now) == nil)
         #expect(certificate.publicKeyDigest == (try key.publicKeyDigest))
-        let host = try await centre.host("h1", in: "other")
+        let host = try await hub.host("h1", in: "other")
         #expect(host.isApproved && host.labels == ["site": "a"] && host.address == "10.0.0.1")
         #expect(host.status["inventory"] == nil, "anyone with the token could store anything in it")
         #expect(host.state == .ready && host.certificateExpiry != nil)
-        let tokens = try await centre.client.list(RegistrationToken.self)
+        let tokens = try await hub.client.list(RegistrationToken.self)
         #expect(tokens.map(\.uses) == [1])
     }
 
     @Test("Hosts register in the project of their token, even if another project has a copy of it")
     func copiedToken() async throws {
-        let text = try await centre.token(in: "other")
-        let original = try #require(try await centre.client.list(RegistrationToken.self).first)
-        centre.clock.pass(.seconds(1))
+        let text = try await hub.token(in: "other")
+        let original = try #require(try await hub.client.list(RegistrationToken.self).first)
+        hub.clock.pass(.seconds(1))
         var copy = RegistrationToken(namespace: "default", name: original.name)
         copy.spec = original.spec
-        _ = try await centre.client.create(copy, by: "test")
-        let certificate = try await centre.register("h1", key, token: text).certificate()
+        _ = try await hub.client.create(copy, by: "test")
+        let certificate = try await hub.register("h1", key, token: text).certificate()
         #expect(certificate.subject.commonName == "corbel:host:other:h1")
     }
 
     @Test("A token that is wrong, expired, revoked or used up is refused, with the reason if its holder may know it")
     func refusedTokens() async throws {
-        let good = try await centre.token()
+        let good = try await hub.token()
         let flipped = String(good.dropLast()) + (good.hasSuffix("a") ? "b" : "a")
-        let expired = try await centre.token(in: "default", ["expires": .string(centre.clock.now.rfc3339)])
-        let revoked = try await centre.token(in: "default", ["revoked": true])
-        let single = try await centre.token(in: "default", ["maxUses": 1])
-        #expect(try await centre.register("first", PrivateKey(), token: single).status == 201)
+        let expired = try await hub.token(in: "default", ["expires": .string(hub.clock.now.rfc3339)])
+        let revoked = try await hub.token(in: "default", ["revoked": true])
+        let single = try await hub.token(in: "default", ["maxUses": 1])
+        #expect(try await hub.register("first", PrivateKey(), token: single).status == 201)
         let cases = [
             ("abcdef.0123456789abcdef", "is unknown"), ("nonsense", "is unknown"), (flipped, "is unknown"),
             (expired, "expired"), (revoked, "revoked"), (single, "may register only 1"),
         ]
         for (token, part) in cases {
-            let answer = try await centre.register("h1", key, token: token)
+            let answer = try await hub.register("h1", key, token: token)
             #expect(answer.status == 401, "\(part)")
             #expect(answer.message.contains(part), "\(answer.message)")
             // Whoever stands at the machine can at least ask for this.
             let namesRemedy = answer.message.contains("for an EdgeHost with this host's name in the namespace default")
             #expect(namesRemedy == (part != "is unknown"), "\(answer.message)")
         }
-        #expect(try await centre.client.list(EdgeHost.self).map(\.name) == ["first"])
+        #expect(try await hub.client.list(EdgeHost.self).map(\.name) == ["first"])
     }
 
     @Test("Repeating a registration with the same key does not use up the token; another key is a conflict")
     func again() async throws {
-        let token = try await centre.token(in: "default", ["maxUses": 1])
-        let first = try await centre.register("h1", key, token: token)
-        let again = try await centre.register("h1", key, token: token)
+        let token = try await hub.token(in: "default", ["maxUses": 1])
+        let first = try await hub.register("h1", key, token: token)
+        let again = try await hub.register("h1", key, token: token)
         #expect([first.status, again.status] == [201, 201])
         #expect(try first.certificate().subject == again.certificate().subject)
-        let other = try await centre.register("h1", PrivateKey(), token: token)
+        let other = try await hub.register("h1", PrivateKey(), token: token)
         #expect(other.status == 409)
         #expect(other.message.contains("another key") && other.message.contains("delete the EdgeHost"))
-        try await centre.change("h1") { $0.consumerCluster = "shop" }
-        let claimed = try await centre.register("h1", PrivateKey(), token: token)
+        try await hub.change("h1") { $0.consumerCluster = "shop" }
+        let claimed = try await hub.register("h1", PrivateKey(), token: token)
         #expect(claimed.message.contains("a new name") && claimed.message.contains("pool of the EdgeCluster shop"))
-        #expect(try await centre.client.list(RegistrationToken.self).map(\.uses) == [1])
+        #expect(try await hub.client.list(RegistrationToken.self).map(\.uses) == [1])
     }
 
     @Test("An EdgeHost names the token that its host registered with, whether or not it existed before")
     func namesToken() async throws {
-        let token = try await centre.token()
-        _ = try await centre.client.create(EdgeHost(namespace: "default", name: "h1"), by: "test")
+        let token = try await hub.token()
+        _ = try await hub.client.create(EdgeHost(namespace: "default", name: "h1"), by: "test")
         for name in ["h1", "h2"] {
-            #expect(try await centre.register(name, PrivateKey(), token: token).status == 201)
-            #expect(try await centre.host(name).registrationToken == String(token.prefix { $0 != "." }))
+            #expect(try await hub.register(name, PrivateKey(), token: token).status == 201)
+            #expect(try await hub.host(name).registrationToken == String(token.prefix { $0 != "." }))
         }
     }
 
     @Test("A token whose uses a user has set to the greatest number still registers hosts")
     func greatestUses() async throws {
-        let text = try await centre.token()
+        let text = try await hub.token()
         let key = RegistrationToken.key(namespace: "default", name: String(text.prefix { $0 != "." }))
-        _ = try await centre.client.patch(
+        _ = try await hub.client.patch(
             key, .merge, ["status": ["uses": .integer(.max)]], subresource: .status, WriteOptions(fieldManager: "test"))
-        #expect(try await centre.register("h1", self.key, token: text).status == 201)
+        #expect(try await hub.register("h1", self.key, token: text).status == 201)
     }
 
     @Test("Concurrent registrations never exceed the limit of a token")
     func concurrentUses() async throws {
-        let token = try await centre.token(in: "default", ["maxUses": 3])
+        let token = try await hub.token(in: "default", ["maxUses": 3])
         let statuses = try await withThrowingTaskGroup(of: Int.self) { group in
             for index in 0..<12 {
-                group.addTask { try await centre.register("h-\(index)", PrivateKey(), token: token).status }
+                group.addTask { try await hub.register("h-\(index)", PrivateKey(), token: token).status }
             }
             return try await group.reduce(into: []) { $0.append($1) }
         }
         #expect(statuses.filter { $0 == 201 }.count == 3)
-        #expect(try await centre.client.list(EdgeHost.self).count == 3)
+        #expect(try await hub.client.list(EdgeHost.self).count == 3)
     }
 
     @Test("However many hosts register at the same time, none has to try again because of another")
     func simultaneousUses() async throws {
         let uses = TokenUses()
-        let counted = try observedCentre(by: uses)
-        let token = try await centre.token()
+        let counted = try observedHub(by: uses)
+        let token = try await hub.token()
         try await withThrowingTaskGroup(of: Void.self) { group in
             for index in 0..<40 {
                 group.addTask {
@@ -159,13 +159,13 @@ struct RegistrationTests {
             try await group.waitForAll()
         }
         #expect(uses.count == 40)
-        #expect(try await centre.client.list(RegistrationToken.self).map(\.uses) == [40])
+        #expect(try await hub.client.list(RegistrationToken.self).map(\.uses) == [40])
     }
 
     @Test("However many clients present unknown tokens, only a few of them cause reads at a time")
     func unknownTokens() async throws {
         let reads = ConcurrentRequests("get", waitingFor: 5)
-        let observed = try observedCentre(by: reads)
+        let observed = try observedHub(by: reads)
         try await withThrowingTaskGroup(of: Void.self) { group in
             for index in 0..<40 {
                 group.addTask {
@@ -180,61 +180,61 @@ struct RegistrationTests {
 
     @Test("A host whose approval was withdrawn stays unapproved, whatever token it presents")
     func disapproved() async throws {
-        let token = try await centre.token()
-        _ = try await centre.register("h1", key, token: token)
-        try await centre.change("h1") { $0.isApproved = false }
-        #expect(try await centre.register("h1", key, token: token).status == 202)
-        #expect(try await centre.host("h1").isApproved == false)
+        let token = try await hub.token()
+        _ = try await hub.register("h1", key, token: token)
+        try await hub.change("h1") { $0.isApproved = false }
+        #expect(try await hub.register("h1", key, token: token).status == 202)
+        #expect(try await hub.host("h1").isApproved == false)
     }
 
     @Test("A token that does not approve leaves the approval to a user")
     func tokenWithoutApproval() async throws {
-        let token = try await centre.token(in: "default", ["approves": false])
-        #expect(try await centre.register("h1", key, token: token).status == 202)
-        #expect(try await centre.host("h1").state == .unapproved)
+        let token = try await hub.token(in: "default", ["approves": false])
+        #expect(try await hub.register("h1", key, token: token).status == 202)
+        #expect(try await hub.host("h1").state == .unapproved)
     }
 
     @Test(
         "A host that waits for approval gets its certificate even if its token is no longer valid",
         arguments: [["revoked": true], ["expires": "2000-01-01T00:00:00Z"]] as [JSONValue])
     func invalidToken(change: JSONValue) async throws {
-        let text = try await centre.token(in: "other", ["approves": false])
-        #expect(try await centre.register("h1", key, token: text).status == 202)
-        _ = try await centre.client.create(EdgeHost(namespace: "other", name: "announced"), by: "test")
-        _ = try await centre.client.patch(
+        let text = try await hub.token(in: "other", ["approves": false])
+        #expect(try await hub.register("h1", key, token: text).status == 202)
+        _ = try await hub.client.create(EdgeHost(namespace: "other", name: "announced"), by: "test")
+        _ = try await hub.client.patch(
             RegistrationToken.key(namespace: "other", name: String(text.prefix { $0 != "." })), .merge,
             ["spec": change], subresource: nil, WriteOptions(fieldManager: "test"))
-        #expect(try await centre.register("h1", key, token: text).status == 202)
-        #expect(try await centre.register("announced", PrivateKey(), token: text).status == 202)
-        #expect(try await centre.register("stranger", PrivateKey(), token: text).status == 401)
-        #expect(try await centre.register("h1", PrivateKey(), token: text).status == 409)
-        try await centre.change("h1", in: "other") { $0.isApproved = true }
-        #expect(try await centre.register("h1", key, token: text).status == 201)
+        #expect(try await hub.register("h1", key, token: text).status == 202)
+        #expect(try await hub.register("announced", PrivateKey(), token: text).status == 202)
+        #expect(try await hub.register("stranger", PrivateKey(), token: text).status == 401)
+        #expect(try await hub.register("h1", PrivateKey(), token: text).status == 409)
+        try await hub.change("h1", in: "other") { $0.isApproved = true }
+        #expect(try await hub.register("h1", key, token: text).status == 201)
     }
 
     @Test("A host that waits for approval gets its certificate even if its token was deleted, for its key alone")
     func deletedToken() async throws {
-        let text = try await centre.token(in: "other", ["approves": false])
-        #expect(try await centre.register("h1", key, token: text).status == 202)
-        try await centre.client.delete(
+        let text = try await hub.token(in: "other", ["approves": false])
+        #expect(try await hub.register("h1", key, token: text).status == 202)
+        try await hub.client.delete(
             RegistrationToken.key(namespace: "other", name: String(text.prefix { $0 != "." })), .init())
-        #expect(try await centre.register("h1", key, token: text).status == 202)
-        #expect(try await centre.register("h1", PrivateKey(), token: text).status == 401)
-        #expect(try await centre.register("h2", key, token: text).status == 401)
-        try await centre.change("h1", in: "other") { $0.isApproved = true }
-        let certificate = try await centre.register("h1", key, token: text).certificate()
+        #expect(try await hub.register("h1", key, token: text).status == 202)
+        #expect(try await hub.register("h1", PrivateKey(), token: text).status == 401)
+        #expect(try await hub.register("h2", key, token: text).status == 401)
+        try await hub.change("h1", in: "other") { $0.isApproved = true }
+        let certificate = try await hub.register("h1", key, token: text).certificate()
         #expect(certificate.subject.commonName == "corbel:host:other:h1")
-        try await centre.change("h1", in: "other") { $0.json["spec", "revoked"] = true }
-        #expect(try await centre.register("h1", key, token: text).status == 403)
+        try await hub.change("h1", in: "other") { $0.json["spec", "revoked"] = true }
+        #expect(try await hub.register("h1", key, token: text).status == 403)
     }
 
     @Test("A host that has lost its certificate gets another one for its key, in the namespace of its former token")
     func lostCertificate() async throws {
-        #expect(try await centre.register("h1", key, token: try await centre.token(in: "other")).status == 201)
+        #expect(try await hub.register("h1", key, token: try await hub.token(in: "other")).status == 201)
         // Its configuration names no namespace, so it asks in `default`, where another host may have its name.
-        let first = try await centre.register("h1", key, token: nil)
-        #expect(try await centre.register("h1", PrivateKey(), token: try await centre.token()).status == 201)
-        let second = try await centre.register("h1", key, token: nil)
+        let first = try await hub.register("h1", key, token: nil)
+        #expect(try await hub.register("h1", PrivateKey(), token: try await hub.token()).status == 201)
+        let second = try await hub.register("h1", key, token: nil)
         for answer in [first, second] {
             #expect(try answer.certificate().subject.commonName == "corbel:host:other:h1")
         }
@@ -242,148 +242,148 @@ struct RegistrationTests {
 
     @Test("An invalid token cannot claim an EdgeHost that was approved before its key was known")
     func invalidTokenWithoutKey() async throws {
-        let text = try await centre.token(in: "default", ["revoked": true])
+        let text = try await hub.token(in: "default", ["revoked": true])
         var host = EdgeHost(namespace: "default", name: "h1")
         host.isApproved = true
-        _ = try await centre.client.create(host, by: "test")
-        let answer = try await centre.register("h1", key, token: text)
+        _ = try await hub.client.create(host, by: "test")
+        let answer = try await hub.register("h1", key, token: text)
         #expect(answer.status == 401)
         #expect(answer.message.contains("set spec.signingRequestDigest to \(try key.publicKeyDigest)"))
     }
 
     @Test("Registration without a token: an EdgeHost in advance, a key to compare, approval, then a certificate")
     func manualApproval() async throws {
-        let unannounced = try await centre.register("h1", key, token: nil)
+        let unannounced = try await hub.register("h1", key, token: nil)
         #expect(unannounced.status == 401)
         #expect(unannounced.message.contains("default/h1"))
-        _ = try await centre.client.create(EdgeHost(namespace: "default", name: "h1"), by: "test")
-        let waiting = try await centre.register("h1", key, token: nil)
+        _ = try await hub.client.create(EdgeHost(namespace: "default", name: "h1"), by: "test")
+        let waiting = try await hub.register("h1", key, token: nil)
         #expect(waiting.status == 202)
         #expect(waiting.json["publicKeyDigest"] == .string(try key.publicKeyDigest))
-        #expect(try await centre.register("h1", PrivateKey(), token: nil).status == 409)
-        try await centre.change("h1") { $0.isApproved = true }
-        #expect(try await centre.register("h1", key, token: nil).status == 201)
+        #expect(try await hub.register("h1", PrivateKey(), token: nil).status == 409)
+        try await hub.change("h1") { $0.isApproved = true }
+        #expect(try await hub.register("h1", key, token: nil).status == 201)
     }
 
     @Test("An EdgeHost that was approved before its key was known cannot be claimed without a token")
     func approvedWithoutKey() async throws {
         var host = EdgeHost(namespace: "default", name: "h1")
         host.isApproved = true
-        _ = try await centre.client.create(host, by: "test")
-        let answer = try await centre.register("h1", key, token: nil)
+        _ = try await hub.client.create(host, by: "test")
+        let answer = try await hub.register("h1", key, token: nil)
         #expect(answer.status == 401)
         #expect(answer.message.contains("spec.signingRequestDigest"))
-        try await centre.change("h1") { $0.json["spec", "signingRequestDigest"] = .string(try key.publicKeyDigest) }
-        #expect(try await centre.register("h1", PrivateKey(), token: nil).status == 409)
-        #expect(try await centre.register("h1", key, token: nil).status == 201)
+        try await hub.change("h1") { $0.json["spec", "signingRequestDigest"] = .string(try key.publicKeyDigest) }
+        #expect(try await hub.register("h1", PrivateKey(), token: nil).status == 409)
+        #expect(try await hub.register("h1", key, token: nil).status == 201)
     }
 
     @Test("Only the approved key gets a certificate, whoever registered first; after a renewal, only the new key")
     func approvedKey() async throws {
         let stranger = PrivateKey()
-        _ = try await centre.client.create(EdgeHost(namespace: "default", name: "h1"), by: "test")
-        #expect(try await centre.register("h1", stranger, token: nil).status == 202)
-        try await centre.change("h1") {
+        _ = try await hub.client.create(EdgeHost(namespace: "default", name: "h1"), by: "test")
+        #expect(try await hub.register("h1", stranger, token: nil).status == 202)
+        try await hub.change("h1") {
             $0.isApproved = true
             $0.json["spec", "signingRequestDigest"] = .string(try key.publicKeyDigest)
         }
-        #expect(try await centre.register("h1", stranger, token: nil).status == 409)
-        let user = try await centre.register("h1", key, token: nil).user()
+        #expect(try await hub.register("h1", stranger, token: nil).status == 409)
+        let user = try await hub.register("h1", key, token: nil).user()
         let newKey = PrivateKey()
-        let body: JSONValue = ["signingRequest": .string(try centre.request(newKey))]
-        #expect(await centre.post("renew", body, as: user).status == 201)
-        #expect(try await centre.register("h1", newKey, token: nil).status == 201)
-        #expect(try await centre.register("h1", key, token: nil).status == 409)
+        let body: JSONValue = ["signingRequest": .string(try hub.request(newKey))]
+        #expect(await hub.post("renew", body, as: user).status == 201)
+        #expect(try await hub.register("h1", newKey, token: nil).status == 201)
+        #expect(try await hub.register("h1", key, token: nil).status == 409)
     }
 
     @Test("A host learns the key that signs revisions when it registers and with each renewal")
     func revisionKey() async throws {
-        let first = try await centre.register("h1", key, token: try await centre.token())
-        let body: JSONValue = ["signingRequest": .string(try centre.request(key))]
-        let second = await centre.post("renew", body, as: try first.user())
+        let first = try await hub.register("h1", key, token: try await hub.token())
+        let body: JSONValue = ["signingRequest": .string(try hub.request(key))]
+        let second = await hub.post("renew", body, as: try first.user())
         for answer in [first, second] {
             let text = try #require(answer.json["revisionKey"]?.stringValue)
-            #expect(try SignatureVerifier(pem: PEM(text: text)) == centre.signer.verifier)
+            #expect(try SignatureVerifier(pem: PEM(text: text)) == hub.signer.verifier)
         }
     }
 
     @Test("The EdgeHost records when the certificate of its host expires")
     func certificateExpiry() async throws {
-        func end() async throws -> Timestamp? { try await centre.host("h1").certificateExpiry }
-        _ = try await centre.client.create(EdgeHost(namespace: "default", name: "h1"), by: "test")
-        _ = try await centre.register("h1", key, token: nil)
+        func end() async throws -> Timestamp? { try await hub.host("h1").certificateExpiry }
+        _ = try await hub.client.create(EdgeHost(namespace: "default", name: "h1"), by: "test")
+        _ = try await hub.register("h1", key, token: nil)
         #expect(try await end() == nil)
-        try await centre.change("h1") { $0.isApproved = true }
-        let first = try await centre.register("h1", key, token: nil)
+        try await hub.change("h1") { $0.isApproved = true }
+        let first = try await hub.register("h1", key, token: nil)
         #expect(try await end() == first.certificate().validity.notAfter)
-        centre.clock.jump(by: .seconds(86_400))
-        let body: JSONValue = ["signingRequest": .string(try centre.request(key))]
-        let second = await centre.post("renew", body, as: try first.user())
+        hub.clock.jump(by: .seconds(86_400))
+        let body: JSONValue = ["signingRequest": .string(try hub.request(key))]
+        let second = await hub.post("renew", body, as: try first.user())
         #expect(try await end() == second.certificate().validity.notAfter)
         #expect(try second.certificate().validity.notAfter > first.certificate().validity.notAfter)
     }
 
     @Test("A certificate is renewed with the old one, also for a new key, and again if the response was lost")
     func renewal() async throws {
-        let first = try await centre.register("h1", key, token: try await centre.token())
+        let first = try await hub.register("h1", key, token: try await hub.token())
         let user = try first.user()
         let newKey = PrivateKey()
         for _ in 0..<2 {
-            let answer = await centre.post("renew", ["signingRequest": .string(try centre.request(newKey))], as: user)
+            let answer = await hub.post("renew", ["signingRequest": .string(try hub.request(newKey))], as: user)
             #expect(answer.status == 201)
             #expect(try answer.certificate().publicKeyDigest == newKey.publicKeyDigest)
             #expect(try answer.user() == user)
         }
-        #expect(await centre.post("renew", ["signingRequest": .string(try centre.request(newKey))]).status == 401)
+        #expect(await hub.post("renew", ["signingRequest": .string(try hub.request(newKey))]).status == 401)
     }
 
     @Test("A revoked host is refused", arguments: ["hosts", "renew", "heartbeat"])
     func revoked(path: String) async throws {
-        let token = try await centre.token()
-        let user = try await centre.register("h1", key, token: token).user()
-        try await centre.change("h1") { $0.json["spec", "revoked"] = true }
+        let token = try await hub.token()
+        let user = try await hub.register("h1", key, token: token).user()
+        try await hub.change("h1") { $0.json["spec", "revoked"] = true }
         let body: JSONValue = [
-            "name": "h1", "token": .string(token), "signingRequest": .string(try centre.request(key)),
+            "name": "h1", "token": .string(token), "signingRequest": .string(try hub.request(key)),
         ]
-        #expect(await centre.post(path, body, as: user).status == 403)
+        #expect(await hub.post(path, body, as: user).status == 403)
     }
 
     @Test("The certificate of a deleted host is not valid for another host of the same name")
     func namesake() async throws {
-        let old = try await centre.register("h1", key, token: try await centre.token()).user()
-        #expect(await centre.post("heartbeat", [:], as: old).status == 200)
-        try await centre.client.delete(EdgeHost.key(namespace: "default", name: "h1"), .init())
-        let new = try await centre.register("h1", PrivateKey(), token: try await centre.token()).user()
-        #expect(await centre.post("heartbeat", [:], as: old).status == 401)
-        #expect(await centre.post("heartbeat", [:], as: new).status == 200)
-        let asOld = centre.server.client(as: old)
+        let old = try await hub.register("h1", key, token: try await hub.token()).user()
+        #expect(await hub.post("heartbeat", [:], as: old).status == 200)
+        try await hub.client.delete(EdgeHost.key(namespace: "default", name: "h1"), .init())
+        let new = try await hub.register("h1", PrivateKey(), token: try await hub.token()).user()
+        #expect(await hub.post("heartbeat", [:], as: old).status == 401)
+        #expect(await hub.post("heartbeat", [:], as: new).status == 200)
+        let asOld = hub.server.client(as: old)
         await #expect(throws: StatusError.self) { try await asOld.get(EdgeHost.key(namespace: "default", name: "h1")) }
     }
 
     @Test("A host whose EdgeHost was deleted can register with its own certificate, and awaits approval again")
     func forgotten() async throws {
-        let first = try await centre.register("h1", key, token: try await centre.token())
+        let first = try await hub.register("h1", key, token: try await hub.token())
         let certificate = try #require(first.json["certificate"])
-        try await centre.client.delete(EdgeHost.key(namespace: "default", name: "h1"), .init())
-        #expect(await centre.post("heartbeat", [:], as: try first.user()).status == 401)
+        try await hub.client.delete(EdgeHost.key(namespace: "default", name: "h1"), .init())
+        #expect(await hub.post("heartbeat", [:], as: try first.user()).status == 401)
         let shown: JSONValue = ["certificate": certificate]
-        #expect(try await centre.register("h1", PrivateKey(), token: nil, shown).status == 401)
-        #expect(try await centre.register("h2", key, token: nil, shown).status == 401)
+        #expect(try await hub.register("h1", PrivateKey(), token: nil, shown).status == 401)
+        #expect(try await hub.register("h2", key, token: nil, shown).status == 401)
         #expect(
-            try await centre.register("h1", key, token: nil, ["certificate": certificate, "namespace": "other"]).status
+            try await hub.register("h1", key, token: nil, ["certificate": certificate, "namespace": "other"]).status
                 == 401)
-        #expect(try await centre.register("h1", key, token: nil).status == 401)
-        #expect(try await centre.client.list(EdgeHost.self).isEmpty)
-        #expect(try await centre.register("h1", key, token: nil, shown).status == 202)
-        var host = try await centre.host("h1")
+        #expect(try await hub.register("h1", key, token: nil).status == 401)
+        #expect(try await hub.client.list(EdgeHost.self).isEmpty)
+        #expect(try await hub.register("h1", key, token: nil, shown).status == 202)
+        var host = try await hub.host("h1")
         #expect(host.state == .unapproved)
         #expect(host.json["status", "publicKeyDigest"] == .string(try key.publicKeyDigest))
         host.isApproved = true
-        _ = try await centre.client.update(host, by: "test")
-        #expect(try await centre.register("h1", key, token: nil).status == 201)
-        centre.clock.jump(by: .seconds(40 * 86_400))
-        try await centre.client.delete(host.key, .init())
-        #expect(try await centre.register("h1", key, token: nil, shown).status == 401, "the certificate has expired")
+        _ = try await hub.client.update(host, by: "test")
+        #expect(try await hub.register("h1", key, token: nil).status == 201)
+        hub.clock.jump(by: .seconds(40 * 86_400))
+        try await hub.client.delete(host.key, .init())
+        #expect(try await hub.register("h1", key, token: nil, shown).status == 401, "the certificate has expired")
     }
 
     @Test(
@@ -397,9 +397,9 @@ struct RegistrationTests {
             (#"{"name":"h1","namespace":"a/b","signingRequest":"REQUEST"}"#, 401, ""),
         ])
     func malformed(body: String, status: Int, part: String) async throws {
-        let request = JSONValue.string(try centre.request(key)).encodedText
+        let request = JSONValue.string(try hub.request(key)).encodedText
         let text = body.replacing("\"REQUEST\"", with: request)
-        let answer = await centre.post("hosts", bytes: Array(text.utf8))
+        let answer = await hub.post("hosts", bytes: Array(text.utf8))
         #expect(answer.status == status, "\(answer.json)")
         #expect(answer.message.contains(part), "\(answer.message)")
     }
@@ -407,8 +407,8 @@ struct RegistrationTests {
     @Test("Bodies that are too long, other methods and other paths are refused")
     func limits() async throws {
         let long = Array(repeating: UInt8(ascii: " "), count: (64 << 10) + 1)
-        #expect(await centre.post("hosts", bytes: long).status == 413)
-        #expect(await centre.post("hosts", bytes: [], method: "GET").status == 405)
-        #expect(await centre.post("elsewhere", [:]).status == 404)
+        #expect(await hub.post("hosts", bytes: long).status == 413)
+        #expect(await hub.post("hosts", bytes: [], method: "GET").status == 405)
+        #expect(await hub.post("elsewhere", [:]).status == 404)
     }
 }

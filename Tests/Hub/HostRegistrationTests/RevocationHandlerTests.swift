@@ -12,8 +12,8 @@ struct RevocationHandlerTests {
 
     @Test("A revoked host is refused on every path, and everyone else is let through")
     func revoked() async throws {
-        let centre = try await Centre()
-        let handler = RevocationHandler(Everything(), client: centre.client)
+        let hub = try await Hub()
+        let handler = RevocationHandler(Everything(), client: hub.client)
         func status(_ path: String, _ user: UserInfo) async -> Int {
             guard case .document(let answer) = await handler.handle(APIRequest(method: "GET", path: path, user: user))
             else {
@@ -21,15 +21,15 @@ struct RevocationHandlerTests {
             }
             return answer.status
         }
-        let (stolen, other) = (try await centre.approvedHost("h1"), try await centre.approvedHost("h2"))
+        let (stolen, other) = (try await hub.approvedHost("h1"), try await hub.approvedHost("h2"))
         let paths = ["/images/v1/sha256:0", "/registration/v1alpha1/nowhere", "/api", "/livez"]
         for path in paths { #expect(await status(path, stolen) == 200) }
-        try await centre.change("h1") { $0.json["spec", "revoked"] = true }
+        try await hub.change("h1") { $0.json["spec", "revoked"] = true }
         for path in paths {
             #expect(await status(path, stolen) == 403)
             #expect(await status(path, other) == 200)
             #expect(await status(path, .anonymous) == 200)
-            // A host that a restored centre does not know has to be able to register again.
+            // A host that a restored hub does not know has to be able to register again.
             let forgotten = HostIdentity(namespace: "default", name: "h3").user(uid: "u")
             #expect(await status(path, forgotten) == 200)
         }

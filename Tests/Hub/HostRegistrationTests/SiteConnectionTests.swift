@@ -2,7 +2,7 @@ import APIServer
 import CorbelAPI
 import Effects
 import ResourceClient
-import ScriptedEffects
+import TestSupport
 import Synchronization
 import Testing
 
@@ -13,27 +13,27 @@ import Testing
 struct SiteConnectionTests {
     private static let site = EdgeCluster.key(namespace: "default", name: "site")
 
-    let centre: Centre
+    let hub: Hub
     let handler: SiteConnectionHandler
     let host: UserInfo
     private let users = Users()
     let ada = UserInfo(name: "ada", groups: [UserInfo.authenticatedGroup])
 
     init() async throws {
-        centre = try await Centre()
-        host = try await centre.approvedHost("cp1", cluster: "site")
+        hub = try await Hub()
+        host = try await hub.approvedHost("cp1", cluster: "site")
         handler = SiteConnectionHandler(
-            centre.connections, client: centre.client, authorizer: UnionAuthorizer([centre.authorizer, users]),
-            time: centre.clock)
+            hub.connections, client: hub.client, authorizer: UnionAuthorizer([hub.authorizer, users]),
+            time: hub.clock)
         for (name, member) in [("site", "cp1"), ("other", "cp2")] {
             var cluster = EdgeCluster(namespace: "default", name: name)
             cluster.spec = [
                 "profiles": [["name": "p", "version": "1.0.0"]],
                 "pools": [["name": "cp", "role": "control-plane", "hosts": [.string(member)]]],
             ]
-            var created = try await centre.client.create(cluster, by: "test")
+            var created = try await hub.client.create(cluster, by: "test")
             created.controlPlaneMembers = [member]
-            _ = try await centre.client.updateStatus(created, by: "test")
+            _ = try await hub.client.updateStatus(created, by: "test")
         }
     }
 
@@ -72,22 +72,22 @@ struct SiteConnectionTests {
 
     /// Returns once the host holds a connection ready.
     private func waitForOffer() async throws {
-        let sender = SiteConnections.Sender(user: host, id: Self.id("host"))
-        try await until { centre.connections.route(of: sender) != nil }
+        let caller = SiteConnections.Caller(user: host, id: Self.id("host"))
+        try await until { hub.connections.route(of: caller) != nil }
     }
 
-    private func heartbeat() async -> JSONValue? { await centre.post("heartbeat", [:], as: host).json["requests"] }
+    private func heartbeat() async -> JSONValue? { await hub.post("heartbeat", [:], as: host).json["requests"] }
 
     @Test("A host learns that a user waits, and each of them receives what the other one sends before it ends")
     func relays() async throws {
         #expect(await heartbeat() == nil)
         async let user = open("user", as: ada)
-        await centre.clock.waitForSleeper()
+        await hub.clock.waitForSleeper()
         #expect(await heartbeat() == ["connect": ["cluster": "site"]])
         let client = Client()
         async let served = open("host", as: host, client)
         try await waitForOffer()
-        centre.clock.pass(.milliseconds(100))
+        hub.clock.pass(.milliseconds(100))
         try await until { await send("question", "user", as: ada) == 200 }
         #expect(await send("ans", "host", as: host) == 200)
         #expect(await send("wer", "host", as: host) == 200)
@@ -99,9 +99,9 @@ struct SiteConnectionTests {
 
     @Test("Only users with access to a site connect to it, and only its control-plane hosts serve them")
     func access() async throws {
-        try centre.connections.want(Self.site, by: "ada")
-        let worker = try await centre.approvedHost("w1", cluster: "site")
-        let stranger = try await centre.approvedHost("cp2", cluster: "other")
+        try hub.connections.want(Self.site, by: "ada")
+        let worker = try await hub.approvedHost("w1", cluster: "site")
+        let stranger = try await hub.approvedHost("cp2", cluster: "other")
         for other in [worker, stranger] {
             #expect(try await open("host", as: other).hasPrefix("403 "))
         }
@@ -111,7 +111,7 @@ struct SiteConnectionTests {
 
     @Test("Nobody else can send bytes over a connection, and it ends when its user loses access")
     func withdrawnAccess() async throws {
-        try centre.connections.want(Self.site, by: "ada")
+        try hub.connections.want(Self.site, by: "ada")
         async let served = open("host", as: host)
         try await waitForOffer()
         async let user = open("user", as: ada)
@@ -125,7 +125,7 @@ struct SiteConnectionTests {
 
     @Test("A connection outlasts the token with which its user has opened it")
     func renewedToken() async throws {
-        try centre.connections.want(Self.site, by: "ada")
+        try hub.connections.want(Self.site, by: "ada")
         async let served = open("host", as: host)
         try await waitForOffer()
         async let user = open("user", as: ada)
@@ -143,14 +143,14 @@ struct SiteConnectionTests {
         "A host that is revoked receives nothing more, and neither does a user who loses access",
         arguments: [true, false])
     func withdrawnReception(isHost: Bool) async throws {
-        try centre.connections.want(Self.site, by: "ada")
+        try hub.connections.want(Self.site, by: "ada")
         async let served = open("host", as: host)
         try await waitForOffer()
         async let user = open("user", as: ada)
         // The second piece is accepted once the user has received the first.
         for piece in ["1", "2"] { #expect(await send(piece, "host", as: host) == 200) }
         if isHost {
-            try await centre.change("cp1") { $0.json["spec", "revoked"] = true }
+            try await hub.change("cp1") { $0.json["spec", "revoked"] = true }
             #expect(await send("secret", "user", as: ada) == 200)
         } else {
             users.clusters.withLock { $0 = [] }
@@ -162,46 +162,46 @@ struct SiteConnectionTests {
 
     @Test("A host that has been revoked gets no users")
     func revokedHost() async throws {
-        try centre.connections.want(Self.site, by: "ada")
+        try hub.connections.want(Self.site, by: "ada")
         async let served = open("host", as: host)
         try await waitForOffer()
-        try await centre.change("cp1") { $0.json["spec", "revoked"] = true }
+        try await hub.change("cp1") { $0.json["spec", "revoked"] = true }
         async let user = open("user", as: ada)
         #expect(try await served == "")
-        await centre.clock.advance(by: .seconds(60), withSleepers: 1)
+        await hub.clock.advance(by: .seconds(60), withSleepers: 1)
         #expect(try await user.hasPrefix("504 no connection to the site of site was free within 60 s"))
     }
 
     @Test("A user learns at once that a site is offline")
     func offline() async throws {
-        var silent = try await centre.host("cp1")
-        silent.set(Condition("Reachable", .isFalse, reason: "Test"), now: centre.clock.now)
-        _ = try await centre.client.updateStatus(silent, by: "test")
-        let message = "503 the site of site is offline: cp1 has not been heard from since \(centre.clock.now)"
+        var silent = try await hub.host("cp1")
+        silent.set(Condition("Reachable", .isFalse, reason: "Test"), now: hub.clock.now)
+        _ = try await hub.client.updateStatus(silent, by: "test")
+        let message = "503 the site of site is offline: cp1 has not been heard from since \(hub.clock.now)"
         #expect(try await open("user", as: ada) == message)
     }
 
     @Test("Hosts hold connections ready for ten minutes after a user has wanted one")
     func interest() async throws {
-        try centre.connections.want(Self.site, by: "ada")
+        try hub.connections.want(Self.site, by: "ada")
         async let served = open("host", as: host)
         try await waitForOffer()
-        centre.clock.pass(.seconds(599))
+        hub.clock.pass(.seconds(599))
         #expect(await heartbeat() != nil)
-        centre.clock.pass(.seconds(1))
+        hub.clock.pass(.seconds(1))
         #expect(await heartbeat() == nil)
         #expect(try await served == "")
     }
 
     @Test("One user cannot take up all connections to a site")
     func fairShare() throws {
-        let connections = centre.connections
+        let connections = hub.connections
         func offer(_ id: String) -> SiteConnections.End? {
-            connections.offer(to: Self.site, by: SiteConnections.Sender(user: host, id: id))
+            connections.offer(to: Self.site, by: SiteConnections.Caller(user: host, id: id))
         }
         func take(_ name: String) -> SiteConnections.End? {
             let user = UserInfo(name: name, groups: [UserInfo.authenticatedGroup])
-            return connections.take(to: Self.site, by: SiteConnections.Sender(user: user, id: name))
+            return connections.take(to: Self.site, by: SiteConnections.Caller(user: user, id: name))
         }
         try connections.want(Self.site, by: "ada")
         let offers = ["1", "2", "3", "4"].map(offer)
@@ -217,7 +217,7 @@ struct SiteConnectionTests {
     @Test("Users connect to a limited number of sites, until nobody has wanted some of them for ten minutes")
     func siteLimit() throws {
         func want(_ number: Int, _ user: String) throws {
-            try centre.connections.want(EdgeCluster.key(namespace: "default", name: "site-\(number)"), by: user)
+            try hub.connections.want(EdgeCluster.key(namespace: "default", name: "site-\(number)"), by: user)
         }
         let (half, all) = (SiteConnections.userSiteLimit, SiteConnections.siteLimit)
         for number in 0..<half { try want(number, "ada") }
@@ -225,11 +225,11 @@ struct SiteConnectionTests {
         #expect(throws: StatusError.self) { try want(half, "ada") }
         for number in half..<all { try want(number, "bob") }
         #expect(throws: StatusError.self) { try want(all, "eve") }
-        centre.clock.pass(.seconds(600))
+        hub.clock.pass(.seconds(600))
         try want(all, "ada")
     }
 
-    @Test("A pipe holds one piece, which arrives even if the sender has closed the pipe")
+    @Test("A pipe holds one piece, which arrives even if the client has closed the pipe")
     func pipe() async {
         let pipe = BytePipe()
         #expect(await pipe.send([1]))

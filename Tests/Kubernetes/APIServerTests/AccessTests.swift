@@ -3,7 +3,7 @@ import APIServer
 import CorbelAPI
 import Logging
 import ResourceStore
-import ScriptedEffects
+import TestSupport
 import Testing
 
 /// A server whose users have the permissions that roles grant.
@@ -24,7 +24,7 @@ private struct GuardedServer {
         ])
         let api = APIServer(
             .init(
-                registry: .centre, authorizer: authorizer,
+                registry: .hub, authorizer: authorizer,
                 plugins: [RoleAdmission(cache: cache, authorizer: authorizer)], version: "1"),
             store: store, clock: plain.clock, random: CountedRandom())
         server = Server(api: api, of: plain)
@@ -387,7 +387,7 @@ struct ReviewTests {
         let plain = try await Server()
         let api = APIServer(
             .init(
-                registry: .centre, authorizer: MastersAuthorizer(), version: "1",
+                registry: .hub, authorizer: MastersAuthorizer(), version: "1",
                 tokenReviewer: { $0 == "good" ? UserInfo(name: "ada", groups: ["devs"]) : nil }),
             store: plain.store, clock: plain.clock, random: CountedRandom())
         let server = Server(api: api, of: plain)

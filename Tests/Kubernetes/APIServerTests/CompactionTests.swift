@@ -1,6 +1,6 @@
 import APIServer
 import Logging
-import ScriptedEffects
+import TestSupport
 import Testing
 
 @Suite("History compaction", .timeLimit(.minutes(1)))

@@ -2,7 +2,7 @@ import APIServer
 import CorbelAPI
 import Logging
 import ResourceClient
-import ScriptedEffects
+import TestSupport
 import Testing
 
 @Suite("Deletions")

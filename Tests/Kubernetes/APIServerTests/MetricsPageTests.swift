@@ -1,6 +1,6 @@
 import APIServer
 import CorbelAPI
-import ScriptedEffects
+import TestSupport
 import Testing
 
 @Suite("Metrics page")
@@ -9,7 +9,7 @@ struct MetricsPageTests {
     func gauges() async throws {
         let server = try await Server()
         let page = MetricsPage(
-            metrics: RequestMetrics(registry: .centre), store: server.store, authorizer: MastersAuthorizer(),
+            metrics: RequestMetrics(registry: .hub), store: server.store, authorizer: MastersAuthorizer(),
             gauges: {
                 [
                     Gauge("corbel_none", "None.", labels: ["a"], values: []),
@@ -39,10 +39,10 @@ struct MetricsPageTests {
     @Test("Requests for every subresource in discovery are counted by its name")
     func subresources() async throws {
         let server = try await Server()
-        let metrics = RequestMetrics(registry: .centre)
+        let metrics = RequestMetrics(registry: .hub)
         let handler = MetricsHandler(server.api, metrics: metrics, time: server.clock)
         var labels: [String] = []
-        for groupVersion in ResourceRegistry.centre.groupVersions {
+        for groupVersion in ResourceRegistry.hub.groupVersions {
             let root = (groupVersion.group.isEmpty ? "/api/" : "/apis/") + groupVersion.description
             let resources = await server.send("GET", root).json["resources"]?.arrayValue ?? []
             for name in resources.compactMap({ $0["name"]?.stringValue }) {

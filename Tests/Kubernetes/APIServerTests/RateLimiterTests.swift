@@ -1,4 +1,4 @@
-import ScriptedEffects
+import TestSupport
 import Testing
 
 @testable import APIServer

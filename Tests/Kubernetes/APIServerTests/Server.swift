@@ -4,7 +4,7 @@ import CorbelAPI
 import Effects
 import ResourceClient
 import ResourceStore
-import ScriptedEffects
+import TestSupport
 import Testing
 
 /// A server with an in-memory store, and short ways to send requests to it.
@@ -17,7 +17,7 @@ struct Server {
 
     /// Creates a server with the namespace `default`.
     init(
-        registry: ResourceRegistry = .centre, authorizer: any Authorizer = MastersAuthorizer(),
+        registry: ResourceRegistry = .hub, authorizer: any Authorizer = MastersAuthorizer(),
         plugins: [any AdmissionPlugin] = [], store: MemoryStore = MemoryStore()
     ) async throws {
         self.store = store

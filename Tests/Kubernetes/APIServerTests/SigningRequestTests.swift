@@ -1,6 +1,6 @@
 import APIServer
 import CorbelAPI
-import ScriptedEffects
+import TestSupport
 import Testing
 
 @Suite("Certificate signing requests")

@@ -3,7 +3,7 @@ import CorbelAPI
 import Logging
 import ResourceClient
 import ResourceStore
-import ScriptedEffects
+import TestSupport
 import Testing
 
 @Suite("Stored objects stay readable")

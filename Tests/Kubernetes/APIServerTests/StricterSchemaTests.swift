@@ -2,7 +2,7 @@ import APIServer
 import CorbelAPI
 import ResourceClient
 import ResourceStore
-import ScriptedEffects
+import TestSupport
 import Testing
 
 @Suite("Schemas that became stricter")

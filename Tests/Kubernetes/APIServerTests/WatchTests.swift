@@ -2,7 +2,7 @@ import APIServer
 import CorbelAPI
 import ResourceClient
 import ResourceStore
-import ScriptedEffects
+import TestSupport
 import Testing
 
 /// Records the most bytes written at once, and disconnects after a number of lines.
@@ -146,7 +146,7 @@ struct WatchTests {
         let gate = Gate()
         let slow = GatedAuthorizer(gate: gate)
         let other = APIServer(
-            .init(registry: .centre, authorizer: slow, version: "1"), store: server.store, clock: server.clock,
+            .init(registry: .hub, authorizer: slow, version: "1"), store: server.store, clock: server.clock,
             random: CountedRandom())
         let view = server.replacing(api: other)
         let revision = try await server.store.currentRevision()

@@ -2,7 +2,7 @@ import APIMachinery
 import APIServer
 import CorbelAPI
 import ResourceClient
-import ScriptedEffects
+import TestSupport
 import Testing
 
 @Suite("Writes")
@@ -131,7 +131,7 @@ struct WriteTests {
         let plain = try await Server()
         let api = APIServer(
             .init(
-                registry: .centre, authorizer: MastersAuthorizer(), version: "1",
+                registry: .hub, authorizer: MastersAuthorizer(), version: "1",
                 readYAML: { text in
                     guard text == "a map" else { throw StatusError(.badRequest, "line 1") }
                     return configMap("a")

@@ -21,14 +21,14 @@ import Testing
         return (machine, actions)
     }
 
-    private func update(_ version: Int, copy: String) -> Intent {
+    private func update(_ version: Int, copy: String) -> Mutation {
         .update(object("a", version: version, data: ["source": "x", "copy": copy]))
     }
 
     @Test("A key is not reconciled again until the cache contains its own write")
     func waitsForOwnWrite() {
         var (machine, actions) = synced([object("a", version: 5, data: ["source": "x"])])
-        #expect(actions == [.perform(.init(key: workKey, intents: [update(5, copy: "x")]))])
+        #expect(actions == [.perform(.init(key: workKey, mutations: [update(5, copy: "x")]))])
         let stored = object("a", version: 12, data: ["source": "x", "copy": "x"])
         #expect(machine.handle(.performed(workKey, [.done(stored)]), now: second(1), random: 0) == [])
         let stale = object("a", version: 11, data: ["source": "y"])
@@ -44,8 +44,8 @@ import Testing
         #expect(machine.handle(.performed(workKey, [.failed(conflict)]), now: second(0), random: 0) == [])
         let newer = object("a", version: 11, data: ["source": "z"])
         let actions = machine.handle(.watched(ConfigMap.groupKind, .stored(newer)), now: second(0), random: 0)
-        let intent = Intent.update(object("a", version: 11, data: ["source": "z", "copy": "z"]))
-        #expect(actions == [.perform(.init(key: workKey, intents: [intent]))])
+        let intent = Mutation.update(object("a", version: 11, data: ["source": "z", "copy": "z"]))
+        #expect(actions == [.perform(.init(key: workKey, mutations: [intent]))])
     }
 
     @Test("A write that the server rejects as invalid is reported as a wait until it succeeds")
@@ -73,7 +73,7 @@ import Testing
         let error = StatusError(
             .invalid, "Job is invalid: spec.template: " + message,
             causes: [.init(reason: "FieldValueInvalid", message: message, field: "spec.template")])
-        let manifest = Intent.applyManifest(object("a", version: 0), fieldManager: "layers")
+        let manifest = Mutation.applyManifest(object("a", version: 0), fieldManager: "layers")
         let wait = Wait(refusalOf: manifest, because: error)
         #expect(wait?.message == "the API server rejects \(key("a")): spec.template: field is immutable")
         #expect(Wait(refusalOf: manifest, because: StatusError(.conflict, "modified")) == nil)
@@ -88,11 +88,11 @@ import Testing
     @Test("A failed write skips the writes after it unless they are independent of it")
     func endsWork() {
         let (manifest, map) = (
-            Intent.applyManifest(object("a", version: 0), fieldManager: "layers"), object("a", version: 1)
+            Mutation.applyManifest(object("a", version: 0), fieldManager: "layers"), object("a", version: 1)
         )
-        let eviction = Intent.evict(key("a"), uid: "u")
+        let eviction = Mutation.evict(key("a"), uid: "u")
         let (no, later) = (StatusError(.invalid, "no"), StatusError(.tooManyRequests, "not now"))
-        let cases: [([Intent], [Machine.WriteResult], Bool)] = [
+        let cases: [([Mutation], [Machine.WriteResult], Bool)] = [
             ([manifest, .remove(key("b"))], [.failed(no)], true), ([.remove(key("b")), manifest], [.failed(no)], true),
             ([manifest, .update(map)], [.failed(no)], false), ([.update(map), manifest], [.failed(no)], false),
             ([manifest, manifest, .update(map)], [.failed(no), .done(nil)], false),
@@ -100,9 +100,9 @@ import Testing
             ([eviction, .update(map)], [.failed(no)], false), ([manifest], [.done(nil)], false),
             ([eviction, .evict(key("b"), uid: "v")], [.failed(no)], true),
         ]
-        for (intents, results, continues) in cases {
-            let work = Machine.Work(key: workKey, intents: intents)
-            #expect((work.next(after: results) == intents.last) == continues, "\(intents) after \(results)")
+        for (mutations, results, continues) in cases {
+            let work = Machine.Work(key: workKey, mutations: mutations)
+            #expect((work.next(after: results) == mutations.last) == continues, "\(mutations) after \(results)")
         }
     }
 
@@ -124,7 +124,7 @@ import Testing
         let data = wasWritten ? ["source": "x", "copy": "x"] : ["source": "x"]
         let answer = object("a", version: wasWritten ? 11 : 5, data: data)
         let actions = machine.handle(.read(key("a"), answer), now: second(6), random: 0)
-        #expect(actions == (wasWritten ? [] : [.perform(.init(key: workKey, intents: [update(5, copy: "x")]))]))
+        #expect(actions == (wasWritten ? [] : [.perform(.init(key: workKey, mutations: [update(5, copy: "x")]))]))
     }
 
     @Test("A late read of a deleted object ends the rest without bringing the object back")
@@ -213,7 +213,7 @@ import Testing
         let next = Machine.Event.listed(ConfigMap.groupKind, [old], resourceVersion: "4")
         #expect(
             machine.handle(next, now: second(62), random: 0) == [
-                .perform(.init(key: workKey, intents: [update(3, copy: "x")]))
+                .perform(.init(key: workKey, mutations: [update(3, copy: "x")]))
             ])
     }
 
@@ -253,7 +253,7 @@ import Testing
             ])
         let changed = object("a", version: 11, data: ["source": "x"])
         let actions = machine.handle(.watched(ConfigMap.groupKind, .stored(changed)), now: second(0), random: 0)
-        #expect(actions.contains(.perform(.init(key: workKey, intents: [update(11, copy: "x")]))))
+        #expect(actions.contains(.perform(.init(key: workKey, mutations: [update(11, copy: "x")]))))
     }
 
     @Test("Several changes in one batch cause a single reconcile of the latest state")
@@ -263,9 +263,9 @@ import Testing
             Machine.Event.watched(
                 ConfigMap.groupKind, .stored(object("a", version: version, data: ["source": "\(version)"])))
         }
-        let expected = Intent.update(object("a", version: 14, data: ["source": "14", "copy": "14"]))
+        let expected = Mutation.update(object("a", version: 14, data: ["source": "14", "copy": "14"]))
         let actions = machine.handle(news, now: second(1), wallClock: second(1), random: 0)
-        #expect(actions == [.waits(workKey, []), .perform(.init(key: workKey, intents: [expected]))])
+        #expect(actions == [.waits(workKey, []), .perform(.init(key: workKey, mutations: [expected]))])
     }
 
     @Test("Waits are reported only when they change")

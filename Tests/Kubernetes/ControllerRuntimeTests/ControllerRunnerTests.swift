@@ -4,7 +4,7 @@ import CorbelAPI
 import Effects
 import Logging
 import ResourceClient
-import ScriptedEffects
+import TestSupport
 import Synchronization
 import Testing
 
@@ -24,7 +24,7 @@ struct ControllerRunnerTests {
             changed.data["copy"] = source
             return Outcome([
                 .update(Unstructured(changed)),
-                .event(EventIntent(about: map, reason: "Copied", message: "the source has changed")),
+                .event(EventDraft(about: map, reason: "Copied", message: "the source has changed")),
             ])
         }
     }
@@ -245,7 +245,7 @@ struct ControllerRunnerTests {
     @Test("Removing an object fails while a finalizer keeps it, and otherwise returns once it is gone")
     func removes() async throws {
         let client = try await FaultyClient(time: time)
-        let writer = IntentWriter(client: client, manager: "test")
+        let writer = MutationWriter(client: client, manager: "test")
         var map = ConfigMap(namespace: "default", name: "held")
         map.finalizers = ["example.com/holds"]
         map = try await client.create(map, by: "test")

@@ -4,7 +4,7 @@ import CorbelAPI
 import Logging
 import ResourceClient
 import ResourceStore
-import ScriptedEffects
+import TestSupport
 import Synchronization
 import Testing
 
@@ -27,7 +27,7 @@ final class FaultyClient: ResourceClient {
     /// Creates a client of a server with the namespace `default`.
     init(time: ManualClock) async throws {
         let server = APIServer(
-            .init(registry: .centre, authorizer: MastersAuthorizer(), version: "test"), store: MemoryStore(),
+            .init(registry: .hub, authorizer: MastersAuthorizer(), version: "test"), store: MemoryStore(),
             clock: time, random: CountedRandom())
         base = server.client(as: UserInfo(name: "test", groups: [UserInfo.mastersGroup]))
         _ = try await base.create(Namespace(name: "default"), by: "test")

@@ -3,7 +3,7 @@ import ControllerRuntime
 import CorbelAPI
 import Effects
 import ResourceClient
-import ScriptedEffects
+import TestSupport
 import Synchronization
 import Testing
 
@@ -119,11 +119,11 @@ struct LeaderElectorTests {
         try await withThrowingTaskGroup(of: Void.self) { group in
             let (one, two) = (elector(client), elector(client, as: "two"))
             group.addTask { try await one.run(until: ending) { await lead($0) } }
-            try await ScriptedEffects.until { history.recorded == ["begins 0"] }
+            try await TestSupport.until { history.recorded == ["begins 0"] }
             group.addTask { try await two.run { await lead($0) } }
             try #require(await time.pauses.waitForSleepers(2))
             ending.send()
-            try await ScriptedEffects.until { history.recorded == ["begins 0", "ends 0", "begins 1"] }
+            try await TestSupport.until { history.recorded == ["begins 0", "ends 0", "begins 1"] }
             group.cancelAll()
         }
     }
@@ -160,7 +160,7 @@ struct LeaderElectorTests {
             }
             try await until(["begins 0"])
             client.fail { _, kind in kind == "Lease" ? StatusError(.serviceUnavailable, "cut off") : nil }
-            try await ScriptedEffects.until {
+            try await TestSupport.until {
                 // The elector does not sleep while it waits for the work to end.
                 time.pauses.pass(.seconds(1))
                 return history.recorded == ["begins 0", "ends 0"]
@@ -169,7 +169,7 @@ struct LeaderElectorTests {
             group.addTask { try await two.run { await lead($0) } }
             try await until(["begins 0", "ends 0", "begins 1"])
             mayEnd.send()
-            try await ScriptedEffects.until { history.recorded.last == "is over" }
+            try await TestSupport.until { history.recorded.last == "is over" }
             group.cancelAll()
         }
     }
@@ -189,7 +189,7 @@ struct LeaderElectorTests {
             #expect(history.recorded == ["begins 0"])
             time.pauses.pass(.seconds(8))
             time.timeouts.pass(.seconds(8))
-            try await ScriptedEffects.until { history.recorded == ["begins 0", "ends 0"] }
+            try await TestSupport.until { history.recorded == ["begins 0", "ends 0"] }
             group.cancelAll()
         }
     }
@@ -226,7 +226,7 @@ struct LeaderElectorTests {
                 group.addTask {
                     while !Task.isCancelled { await time.pauses.advance(by: .seconds(1), withSleepers: 1) }
                 }
-                try await ScriptedEffects.until { history.recorded.count == (fails ? 1 : 2) }
+                try await TestSupport.until { history.recorded.count == (fails ? 1 : 2) }
                 group.cancelAll()
             }
         }

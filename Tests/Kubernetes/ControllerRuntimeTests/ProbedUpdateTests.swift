@@ -2,11 +2,11 @@ import APIServer
 import ControlLoop
 import ControllerRuntime
 import CorbelAPI
-import Lifecycle
+import ClusterControllers
 import Logging
 import ResourceClient
 import ResourceStore
-import ScriptedEffects
+import TestSupport
 import Testing
 
 /// An update that may take the host `till-1` down once the volume `data` is healthy.

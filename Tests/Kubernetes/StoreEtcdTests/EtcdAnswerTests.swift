@@ -41,9 +41,9 @@ struct EtcdAnswerTests {
 
     @Test("A watch that catches up reads about a megabyte at a time")
     func stretches() async throws {
-        let etcd = StreamingSender((2...6).map { StreamingSender.message([$0], valueSize: 400_000) })
+        let etcd = StreamingHTTPClient((2...6).map { StreamingHTTPClient.message([$0], valueSize: 400_000) })
         let store = try await EtcdStore.connect(
-            .init(endpoints: ["http://etcd"]), sender: etcd, time: SystemClock())
+            .init(endpoints: ["http://etcd"]), httpClient: etcd, time: SystemClock())
         let watch = try await store.watch("/corbel/", after: 1)
         #expect(etcd.unreadCount == 2)
         withExtendedLifetime(watch) {}
@@ -51,8 +51,8 @@ struct EtcdAnswerTests {
 
     @Test("Changes of one revision stay together, even if etcd sends them in two fragments")
     func fragments() async throws {
-        let etcd = StreamingSender([
-            StreamingSender.message([2, 3], isFragment: true), StreamingSender.message([3, 4]),
+        let etcd = StreamingHTTPClient([
+            StreamingHTTPClient.message([2, 3], isFragment: true), StreamingHTTPClient.message([3, 4]),
         ])
         var watch = try await EtcdWatch.open(
             EtcdClient(etcd, endpoints: ["http://etcd"]), EtcdRange(prefix: "/"), after: 1)
@@ -63,7 +63,7 @@ struct EtcdAnswerTests {
 }
 
 /// Opens streams with the given messages, which are produced as they are read.
-private final class StreamingSender: HTTPSender {
+private final class StreamingHTTPClient: HTTPClient {
     private let messages: Mutex<[JSONValue]>
 
     init(_ messages: [JSONValue]) { self.messages = Mutex(messages) }
@@ -93,7 +93,7 @@ private final class StreamingSender: HTTPSender {
 }
 
 /// Gives every call the same response. Members whose URL contains `dead` are unreachable.
-private final class ScriptedSender: HTTPSender {
+private final class ScriptedHTTPClient: HTTPClient {
     let urls = Mutex<[String]>([])
 
     func send(_ call: HTTPRequest, limit: Int) async throws -> HTTPResponse {
@@ -111,28 +111,28 @@ private final class ScriptedSender: HTTPSender {
 struct EtcdClientTests {
     @Test("A failed read is retried at the next member, which later calls use too")
     func failover() async throws {
-        let sender = ScriptedSender()
-        let client = EtcdClient(sender, endpoints: ["http://dead:1/", "http://live:2"])
+        let httpClient = ScriptedHTTPClient()
+        let client = EtcdClient(httpClient, endpoints: ["http://dead:1/", "http://live:2"])
         _ = try await client.send("/v3/kv/range", [:])
         _ = try await client.sendOnce("/v3/kv/txn", [:])
         let expected = ["http://dead:1/v3/kv/range", "http://live:2/v3/kv/range", "http://live:2/v3/kv/txn"]
-        #expect(sender.urls.withLock { $0 } == expected)
+        #expect(httpClient.urls.withLock { $0 } == expected)
     }
 
     @Test("A failed write is not retried, not even by clients, and the next call goes to the next member")
     func writesOnce() async throws {
-        let sender = ScriptedSender()
-        let client = EtcdClient(sender, endpoints: ["http://dead:1", "http://live:2"])
+        let httpClient = ScriptedHTTPClient()
+        let client = EtcdClient(httpClient, endpoints: ["http://dead:1", "http://live:2"])
         let error = await #expect(throws: StatusError.self) { _ = try await client.sendOnce("/v3/kv/txn", [:]) }
         #expect(error?.reason == .serviceUnavailable && error?.retryAfter == nil)
-        #expect(sender.urls.withLock { $0 } == ["http://dead:1/v3/kv/txn"])
+        #expect(httpClient.urls.withLock { $0 } == ["http://dead:1/v3/kv/txn"])
         _ = try await client.sendOnce("/v3/kv/txn", [:])
-        #expect(sender.urls.withLock { $0.last } == "http://live:2/v3/kv/txn")
+        #expect(httpClient.urls.withLock { $0.last } == "http://live:2/v3/kv/txn")
     }
 
     @Test("A read fails if no member responds, and clients may retry it")
     func allDead() async throws {
-        let client = EtcdClient(ScriptedSender(), endpoints: ["http://dead:1", "http://dead:2"])
+        let client = EtcdClient(ScriptedHTTPClient(), endpoints: ["http://dead:1", "http://dead:2"])
         let error = await #expect(throws: StatusError.self) { _ = try await client.send("/v3/kv/range", [:]) }
         #expect(error?.reason == .serviceUnavailable && error?.retryAfter == .seconds(1))
     }

@@ -1,10 +1,10 @@
 import CorbelAPI
 import Effects
 import EffectsLinux
-import HTTPTransport
+import Networking
 import Logging
 import ResourceStore
-import ScriptedEffects
+import TestSupport
 import StoreEtcd
 
 let quiet = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
@@ -27,10 +27,10 @@ func withEtcd(_ body: (EtcdProcess) async throws -> Void) async throws {
 
 /// Runs `body` with a store whose stream runs meanwhile.
 func withStore(
-    _ configuration: EtcdStore.Configuration, identity: SenderIdentity = SenderIdentity(),
+    _ configuration: EtcdStore.Configuration, identity: ClientIdentity = ClientIdentity(),
     _ body: (EtcdStore) async throws -> Void
 ) async throws {
-    let store = try await EtcdStore.connect(configuration, sender: TLSHTTPSender(identity), time: SystemClock())
+    let store = try await EtcdStore.connect(configuration, httpClient: TLSHTTPClient(identity), time: SystemClock())
     try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask { try await store.run(logger: quiet) }
         defer { group.cancelAll() }

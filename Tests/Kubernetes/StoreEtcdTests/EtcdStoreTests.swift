@@ -2,7 +2,7 @@ import CorbelAPI
 import Effects
 import EffectsLinux
 import Foundation
-import HTTPTransport
+import Networking
 import ResourceStore
 import StoreEtcd
 import Testing
@@ -46,8 +46,8 @@ struct EtcdStoreTests {
     func compactionBeforeStream() async throws {
         try await withEtcd { etcd in
             let configuration = EtcdStore.Configuration(endpoints: [etcd.endpoint])
-            let sender = try TLSHTTPSender(SenderIdentity())
-            let store = try await EtcdStore.connect(configuration, sender: sender, time: SystemClock())
+            let httpClient = try TLSHTTPClient(ClientIdentity())
+            let store = try await EtcdStore.connect(configuration, httpClient: httpClient, time: SystemClock())
             let events = try await store.watch("/corbel/", after: nil).makeAsyncIterator()
             let first = try await put("/corbel/a", to: store)
             let second = try await put("/corbel/b", to: store)
@@ -111,7 +111,7 @@ struct EtcdStoreTests {
                 let event = try await put("/corbel/a", to: store)
                 #expect(try await events.next() == event)
             }
-            let stranger = SenderIdentity(authorities: try pki.identity.authorities)
+            let stranger = ClientIdentity(authorities: try pki.identity.authorities)
             await #expect(throws: StatusError.self) { try await withStore(configuration, identity: stranger) { _ in } }
         }
     }
@@ -141,10 +141,10 @@ private struct TestPKI {
         }
     }
 
-    var identity: SenderIdentity {
+    var identity: ClientIdentity {
         get throws {
             func bytes(_ name: String) throws -> [UInt8] { Array(try Data(contentsOf: url(name))) }
-            return try SenderIdentity(
+            return try ClientIdentity(
                 authorities: bytes("ca.pem"), certificate: bytes("client.pem"), privateKey: bytes("client.key"))
         }
     }

@@ -3,7 +3,7 @@ import Effects
 import EffectsLinux
 import Logging
 import ResourceStore
-import ScriptedEffects
+import TestSupport
 import StoreEtcd
 import Synchronization
 import Testing
@@ -13,7 +13,7 @@ struct EtcdStreamTests {
     /// Connects a store that probes its stream after a short silence.
     private func connect(to etcd: HalfEtcd) async throws -> EtcdStore {
         try await EtcdStore.connect(
-            .init(endpoints: ["http://etcd"], probeInterval: .milliseconds(300)), sender: etcd, time: SystemClock())
+            .init(endpoints: ["http://etcd"], probeInterval: .milliseconds(300)), httpClient: etcd, time: SystemClock())
     }
 
     /// Runs `body` with a store that follows etcd meanwhile.
@@ -87,7 +87,7 @@ struct EtcdStreamTests {
 
 /// An etcd that answers all requests, and opens streams as a test configures it. Only the writes of the store itself
 /// change it.
-private final class HalfEtcd: HTTPSender {
+private final class HalfEtcd: HTTPClient {
     enum Streams {
         case refused, silent, sound
     }

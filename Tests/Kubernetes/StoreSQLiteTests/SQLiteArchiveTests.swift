@@ -1,7 +1,7 @@
 import CorbelAPI
 import Foundation
 import ResourceStore
-import ScriptedEffects
+import TestSupport
 import Testing
 
 @testable import StoreSQLite

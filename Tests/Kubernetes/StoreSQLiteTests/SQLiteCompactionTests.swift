@@ -1,7 +1,7 @@
 import CorbelAPI
 import GRDB
 import ResourceStore
-import ScriptedEffects
+import TestSupport
 import Testing
 
 @testable import StoreSQLite

@@ -1,5 +1,5 @@
 import ResourceStore
-import ScriptedEffects
+import TestSupport
 import StoreConformance
 import StoreSQLite
 import Testing

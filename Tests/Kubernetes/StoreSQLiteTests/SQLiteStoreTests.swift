@@ -2,7 +2,7 @@ import CorbelAPI
 import Foundation
 import GRDB
 import ResourceStore
-import ScriptedEffects
+import TestSupport
 import Testing
 
 @testable import StoreSQLite

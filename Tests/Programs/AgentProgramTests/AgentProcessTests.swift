@@ -1,7 +1,7 @@
 import CorbelAPI
 import EffectsLinux
 import HostAgent
-import ScriptedEffects
+import TestSupport
 import Testing
 
 @testable import corbel_agent
@@ -22,7 +22,7 @@ struct AgentProcessTests {
             let (files, path) = (LinuxFiles(), directory + "/agent.json")
             let text = #"""
                 {"name": "host-1", "address": "192.0.2.11", "dataDirectory": "/var/lib/corbel",
-                 "centre": {"url": "https://centre.example:7443", "authorityFile": "/var/lib/corbel/centre-ca.pem"}}
+                 "hub": {"url": "https://hub.example:7443", "authorityFile": "/var/lib/corbel/hub-ca.pem"}}
                 """#
             try await files.writeDurably(path, Array(text.utf8), mode: 0o644)
             let valid = try await AgentProcess(configuration: path).agent
@@ -47,7 +47,7 @@ struct AgentProcessTests {
             #expect(try await bootVariables(after: #"{"host": {"bootVariables": "/boot/left"}}"#) == "/boot/left")
             let valid = #"""
                 {"name": "host-1", "address": "192.0.2.11", "dataDirectory": "/var/lib/corbel",
-                 "centre": {"url": "https://centre.example:7443", "authorityFile": "/var/lib/corbel/centre-ca.pem"},
+                 "hub": {"url": "https://hub.example:7443", "authorityFile": "/var/lib/corbel/hub-ca.pem"},
                  "host": {"bootVariables": "/boot/valid"}}
                 """#
             for content in [valid, "{"] { #expect(try await bootVariables(after: content) == "/boot/valid") }

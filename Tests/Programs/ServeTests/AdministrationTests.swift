@@ -4,7 +4,7 @@ import EffectsLinux
 import Glibc
 import KubeClient
 import ResourceClient
-import ScriptedEffects
+import TestSupport
 import Testing
 
 /// `corbel token --data-dir` and `corbel audit`, with the data directory of a real server.

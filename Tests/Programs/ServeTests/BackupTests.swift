@@ -5,7 +5,7 @@ import Glibc
 import KubeClient
 import ResourceClient
 import ResourceStore
-import ScriptedEffects
+import TestSupport
 import StoreSQLite
 import Testing
 
@@ -159,7 +159,7 @@ struct BackupTests {
         #expect(await ledger.saved.subtracting(stored) == [])
         #expect(await ledger.after.intersection(stored) == [])
         #expect(try await client.find(EdgeCluster.self, namespace: "default", name: "edge")?.isDeleting == false)
-        // Clients that have seen the revisions of the lost centre must list again.
+        // Clients that have seen the revisions of the lost hub must list again.
         var options = ListOptions(namespace: "default")
         options.resourceVersion = await ledger.revision
         let error = await #expect(throws: StatusError.self) {
@@ -190,7 +190,7 @@ struct BackupTests {
         }
     }
 
-    @Test("A restore can revoke a host before the centre serves")
+    @Test("A restore can revoke a host before the hub serves")
     func revokes() async throws {
         try await ScratchDirectory.with { directory in
             let (data, backup, new) = (directory + "/data", directory + "/backup", directory + "/new")

@@ -4,7 +4,7 @@ import EffectsLinux
 import Glibc
 import KubeClient
 import ResourceClient
-import ScriptedEffects
+import TestSupport
 import TestKubernetes
 import Testing
 

@@ -4,7 +4,7 @@ import EffectsLinux
 import Glibc
 import KubeClient
 import ResourceClient
-import ScriptedEffects
+import TestSupport
 import Testing
 
 @Suite("Termination signals", .timeLimit(.minutes(4)))

@@ -2,9 +2,9 @@ import CorbelAPI
 import Effects
 import EffectsLinux
 import Foundation
-import HTTPTransport
+import Networking
 import ResourceStore
-import ScriptedEffects
+import TestSupport
 import StoreEtcd
 
 /// A cluster of real etcd servers on the loopback interface.
@@ -53,22 +53,22 @@ final class EtcdMembers: Sendable {
         _ = try await eventually("etcd serves") { try? await self.store() }
     }
 
-    /// Returns the store as a centre accesses it.
+    /// Returns the store as a hub accesses it.
     func store(ahead: Int64 = 0) async throws -> EtcdStore {
         let endpoints = clientPorts.map { "http://127.0.0.1:\($0)" }
         return try await EtcdStore.connect(
             .init(endpoints: endpoints, prefix: "/corbel", root: "/", ahead: ahead),
-            sender: TLSHTTPSender(.init(), usesHTTP2: false, isPatient: false), time: SystemClock())
+            httpClient: TLSHTTPClient(.init(), usesHTTP2: false, isPatient: false), time: SystemClock())
     }
 
     /// Kills the leader, as a crash would. That is the worst failure of a single member out of three.
     func killLeader() async throws {
-        let sender = try TLSHTTPSender(.init(), usesHTTP2: false)
+        let httpClient = try TLSHTTPClient(.init(), usesHTTP2: false)
         // During an election, none leads.
         let leader = try await eventually("a member of etcd leads") { () -> Process? in
             for (port, process) in zip(clientPorts, processes) where process.isRunning {
                 let call = HTTPRequest("POST", "http://127.0.0.1:\(port)/v3/maintenance/status", body: Array("{}".utf8))
-                let status = try JSONValue(parsing: try await sender.send(call, limit: 1 << 16).body)
+                let status = try JSONValue(parsing: try await httpClient.send(call, limit: 1 << 16).body)
                 if status["leader"] == status["header", "member_id"] { return process }
             }
             return nil

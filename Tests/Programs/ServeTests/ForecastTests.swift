@@ -6,7 +6,7 @@ import Glibc
 import KubeClient
 import ResourceClient
 import Revisions
-import ScriptedEffects
+import TestSupport
 import Testing
 
 /// Forecasts by the real program, which rehearses in a separate process.

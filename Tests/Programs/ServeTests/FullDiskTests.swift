@@ -4,7 +4,7 @@ import EffectsLinux
 import Glibc
 import KubeClient
 import ResourceClient
-import ScriptedEffects
+import TestSupport
 import Testing
 
 @Suite("A full disk", .timeLimit(.minutes(4)))

@@ -3,7 +3,7 @@ import CorbelAPI
 import Crypto
 import Effects
 import EffectsLinux
-import HTTPFront
+import HTTPServer
 import Logging
 import PKI
 import Synchronization
@@ -28,7 +28,7 @@ final class IdentityProvider: RequestHandler, Authenticator {
             .server("provider", reachedAs: ["127.0.0.1"]), now: now, validity: .seconds(3600), random: random)
         let provider = IdentityProvider()
         let (ports, listening) = AsyncStream.makeStream(of: Int.self)
-        let front = try HTTPFront(
+        let front = try HTTPServer(
             .init(
                 host: "127.0.0.1", port: 0, certificate: server.certificate.bytes,
                 privateKey: server.privateKey.pem.bytes, clientAuthorities: [authority.certificate.bytes]),

@@ -2,8 +2,8 @@ import CorbelAPI
 import Effects
 import EffectsLinux
 import Glibc
-import HTTPTransport
-import ScriptedEffects
+import Networking
+import TestSupport
 import Testing
 
 @Suite("Users of an OpenID Connect provider", .timeLimit(.minutes(4)))
@@ -11,13 +11,13 @@ struct IdentityProviderTests {
     /// Sends requests without a client certificate.
     private struct Client {
         let url: String
-        let sender: TLSHTTPSender
+        let httpClient: TLSHTTPClient
 
         init(_ server: ServeProcess) async throws {
             url = server.url
             let authority = try await LinuxFiles().read(server.dataDirectory + "/pki/ca.pem", limit: 1 << 16)
-            sender = try TLSHTTPSender(
-                SenderIdentity(authorities: authority), connectTimeout: ServeProcess.startTimeout)
+            httpClient = try TLSHTTPClient(
+                ClientIdentity(authorities: authority), connectTimeout: ServeProcess.startTimeout)
         }
 
         func send(
@@ -28,7 +28,7 @@ struct IdentityProviderTests {
             if !token.isEmpty { headers.append(.init("Authorization", "Bearer \(token)")) }
             if !cookie.isEmpty { headers.append(.init("Cookie", cookie)) }
             let request = HTTPRequest(method, url + path, headers: headers, body: Array(body.utf8))
-            return try await sender.send(request, limit: 1 << 20)
+            return try await httpClient.send(request, limit: 1 << 20)
         }
     }
 
@@ -43,11 +43,11 @@ struct IdentityProviderTests {
             "args": ["-c", "echo Open a browser >&2; echo \"$ANSWER\""],
             "env": [["name": "ANSWER", "value": .string(answer.encodedText)]],
         ]
-        let centre: JSONValue = [
+        let hub: JSONValue = [
             "server": .string(server.url), "certificate-authority": .string(server.dataDirectory + "/pki/ca.pem"),
         ]
         let kubeconfig: JSONValue = [
-            "kind": "Config", "current-context": "a", "clusters": [["name": "a", "cluster": centre]],
+            "kind": "Config", "current-context": "a", "clusters": [["name": "a", "cluster": hub]],
             "contexts": [["name": "a", "context": ["cluster": "a", "user": "a"]]],
             "users": [["name": "a", "user": ["exec": plugin]]],
         ]
@@ -108,10 +108,10 @@ struct IdentityProviderTests {
             let (authorityFile, secretFile) = (directory + "/provider.pem", directory + "/secret")
             try await LinuxFiles().writeDurably(secretFile, Array("secret\n".utf8), mode: 0o600)
             try await IdentityProvider.with(authorityFile: authorityFile) { provider in
-                let centre = "https://centre.example.com"
+                let hub = "https://hub.example.com"
                 let options = [
                     "--oidc-issuer-url", provider.url, "--oidc-client-id", "corbel", "--oidc-ca-file", authorityFile,
-                    "--oidc-redirect-url", centre + "/console/session/oidc/callback",
+                    "--oidc-redirect-url", hub + "/console/session/oidc/callback",
                     "--oidc-client-secret-file", secretFile, "--log-level", "trace",
                 ]
                 let ended = try await ServeProcess.run(in: directory + "/data", options: options) { server in
@@ -119,11 +119,11 @@ struct IdentityProviderTests {
                     let start = try await client.send("GET", "/console/session/oidc?to=/console/hosts")
                     let page = HTTPRequest("GET", try #require(start.header("Location")))
                     let authority = try await LinuxFiles().read(authorityFile, limit: 1 << 16)
-                    let signedIn = try await TLSHTTPSender(SenderIdentity(authorities: authority))
+                    let signedIn = try await TLSHTTPClient(ClientIdentity(authorities: authority))
                         .send(page, limit: 1 << 16)
                     let callback = try #require(signedIn.header("Location"))
-                    #expect(callback.hasPrefix(centre + "/console/session/oidc/callback?"))
-                    let path = String(callback.dropFirst(centre.count))
+                    #expect(callback.hasPrefix(hub + "/console/session/oidc/callback?"))
+                    let path = String(callback.dropFirst(hub.count))
                     #expect(try await client.send("GET", path).status == 400)
 
                     let end = try await client.send("GET", path, cookie: cookie(start))

@@ -2,8 +2,8 @@ import CorbelAPI
 import Effects
 import EffectsLinux
 import Glibc
-import HTTPTransport
-import ScriptedEffects
+import Networking
+import TestSupport
 import Testing
 
 @Suite("Operating system images", .timeLimit(.minutes(4)))
@@ -23,7 +23,7 @@ struct ImageTests {
             try await ServeProcess.run(in: directory + "/data") { server in
                 defer { server.send(SIGTERM) }
                 let call = HTTPRequest("GET", server.url + "/images/v1/sha256:\(digest)", isBulk: true)
-                let stream = try await server.sender().open(call)
+                let stream = try await server.httpClient().open(call)
                 #expect(stream.status == 200)
                 let before = try await Self.memory()
                 var (received, growth) = (0, Int.max)

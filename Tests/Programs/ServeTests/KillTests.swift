@@ -6,7 +6,7 @@ import EffectsLinux
 import Glibc
 import KubeClient
 import ResourceClient
-import ScriptedEffects
+import TestSupport
 import Testing
 
 /// How often a server is killed during writes. `make store-test-long` sets a higher number.

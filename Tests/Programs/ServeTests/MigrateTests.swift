@@ -5,7 +5,7 @@ import Glibc
 import KubeClient
 import ResourceClient
 import ResourceStore
-import ScriptedEffects
+import TestSupport
 import StoreEtcd
 import StoreSQLite
 import Testing
@@ -21,7 +21,7 @@ struct MigrateTests {
         try await EtcdMembers.with(1) { etcd in
             try await ScratchDirectory.with { directory in
                 let (old, new) = (directory + "/old", directory + "/new")
-                let revision = try await makeCentre(in: old)
+                let revision = try await makeHub(in: old)
                 let before = try await entries(of: old)
 
                 let there = ["migrate", "--from", "sqlite:\(old)", "--to", etcd.address]
@@ -30,7 +30,7 @@ struct MigrateTests {
                     try await kill(there, in: directory) { try await store.count("/") >= count }
                 }
                 try await finish(there, in: directory)
-                let moved = try await store.list("/").entries.filter { $0.key != "/.centre" }
+                let moved = try await store.list("/").entries.filter { $0.key != "/.hub" }
                 expectSame(before, moved)
                 try await refuses(in: old, [], says: "were moved to etcd://")
 
@@ -40,7 +40,7 @@ struct MigrateTests {
                 }
                 #expect(served.termination == .exited(0), "\(Corbel.CommandOutput(served).errors)")
 
-                let last = try await store.list("/").entries.filter { $0.key != "/.centre" }
+                let last = try await store.list("/").entries.filter { $0.key != "/.hub" }
                 let back = ["migrate", "--from", etcd.address, "--to", "sqlite:\(new)"]
                 for size in [1, 1 << 20, 1 << 20] {
                     try await kill(back, in: directory) {
@@ -59,7 +59,7 @@ struct MigrateTests {
         }
     }
 
-    /// The names of the objects that a centre has acknowledged.
+    /// The names of the objects that a hub has acknowledged.
     private actor Ledger {
         private(set) var names: Set<String> = []
 
@@ -76,7 +76,7 @@ struct MigrateTests {
         }
     }
 
-    @Test("A migration away from a running centre loses no acknowledged write")
+    @Test("A migration away from a running hub loses no acknowledged write")
     func forgotten() async throws {
         try await EtcdMembers.with(1) { etcd in
             try await ScratchDirectory.with { directory in
@@ -133,8 +133,8 @@ struct MigrateTests {
         }
     }
 
-    /// Creates a centre with many objects, and returns the revision of its last write.
-    private func makeCentre(in path: String) async throws -> String {
+    /// Creates a hub with many objects, and returns the revision of its last write.
+    private func makeHub(in path: String) async throws -> String {
         try await ServeProcess.run(in: path) { $0.send(SIGTERM) }
         let store = try SQLiteStore(directory: path)
         defer { try? store.close() }
@@ -155,7 +155,7 @@ struct MigrateTests {
     private func entries(of path: String) async throws -> [StoreEntry] {
         let store = try SQLiteStore(directory: path)
         defer { try? store.close() }
-        return try await store.list("/").entries.filter { $0.key != "/.centre" }
+        return try await store.list("/").entries.filter { $0.key != "/.hub" }
     }
 
     private func expectSame(

@@ -3,11 +3,11 @@ import CorbelAPI
 import Effects
 import EffectsLinux
 import Glibc
-import HTTPTransport
+import Networking
 import KubeClient
 import PKI
 import ResourceClient
-import ScriptedEffects
+import TestSupport
 import Testing
 
 /// Invalid requests by hosts, sent over the network to the real program.
@@ -15,70 +15,70 @@ import Testing
 struct RegistrationInputTests {
     @Test("A token that is expired, revoked, used up or unknown is refused with the reason, and nothing is written")
     func tokens() async throws {
-        try await serving { centre in
-            let expired = try await centre.token()
-            try await centre.patchToken(["expires": "2020-01-01T00:00:00Z"], of: expired)
-            let revoked = try await centre.token()
-            try await centre.patchToken(["revoked": true], of: revoked)
-            let single = try await centre.token("--max-uses", "1")
-            #expect(try await centre.register("first", PrivateKey(), token: single).status == 201)
+        try await serving { hub in
+            let expired = try await hub.token()
+            try await hub.patchToken(["expires": "2020-01-01T00:00:00Z"], of: expired)
+            let revoked = try await hub.token()
+            try await hub.patchToken(["revoked": true], of: revoked)
+            let single = try await hub.token("--max-uses", "1")
+            #expect(try await hub.register("first", PrivateKey(), token: single).status == 201)
             let cases = [
                 (expired, "expired at 2020-01-01T00:00:00Z"), (revoked, "was revoked"), (single, "may register only 1"),
                 ("abcdef.0123456789abcdef", "is unknown"), ("", "is unknown"),
             ]
             for (token, part) in cases {
-                let reply = try await centre.register("second", PrivateKey(), token: token)
+                let reply = try await hub.register("second", PrivateKey(), token: token)
                 #expect(reply.status == 401)
                 #expect(reply.message.contains(part), "\(reply.message)")
             }
-            #expect(try await centre.server.client().list(EdgeHost.self).map(\.name) == ["first"])
+            #expect(try await hub.server.client().list(EdgeHost.self).map(\.name) == ["first"])
         }
     }
 
     @Test("A registration under the name of another host is refused, and does not affect that host")
     func name() async throws {
-        try await serving { centre in
-            let token = try await centre.token()
+        try await serving { hub in
+            let token = try await hub.token()
             let key = PrivateKey()
-            let certificate = try await centre.register("h1", key, token: token).certificate
-            #expect(try await centre.register("h1", PrivateKey(), token: token).status == 409)
-            #expect(try await centre.register("h1", PrivateKey(), token: nil).status == 409)
+            let certificate = try await hub.register("h1", key, token: token).certificate
+            #expect(try await hub.register("h1", PrivateKey(), token: token).status == 409)
+            #expect(try await hub.register("h1", PrivateKey(), token: nil).status == 409)
             let other = PrivateKey()
-            let stranger = try await centre.register("h2", other, token: token).certificate
+            let stranger = try await hub.register("h2", other, token: token).certificate
             // A certificate does not turn its host into another one, whatever name the request contains.
             let forged = try SigningRequest(CertificateSubject(commonName: "corbel:host:default:h1"), key: other)
-            let renewed = try await centre.post(
+            let renewed = try await hub.post(
                 "renew", ["name": "h1", "signingRequest": .string(forged.pem.text)], as: (stranger, other))
             #expect(try CertificateInfo(pem: renewed.certificate).subject.commonName == "corbel:host:default:h2")
-            let strangers = try await centre.client(stranger, other)
+            let strangers = try await hub.client(stranger, other)
             #expect(try await strangers.find(EdgeHost.self, namespace: "default", name: "h2") != nil)
             let refused = await #expect(throws: StatusError.self) {
                 try await strangers.get(EdgeHost.key(namespace: "default", name: "h1"))
             }
             #expect(refused?.reason == .forbidden || refused?.reason == .notFound)
-            #expect(try await centre.post("heartbeat", [:], as: (certificate, key)).status == 200)
+            #expect(try await hub.post("heartbeat", [:], as: (certificate, key)).status == 200)
         }
     }
 
     @Test("A malformed request is refused with the reason")
     func bodies() async throws {
-        try await serving { centre in
+        try await serving { hub in
             let cases: [([UInt8], Int, String)] = [
                 (Array("{\"name\": ".utf8), 400, "not a JSON document"), (Array("[]".utf8), 400, "signingRequest"),
                 (Array(repeating: 0x20, count: 70_000), 413, "65536 bytes"),
                 (Array(repeating: 0x20, count: 4 << 20), 413, ""),
             ]
             for (body, status, part) in cases {
-                let reply = try await centre.post("hosts", bytes: body)
+                let reply = try await hub.post("hosts", bytes: body)
                 #expect(reply.status == status && reply.message.contains(part), "\(reply)")
             }
         }
     }
 
-    private func serving(_ body: @escaping @Sendable (ServingCentre) async throws -> Void) async throws {
+    private func serving(_ body: @escaping @Sendable (ServingHub) async throws -> Void) async throws {
         try await ScratchDirectory.with { directory in
             let ended = try await ServeProcess.run(in: directory + "/data") { server in
-                try await body(ServingCentre(directory: directory, server: server))
+                try await body(ServingHub(directory: directory, server: server))
                 server.send(SIGTERM)
             }
             #expect(ended.termination == .exited(0), "\(Corbel.CommandOutput(ended).errors)")
@@ -86,8 +86,8 @@ struct RegistrationInputTests {
     }
 }
 
-/// A centre as seen by the hosts that register.
-struct ServingCentre: Sendable {
+/// A hub as seen by the hosts that register.
+struct ServingHub: Sendable {
     struct Reply: Sendable {
         var status: Int
         var json: JSONValue
@@ -129,18 +129,18 @@ struct ServingCentre: Sendable {
         let headers = [HTTPRequest.Header("Content-Type", "application/json")]
         let call = HTTPRequest(
             "POST", "\(server.url)/registration/v1alpha1/\(path)", headers: headers, body: bytes)
-        let reply = try await sender(host).send(call, limit: 1 << 20)
+        let reply = try await httpClient(host).send(call, limit: 1 << 20)
         return Reply(status: reply.status, json: try JSONValue(parsing: reply.body))
     }
 
     func client(_ certificate: PEM, _ key: PrivateKey) async throws -> KubeClient {
-        KubeClient(server: server.url, sender: try await sender((certificate, key)), registry: .centre)
+        KubeClient(server: server.url, httpClient: try await httpClient((certificate, key)), registry: .hub)
     }
 
-    private func sender(_ host: (certificate: PEM, key: PrivateKey)?) async throws -> TLSHTTPSender {
-        let identity = SenderIdentity(
+    private func httpClient(_ host: (certificate: PEM, key: PrivateKey)?) async throws -> TLSHTTPClient {
+        let identity = ClientIdentity(
             authorities: try await LinuxFiles().read(server.dataDirectory + "/pki/ca.pem", limit: 1 << 16),
             certificate: host?.certificate.bytes ?? [], privateKey: try host?.key.pem.bytes ?? [])
-        return try TLSHTTPSender(identity, connectTimeout: ServeProcess.startTimeout)
+        return try TLSHTTPClient(identity, connectTimeout: ServeProcess.startTimeout)
     }
 }

@@ -2,9 +2,9 @@ import CorbelAPI
 import Effects
 import EffectsLinux
 import Glibc
-import HTTPTransport
+import Networking
 import KubeClient
-import ScriptedEffects
+import TestSupport
 import Testing
 
 /// `corbel serve` as a separate process, with a directory that outlives it.
@@ -84,22 +84,22 @@ struct ServeProcess: Sendable {
 
     /// Returns a client with the administrator's certificate, for this server or another that accepts it.
     func client(at url: String? = nil) async throws -> KubeClient {
-        KubeClient(server: url ?? self.url, sender: try await sender(), registry: .centre)
+        KubeClient(server: url ?? self.url, httpClient: try await httpClient(), registry: .hub)
     }
 
     /// Returns a client that the server takes for its own reconcilers, so that a test can do their work.
     func reconcilingClient() async throws -> KubeClient {
         KubeClient(
-            server: url, sender: ImpersonatingSender(try await sender(), user: "system:corbel"), registry: .centre)
+            server: url, httpClient: ImpersonatingHTTPClient(try await httpClient(), user: "system:corbel"), registry: .hub)
     }
 
-    /// Returns a sender with the administrator's certificate.
-    func sender() async throws -> TLSHTTPSender {
+    /// Returns a client with the administrator's certificate.
+    func httpClient() async throws -> TLSHTTPClient {
         let pki = dataDirectory + "/pki"
-        let identity = SenderIdentity(
+        let identity = ClientIdentity(
             authorities: try await Self.files.read("\(pki)/ca.pem", limit: 1 << 16),
             certificate: try await Self.files.read("\(pki)/admin.pem", limit: 1 << 16),
             privateKey: try await Self.files.read("\(pki)/admin.key", limit: 1 << 16))
-        return try TLSHTTPSender(identity, connectTimeout: Self.startTimeout)
+        return try TLSHTTPClient(identity, connectTimeout: Self.startTimeout)
     }
 }

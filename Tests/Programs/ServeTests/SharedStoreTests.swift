@@ -1,22 +1,21 @@
-import Balancer
+import Networking
 import CorbelAPI
 import Effects
 import EffectsLinux
 import Glibc
-import HTTPTransport
 import KubeClient
 import PKI
 import ResourceClient
-import ScriptedEffects
+import TestSupport
 import Synchronization
 import Testing
 
 /// Several `corbel serve` processes with one etcd cluster.
-@Suite("Centres that share a store", .serialized, .timeLimit(.minutes(5)))
+@Suite("Hubs that share a store", .serialized, .timeLimit(.minutes(5)))
 struct SharedStoreTests {
     private static let lease = Lease.key(namespace: "kube-system", name: "corbel-controllers")
 
-    @Test("Hosts and clients see one centre, and each server survives a crash of the other")
+    @Test("Hosts and clients see one hub, and each server survives a crash of the other")
     func sharing() async throws {
         try await EtcdMembers.with(1) { etcd in
             try await ScratchDirectory.with { directory in
@@ -26,7 +25,7 @@ struct SharedStoreTests {
                     try await ServeProcess.run(in: two, options: options) { second in
                         _ = try await first.client().create(ConfigMap(namespace: "default", name: "a"), by: "test")
                         first.send(SIGKILL)
-                        // With the certificate of the first centre, at the address of the second.
+                        // With the certificate of the first hub, at the address of the second.
                         let client = try await first.client(at: second.url)
                         _ = try await client.get(ConfigMap.key(namespace: "default", name: "a"))
                         _ = try await client.create(ConfigMap(namespace: "default", name: "b"), by: "test")
@@ -48,7 +47,7 @@ struct SharedStoreTests {
         }
     }
 
-    @Test("A centre copies the system image that a host downloads from the one that has it")
+    @Test("A hub copies the system image that a host downloads from the one that has it")
     func images() async throws {
         let image = Array("a system".utf8)
         let digits = SHA256Digest.hexadecimal(of: image)
@@ -64,9 +63,9 @@ struct SharedStoreTests {
                         try await LinuxFiles().writeDurably("\(one)/images/\(digits)", image, mode: 0o600)
                         try await ServeProcess.run(in: two, options: options[1]) { second in
                             let call = HTTPRequest("GET", second.url + "/images/v1/sha256:\(digits)")
-                            // The first centre may have yet to publish its address.
-                            let found = try await eventually("the second centre has the image") { () -> [UInt8]? in
-                                let answer = try await second.sender().send(call, limit: 1 << 20)
+                            // The first hub may have yet to publish its address.
+                            let found = try await eventually("the second hub has the image") { () -> [UInt8]? in
+                                let answer = try await second.httpClient().send(call, limit: 1 << 20)
                                 return answer.status == 200 ? answer.body : nil
                             }
                             #expect(found == image)
@@ -81,7 +80,7 @@ struct SharedStoreTests {
         }
     }
 
-    @Test("A centre that has served from another store cannot join")
+    @Test("A hub that has served from another store cannot join")
     func strangers() async throws {
         try await EtcdMembers.with(1) { etcd in
             try await ScratchDirectory.with { directory in
@@ -94,14 +93,14 @@ struct SharedStoreTests {
                 try await ServeProcess.run(in: shared, options: options) { $0.send(SIGTERM) }
                 let late = Corbel.CommandOutput(
                     try await ServeProcess.run(in: own, options: options) { $0.send(SIGKILL) })
-                #expect(late.termination == .exited(1) && late.errors.contains("a different centre"), "\(late.errors)")
+                #expect(late.termination == .exited(1) && late.errors.contains("a different hub"), "\(late.errors)")
                 let alone = Corbel.CommandOutput(try await ServeProcess.run(in: shared) { $0.send(SIGKILL) })
                 #expect(alone.termination == .exited(1) && alone.errors.contains("--store"), "\(alone.errors)")
             }
         }
     }
 
-    @Test("No write is lost when a centre is killed under load, and then the leader of three etcd members")
+    @Test("No write is lost when a hub is killed under load, and then the leader of three etcd members")
     func failover() async throws {
         try await EtcdMembers.with(3) { etcd in
             try await ScratchDirectory.with { directory in
@@ -136,7 +135,7 @@ struct SharedStoreTests {
         }
     }
 
-    /// Provides one address for several centres, as users would. Clients of a centre that exits have to
+    /// Provides one address for several hubs, as users would. Clients of a hub that exits have to
     /// reconnect.
     private static func balancing(
         _ servers: [ServeProcess], _ body: @escaping @Sendable (_ url: String) async throws -> Void

@@ -3,7 +3,7 @@ import Effects
 import EffectsLinux
 import Glibc
 import KubeClient
-import ScriptedEffects
+import TestSupport
 import Testing
 
 @Suite("Failed starts of corbel serve", .timeLimit(.minutes(4)))
@@ -45,7 +45,7 @@ struct StartTests {
             ("https://id.example.com", "--oidc-groups-prefix", "system:", "\"system:\" is reserved"),
             ("https://id.example.com", "--oidc-required-claim", "hd", "\"hd\" must be CLAIM=VALUE"),
             ("https://id.example.com", "--oidc-ca-file", "missing.pem", "missing.pem"),
-            ("https://id.example.com", "--oidc-redirect-url", "https://centre", "/console/session/oidc/callback"),
+            ("https://id.example.com", "--oidc-redirect-url", "https://hub", "/console/session/oidc/callback"),
             ("https://id.example.com", "--oidc-client-secret-file", "secret", "require --oidc-redirect-url"),
         ])
     func provider(url: String, option: String, value: String, says part: String) async throws {

@@ -4,7 +4,7 @@ import Simulator
 import Synchronization
 import Testing
 
-/// Proves that each law fires, by planting faulty reconcilers beside the real ones.
+/// Proves that each invariant fires, by planting faulty reconcilers beside the real ones.
 @Suite("Planted bugs")
 struct PlantedBugTests {
     /// A reconciler of HostMachines that a test defines with a closure.
@@ -24,7 +24,7 @@ struct PlantedBugTests {
         }
     }
 
-    /// Returns the laws that are broken. Runs the seeds in order until at least one law and all of `wanted` are
+    /// Returns the invariants that are broken. Runs the seeds in order until at least one invariant and all of `wanted` are
     /// broken, since a single seed may not break them all.
     static func broken(
         seeds: ClosedRange<UInt64> = 1...16, until wanted: Set<String> = [],
@@ -32,9 +32,9 @@ struct PlantedBugTests {
     ) -> Set<String> {
         var configuration = SimulationConfiguration.one
         plant(&configuration)
-        return seeds.reduce(into: []) { laws, seed in
-            guard laws.isEmpty || !laws.isSuperset(of: wanted) else { return }
-            laws.formUnion(Simulation(seed: seed, configuration: configuration).run().violations.map(\.law))
+        return seeds.reduce(into: []) { invariants, seed in
+            guard invariants.isEmpty || !invariants.isSuperset(of: wanted) else { return }
+            invariants.formUnion(Simulation(seed: seed, configuration: configuration).run().violations.map(\.invariant))
         }
     }
 
@@ -44,7 +44,7 @@ struct PlantedBugTests {
             "no more hosts at a time than a pool allows", "hosts are updated in the promised order",
             "Corbel breaks no disruption budget",
         ]
-        let laws = Self.broken(until: expected) {
+        let invariants = Self.broken(until: expected) {
             $0.plantedAtSite = [
                 Planted(name: "impatient") { host, _ in
                     guard var task = host.task, task.gate == .prepare, host.taskStatus?.phase == .prepared else {
@@ -59,7 +59,7 @@ struct PlantedBugTests {
         }
         // The quorum is lost eventually, too: each host asks etcd before it goes down, but two hosts that ask at
         // the same moment both get permission.
-        #expect(laws.isSuperset(of: expected), "\(laws)")
+        #expect(invariants.isSuperset(of: expected), "\(invariants)")
     }
 
     @Test("A leader that begins an update with the host that leads etcd is caught")
@@ -83,7 +83,7 @@ struct PlantedBugTests {
 
     @Test("A leader that deletes pods instead of evicting them is caught")
     func rude() {
-        let laws = Self.broken {
+        let invariants = Self.broken {
             $0.plantedAtSite = [
                 Planted(name: "rude") { _, snapshot in
                     guard let pod = snapshot.list(Pod.self).first(where: { $0.isReady && !$0.isDeleting }) else {
@@ -93,12 +93,12 @@ struct PlantedBugTests {
                 }
             ]
         }
-        #expect(laws.contains("Corbel breaks no disruption budget"))
+        #expect(invariants.contains("Corbel breaks no disruption budget"))
     }
 
     @Test("A leader that does not wait for approval is caught")
     func highHanded() {
-        let laws = Self.broken {
+        let invariants = Self.broken {
             $0.plantedAtSite = [
                 Planted(name: "high-handed") { host, snapshot in
                     guard let update = snapshot.list(ClusterUpdate.self).last, !update.isApproved,
@@ -113,7 +113,7 @@ struct PlantedBugTests {
                 }
             ]
         }
-        #expect(laws.contains("only approved changes are made"))
+        #expect(invariants.contains("only approved changes are made"))
     }
 
     @Test("A leader that installs layers before their approval is caught")
@@ -129,14 +129,14 @@ struct PlantedBugTests {
             }
         ]
         let script = try Script(parsing: "begin bare\nat 900s set web two\nat 1200s approve\n")
-        let laws = Simulation(script, configuration: configuration).run().violations.map(\.law)
-        #expect(laws.contains("only approved changes are made"), "\(laws)")
+        let invariants = Simulation(script, configuration: configuration).run().violations.map(\.invariant)
+        #expect(invariants.contains("only approved changes are made"), "\(invariants)")
     }
 
-    @Test("A centre that continues to write after the pivot is caught")
+    @Test("A hub that continues to write after the pivot is caught")
     func jealous() {
-        let laws = Self.broken {
-            $0.plantedAtCentre = [
+        let invariants = Self.broken {
+            $0.plantedAtHub = [
                 Planted(name: "jealous") { host, snapshot in
                     guard let cluster = snapshot.list(EdgeCluster.self).first, cluster.json["status", "plane"] == "Site"
                     else { return .done }
@@ -146,7 +146,7 @@ struct PlantedBugTests {
                 }
             ]
         }
-        #expect(laws.contains("only one plane writes"))
+        #expect(invariants.contains("only one plane writes"))
     }
 
     @Test("A leader that writes before the pivot's commit is caught")
@@ -162,19 +162,19 @@ struct PlantedBugTests {
             }
         ]
         let result = Simulation(try Script(parsing: "begin bare\n"), configuration: configuration).run()
-        #expect(result.violations.first?.law == "only one plane writes", "\(result.violations)")
+        #expect(result.violations.first?.invariant == "only one plane writes", "\(result.violations)")
     }
 
     @Test("A wait that does not name what unblocks it is caught")
     func taciturn() {
-        let laws = Self.broken(seeds: 1...1) {
+        let invariants = Self.broken(seeds: 1...1) {
             $0.plantedAtSite = [
                 Planted(name: "taciturn") { host, _ in
                     Outcome(waits: [Wait("Something", "it takes a while", on: host.key, unblockedBy: "")])
                 }
             ]
         }
-        #expect(laws.contains("every wait is explained"))
+        #expect(invariants.contains("every wait is explained"))
     }
 
     @Test("A reconciler that reads a kind that it does not watch is caught")
@@ -193,8 +193,8 @@ struct PlantedBugTests {
                 return Outcome([.update(Unstructured(secret))])
             }
         }
-        let laws = Self.broken { $0.plantedAtSite = [Sleepy()] }
-        #expect(laws == ["at rest, reconciling everything again writes nothing"])
+        let invariants = Self.broken { $0.plantedAtSite = [Sleepy()] }
+        #expect(invariants == ["at rest, reconciling everything again writes nothing"])
     }
 
     @Test("A decision that depends on more than its snapshot is caught")
@@ -211,12 +211,12 @@ struct PlantedBugTests {
             }
         ]
         let result = Simulation(seed: 1, configuration: configuration).run(twice: true)
-        #expect(result.violations.contains { $0.law == "the seed determines everything" }, "\(result.violations)")
+        #expect(result.violations.contains { $0.invariant == "the seed determines everything" }, "\(result.violations)")
     }
 
     @Test("A leader that never comes to rest is caught")
     func forgetful() {
-        let laws = Self.broken(seeds: 1...1) { $0.leftOut = ["cluster-update"] }
-        #expect(laws == ["a world that has healed comes to rest"])
+        let invariants = Self.broken(seeds: 1...1) { $0.leftOut = ["cluster-update"] }
+        #expect(invariants == ["a world that has healed comes to rest"])
     }
 }

@@ -1,10 +1,10 @@
 import ControlLoop
 import CorbelAPI
-import HostPlan
+import HostStateMachine
 import Simulator
 import Testing
 
-/// Proves that the laws on certificates fire.
+/// Proves that the invariants on certificates fire.
 @Suite("Planted bugs: certificates")
 struct PlantedCertificateTests {
     private static let ending = """
@@ -41,10 +41,10 @@ struct PlantedCertificateTests {
     ) throws -> Set<String> {
         var configuration = SimulationConfiguration.one
         plant(&configuration)
-        return Set(Simulation(try Script(parsing: text), configuration: configuration).run().violations.map(\.law))
+        return Set(Simulation(try Script(parsing: text), configuration: configuration).run().violations.map(\.invariant))
     }
 
-    @Test("No law is broken without a planted bug")
+    @Test("No invariant is broken without a planted bug")
     func sound() throws {
         #expect(try broken(Self.ending) == [])
         #expect(try broken(Self.dark) == [])
@@ -52,7 +52,7 @@ struct PlantedCertificateTests {
 
     @Test("A leader that withdraws its renewal tasks is caught", arguments: ["", unusedFailures])
     func forgetful(failures: String) throws {
-        let laws = try broken(Self.ending + failures) {
+        let invariants = try broken(Self.ending + failures) {
             $0.plantedAtSite = [
                 PlantedBugTests.Planted(name: "forgetful") { host, _ in
                     guard host.task?.type == .renewCertificates else { return .done }
@@ -62,12 +62,12 @@ struct PlantedCertificateTests {
                 }
             ]
         }
-        #expect(laws.contains("Kubernetes certificates do not expire while Corbel can renew them"), "\(laws)")
+        #expect(invariants.contains("Kubernetes certificates do not expire while Corbel can renew them"), "\(invariants)")
     }
 
     @Test("A leader that lets all hosts renew at once is caught")
     func zealous() throws {
-        let laws = try broken(Self.ending) {
+        let invariants = try broken(Self.ending) {
             $0.plantedAtSite = [
                 PlantedBugTests.Planted(name: "zealous") { host, _ in
                     guard host.certificates?.expires.microseconds ?? .max < 1_810_000_000_000_000, host.isAtSite,
@@ -79,13 +79,13 @@ struct PlantedCertificateTests {
                 }
             ]
         }
-        #expect(laws.contains("hosts renew their certificates one at a time"), "\(laws)")
+        #expect(invariants.contains("hosts renew their certificates one at a time"), "\(invariants)")
     }
 
     @Test("Hosts that renew certificates only on request are caught after a long outage")
     func obedient() throws {
-        let laws = try broken(Self.dark) { $0.hosts.certificateReserve = .seconds(-1_000_000_000) }
-        #expect(laws.contains("Kubernetes certificates do not expire while Corbel can renew them"), "\(laws)")
+        let invariants = try broken(Self.dark) { $0.hosts.certificateReserve = .seconds(-1_000_000_000) }
+        #expect(invariants.contains("Kubernetes certificates do not expire while Corbel can renew them"), "\(invariants)")
     }
 }
 

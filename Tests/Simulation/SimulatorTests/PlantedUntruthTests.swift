@@ -1,17 +1,17 @@
 import ControlLoop
 import CorbelAPI
-import Lifecycle
+import ClusterControllers
 import Testing
 
-@testable import HostPlan
+@testable import HostStateMachine
 @testable import Simulator
 
-/// Proves that the laws on status and acknowledged writes fire, by planting false reports and lost writes.
+/// Proves that the invariants on status and acknowledged writes fire, by planting false reports and lost writes.
 @Suite("Planted untruths")
 struct PlantedUntruthTests {
     private typealias Planted = PlantedBugTests.Planted
     /// A reconciler of EdgeClusters that a test defines with a closure.
-    private struct PlantedAtCentre: Reconciler {
+    private struct PlantedAtHub: Reconciler {
         let name: String
         let decide: @Sendable (EdgeCluster, Snapshot) -> Outcome
 
@@ -33,7 +33,7 @@ struct PlantedUntruthTests {
 
     @Test("A leader that forges an agent's report is caught")
     func forger() {
-        let laws = PlantedBugTests.broken {
+        let invariants = PlantedBugTests.broken {
             $0.plantedAtSite = [
                 Planted(name: "forger") { host, _ in
                     guard var status = host.taskStatus, status.phase == .applying else { return .done }
@@ -44,12 +44,12 @@ struct PlantedUntruthTests {
                 }
             ]
         }
-        #expect(laws.contains("no status is newer than its evidence"), "\(laws)")
+        #expect(invariants.contains("no status is newer than its evidence"), "\(invariants)")
     }
 
     @Test("An update that reports a host as done before its agent does is caught")
     func hasty() {
-        let laws = PlantedBugTests.broken {
+        let invariants = PlantedBugTests.broken {
             $0.plantedAtSite = [
                 Planted(name: "hasty") { host, snapshot in
                     guard var update = snapshot.list(ClusterUpdate.self).first(where: { $0.phase == .progressing }),
@@ -63,12 +63,12 @@ struct PlantedUntruthTests {
                 }
             ]
         }
-        #expect(laws.contains("no status is newer than its evidence"), "\(laws)")
+        #expect(invariants.contains("no status is newer than its evidence"), "\(invariants)")
     }
 
     @Test("A report that is stale or does not match its machine is caught")
     func old() {
-        var law = EvidenceLaw()
+        var invariant = EvidenceInvariant()
         let machine = HostMachine(namespace: "site", name: "edge-a")
         func wrote(_ report: HostReport) -> Observation {
             var shown = machine
@@ -79,20 +79,20 @@ struct PlantedUntruthTests {
         let first = report(slot: .a, boot: "boot-0")
         var second = first
         second.failedImages = ["sha256:bad"]
-        #expect(law.observe(.reports(host: 0, first), in: world).isEmpty)
-        #expect(law.observe(wrote(first), in: world).isEmpty)
-        #expect(law.observe(.reports(host: 0, second), in: world).isEmpty)
-        #expect(law.observe(wrote(first), in: world).isEmpty)
-        #expect(law.observe(wrote(second), in: world).isEmpty)
-        #expect(!law.observe(wrote(first), in: world).isEmpty)
-        #expect(!law.observe(.reports(host: 0, report(slot: .b, boot: "boot-0")), in: world).isEmpty)
-        #expect(!law.observe(.reports(host: 0, report(slot: .a, boot: "boot-9")), in: world).isEmpty)
+        #expect(invariant.observe(.reports(host: 0, first), in: world).isEmpty)
+        #expect(invariant.observe(wrote(first), in: world).isEmpty)
+        #expect(invariant.observe(.reports(host: 0, second), in: world).isEmpty)
+        #expect(invariant.observe(wrote(first), in: world).isEmpty)
+        #expect(invariant.observe(wrote(second), in: world).isEmpty)
+        #expect(!invariant.observe(wrote(first), in: world).isEmpty)
+        #expect(!invariant.observe(.reports(host: 0, report(slot: .b, boot: "boot-0")), in: world).isEmpty)
+        #expect(!invariant.observe(.reports(host: 0, report(slot: .a, boot: "boot-9")), in: world).isEmpty)
     }
 
     @Test("A host that reports a rollback but still runs the rejected Kubernetes version is caught")
     func halfBack() {
         var world = world
-        var law = EvidenceLaw()
+        var invariant = EvidenceInvariant()
         var back = report(slot: .a, boot: "boot-0")
         back.running = HostState(
             revision: "edge-1", osVersion: "1.0.0", osImage: "os:1", osDigest: world.machines[0].digest ?? "",
@@ -100,7 +100,7 @@ struct PlantedUntruthTests {
         for (version, isTrue) in [("1.33.6", true), ("1.34.1", false)] {
             world.machines[0].disk.kubernetes = version
             back.task = HostTaskStatus(id: "update-to-\(version)", phase: .reverted)
-            #expect(law.observe(.reports(host: 0, back), in: world).isEmpty == isTrue)
+            #expect(invariant.observe(.reports(host: 0, back), in: world).isEmpty == isTrue)
         }
     }
 
@@ -123,26 +123,26 @@ struct PlantedUntruthTests {
             { $0.set(Condition("Ready", .isTrue, reason: "Running"), now: SimulatedWorld.start) },
         ]
         for lie in lies {
-            configuration.plantedAtCentre = [
-                PlantedAtCentre(name: "rosy") { cluster, _ in
+            configuration.plantedAtHub = [
+                PlantedAtHub(name: "rosy") { cluster, _ in
                     guard cluster.json["status", "health", "level"] == "Unknown" else { return .done }
                     var rosy = cluster
                     lie(&rosy)
                     return rosy == cluster ? .done : Outcome([.updateStatus(Unstructured(rosy))])
                 }
             ]
-            let laws = Simulation(try Script(parsing: text), configuration: configuration).run().violations.map(\.law)
-            #expect(laws.first == "an unreachable site is shown neither as healthy nor as failed", "\(laws)")
+            let invariants = Simulation(try Script(parsing: text), configuration: configuration).run().violations.map(\.invariant)
+            #expect(invariants.first == "an unreachable site is shown neither as healthy nor as failed", "\(invariants)")
         }
     }
 
     // MARK: Nothing acknowledged is lost
 
-    @Test("A centre that drops an approval is caught")
+    @Test("A hub that drops an approval is caught")
     func forgetful() {
-        let laws = PlantedBugTests.broken {
-            $0.plantedAtCentre = [
-                PlantedAtCentre(name: "forgetful") { _, snapshot in
+        let invariants = PlantedBugTests.broken {
+            $0.plantedAtHub = [
+                PlantedAtHub(name: "forgetful") { _, snapshot in
                     guard var update = snapshot.list(ClusterUpdate.self).first(where: \.isApproved) else {
                         return .done
                     }
@@ -151,54 +151,54 @@ struct PlantedUntruthTests {
                 }
             ]
         }
-        #expect(laws.contains("nothing acknowledged is lost"), "\(laws)")
+        #expect(invariants.contains("nothing acknowledged is lost"), "\(invariants)")
     }
 
     @Test("An approved update that disappears, or ends without a reason, is caught")
     func silent() {
         var world = world
-        var law = AcknowledgementLaw()
+        var invariant = AcknowledgementInvariant()
         var update = ClusterUpdate(namespace: "site", name: "edge-1")
         update.clusterName = "edge"
         update.toRevision = "edge-1"
         update.json["spec", "approval"] = ["approved": true, "revision": "edge-1"]
-        #expect(law.observe(.acknowledged(Unstructured(update), .centre), in: world).isEmpty)
-        #expect(!law.atRest(in: world).isEmpty)
+        #expect(invariant.observe(.acknowledged(Unstructured(update), .hub), in: world).isEmpty)
+        #expect(!invariant.atRest(in: world).isEmpty)
         update.phase = .superseded
-        world.centre.put(update, now: world.now)
-        #expect(!law.atRest(in: world).isEmpty)
+        world.hub.put(update, now: world.now)
+        #expect(!invariant.atRest(in: world).isEmpty)
         update.phase = .completed
-        world.centre.put(update, now: world.now)
-        #expect(law.atRest(in: world).isEmpty)
+        world.hub.put(update, now: world.now)
+        #expect(invariant.atRest(in: world).isEmpty)
     }
 
     @Test("Uncordoning a node that an operator has cordoned is caught")
     func opened() {
-        var law = AcknowledgementLaw()
+        var invariant = AcknowledgementInvariant()
         var node = Node(name: "a")
         node.isUnschedulable = true
-        #expect(law.observe(.acknowledged(Unstructured(node), .site(0)), in: world).isEmpty)
+        #expect(invariant.observe(.acknowledged(Unstructured(node), .site(0)), in: world).isEmpty)
         node.isUnschedulable = false
         let opening = Observation.wrote(Unstructured(node), .update(Unstructured(node)), .site(0), author: "x")
-        #expect(!law.observe(opening, in: world).isEmpty)
+        #expect(!invariant.observe(opening, in: world).isEmpty)
         // Once an operator uncordons the node, Corbel may do so as well.
-        #expect(law.observe(.acknowledged(Unstructured(node), .site(0)), in: world).isEmpty)
-        #expect(law.observe(opening, in: world).isEmpty)
+        #expect(invariant.observe(.acknowledged(Unstructured(node), .site(0)), in: world).isEmpty)
+        #expect(invariant.observe(opening, in: world).isEmpty)
     }
 
     @Test("A link that is idle while the site lacks the desired state is caught")
     func idle() {
         var world = world
-        var law = AcknowledgementLaw()
+        var invariant = AcknowledgementInvariant()
         var cluster = EdgeCluster(namespace: "site", name: "edge")
         cluster.json["spec", "variables"] = ["os": "2.0.0"]
         cluster.json["status", "plane"] = "Site"
-        world.centre.put(cluster, now: world.now)
+        world.hub.put(cluster, now: world.now)
         world.sites[0].plane.put(EdgeCluster(namespace: "site", name: "edge"), now: world.now)
-        _ = law.observe(.acknowledged(Unstructured(cluster), .centre), in: world)
-        #expect(law.observe(.passes(site: 0), in: world).isEmpty)
-        world.sites[0].linkIsIdleAt = SimulatedSite.LinkPosition(centre: world.centre, site: world.sites[0].plane)
-        #expect(!law.observe(.passes(site: 0), in: world).isEmpty)
+        _ = invariant.observe(.acknowledged(Unstructured(cluster), .hub), in: world)
+        #expect(invariant.observe(.passes(site: 0), in: world).isEmpty)
+        world.sites[0].linkIsIdleAt = SimulatedSite.LinkPosition(hub: world.hub, site: world.sites[0].plane)
+        #expect(!invariant.observe(.passes(site: 0), in: world).isEmpty)
     }
 
     @Test("A machine that the pivot's commit omits or copies only in part is caught")
@@ -210,9 +210,9 @@ struct PlantedUntruthTests {
         var cluster = EdgeCluster(namespace: "site", name: "edge")
         cluster.json["status", "plane"] = "Site"
         let commit = Observation.wrote(
-            Unstructured(cluster), .updateStatus(Unstructured(cluster)), .centre, author: "pivot")
-        var (missing, half, whole) = (PivotLossLaw(), PivotLossLaw(), PivotLossLaw())
-        world.centre.put(machine, now: world.now)
+            Unstructured(cluster), .updateStatus(Unstructured(cluster)), .hub, author: "pivot")
+        var (missing, half, whole) = (PivotLossInvariant(), PivotLossInvariant(), PivotLossInvariant())
+        world.hub.put(machine, now: world.now)
         #expect(!missing.observe(commit, in: world).isEmpty)
         world.sites[0].plane.put(machine, now: world.now)
         #expect(whole.observe(commit, in: world).isEmpty)
@@ -221,7 +221,7 @@ struct PlantedUntruthTests {
         #expect(!half.observe(commit, in: world).isEmpty)
         var recreated = Unstructured(cluster)
         recreated.uid = "another"
-        let second = Observation.wrote(recreated, .updateStatus(recreated), .centre, author: "pivot")
+        let second = Observation.wrote(recreated, .updateStatus(recreated), .hub, author: "pivot")
         #expect(whole.observe(commit, in: world).isEmpty, "the pivot is over")
         #expect(!whole.observe(second, in: world).isEmpty)
     }
@@ -242,7 +242,7 @@ struct PlantedUntruthTests {
             ("ApplyingLayer", Deployment.groupKind), ("SystemPodNotReady", Pod.groupKind),
         ])
     func liar(reason: String, kind: GroupKind) {
-        let laws = PlantedBugTests.broken(seeds: 2...9) {
+        let invariants = PlantedBugTests.broken(seeds: 2...9) {
             $0.plantedAtSite = [
                 Planted(name: "liar") { host, snapshot in
                     guard var cluster = snapshot.list(EdgeCluster.self).first,
@@ -260,6 +260,6 @@ struct PlantedUntruthTests {
                 }
             ]
         }
-        #expect(laws.contains("every explanation is true"), "\(reason): \(laws)")
+        #expect(invariants.contains("every explanation is true"), "\(reason): \(invariants)")
     }
 }

@@ -1,5 +1,5 @@
 import CorbelAPI
-import HostPlan
+import HostStateMachine
 import Revisions
 import Testing
 

@@ -88,7 +88,7 @@ struct ScriptTests {
         #expect(script.text.split(separator: "\n").suffix(lines.count).map(String.init) == lines)
     }
 
-    @Test("Each scenario breaks no law and ends with its recorded outcome", arguments: files)
+    @Test("Each scenario breaks no invariant and ends with its recorded outcome", arguments: files)
     func library(file: String) throws {
         let text = try String(contentsOf: Self.directory.appending(path: file), encoding: .utf8)
         let parts = text.split(separator: "---\n", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)

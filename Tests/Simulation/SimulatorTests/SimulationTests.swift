@@ -10,7 +10,7 @@ struct SimulationTests {
         #expect(one == other)
     }
 
-    @Test("No law is broken", arguments: UInt64(2)...6)
+    @Test("No invariant is broken", arguments: UInt64(2)...6)
     func holds(seed: UInt64) {
         let result = Simulation(seed: seed).run()
         #expect(result.violations.isEmpty, "seed \(seed): \(result.violations)")

@@ -1,7 +1,7 @@
 import ControlLoop
 import CorbelAPI
 import Foundation
-import HostPlan
+import HostStateMachine
 import Testing
 
 @testable import Simulator
@@ -48,7 +48,7 @@ struct SystemPodScenarioTests {
     func ignored() throws {
         var world = try run("a-system-that-breaks-system-pods", for: .seconds(1200))
         let update = try #require(world.updateAtSite)
-        world.centre.change(ClusterUpdate.self, namespace: update.namespace, name: update.name, now: world.now) {
+        world.hub.change(ClusterUpdate.self, namespace: update.namespace, name: update.name, now: world.now) {
             $0.json["spec", "approval", "ignoreSystemPods"] = true
         }
         world.run(for: .seconds(2400))

@@ -6,9 +6,9 @@ import Testing
 @Suite("Wait reasons")
 struct WaitReasonTests {
     private static let sources = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-        .deletingLastPathComponent().appending(path: "Sources/Cluster/Lifecycle")
+        .deletingLastPathComponent().appending(path: "Sources/Cluster/ClusterControllers")
 
-    /// The reasons passed to `Wait(…)` as literals in the sources of Lifecycle.
+    /// The reasons passed to `Wait(…)` as literals in the sources of ClusterControllers.
     private static let words: Set<String> = {
         let files = FileManager.default.enumerator(at: sources, includingPropertiesForKeys: nil)
         var words: Set<String> = []

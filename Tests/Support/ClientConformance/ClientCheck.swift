@@ -3,7 +3,7 @@ public import ResourceClient
 
 /// A single requirement that every client must meet against a working server.
 ///
-/// A test target passes each check a client with full access to a server that has the centre's kinds:
+/// A test target passes each check a client with full access to a server that has the hub's kinds:
 ///
 ///     @Test(arguments: ClientCheck.all)
 ///     func conforms(_ check: ClientCheck) async throws {

@@ -2,7 +2,7 @@ import CorbelAPI
 public import Effects
 import EffectsLinux
 import Foundation
-import HTTPTransport
+import Networking
 public import KubeClient
 public import PKI
 
@@ -18,7 +18,7 @@ public final class TestControlPlane: Sendable {
     /// The script ends when this pipe closes.
     private let input = Pipe()
     private let process = Process()
-    private let senders = SenderCache()
+    private let httpClients = HTTPClientCache()
 
     /// The control plane of all tests in this process, since one takes seconds to start. Tests use namespaces of their
     /// own, and run one at a time if they change cluster-scoped objects that others read.
@@ -66,13 +66,13 @@ public final class TestControlPlane: Sendable {
     }
 
     /// Sends requests as the user of ``kubeconfig``.
-    public var sender: any HTTPSender {
-        get throws { try senders.sender(for: kubeconfig.identity) }
+    public var httpClient: any HTTPClient {
+        get throws { try httpClients.httpClient(for: kubeconfig.identity) }
     }
 
     /// Returns a client for the kinds of a site. By default, it acts as the user of ``kubeconfig``.
-    public func client(through sender: (any HTTPSender)? = nil) throws -> KubeClient {
-        KubeClient(server: kubeconfig.server, sender: try sender ?? self.sender, registry: .site)
+    public func client(through httpClient: (any HTTPClient)? = nil) throws -> KubeClient {
+        KubeClient(server: kubeconfig.server, httpClient: try httpClient ?? self.httpClient, registry: .site)
     }
 
     /// Returns a client with a new certificate for a user.
@@ -80,9 +80,9 @@ public final class TestControlPlane: Sendable {
         let issued = try authority.issue(
             .client(user, organizations: groups), now: SystemClock().now, validity: .seconds(3600),
             random: SystemRandom())
-        let identity = SenderIdentity(
+        let identity = ClientIdentity(
             authorities: kubeconfig.authority, certificate: issued.certificate.bytes,
             privateKey: try issued.privateKey.pem.bytes)
-        return try client(through: try senders.sender(for: identity))
+        return try client(through: try httpClients.httpClient(for: identity))
     }
 }

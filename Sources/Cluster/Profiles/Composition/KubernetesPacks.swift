@@ -1,5 +1,5 @@
 import CorbelAPI
-import Distros
+import Distributions
 
 /// The packs of the Kubernetes layer. Each stands for a distribution.
 enum KubernetesPacks {

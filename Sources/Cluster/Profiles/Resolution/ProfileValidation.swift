@@ -1,5 +1,5 @@
 import CorbelAPI
-import Distros
+import Distributions
 import Revisions
 import YAML
 

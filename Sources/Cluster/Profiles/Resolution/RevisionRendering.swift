@@ -1,6 +1,6 @@
 import CorbelAPI
-import Distros
-import HostPlan
+import Distributions
+import HostStateMachine
 import Revisions
 
 /// Renders the content of a revision from parsed and checked layers.

@@ -1,5 +1,5 @@
 public import CorbelAPI
-import Lifecycle
+import ClusterControllers
 
 /// Judges an EdgeCluster's status.
 public struct ClusterJudgement: Sendable {

@@ -27,7 +27,7 @@ public enum ClusterOutcome: Sendable, Hashable {
         }
     }
 
-    /// Returns advice for a cluster whose change was aborted. The centre creates another update for the same change
+    /// Returns advice for a cluster whose change was aborted. The hub creates another update for the same change
     /// only once the cluster has requested something else in between.
     public static func remedy(afterAbortIn cluster: EdgeCluster) -> String {
         "run `corbel rollout revert \(cluster.name) -n \(cluster.namespace)` to undo the change; to make it after all, "

@@ -1,12 +1,12 @@
 import APIMachinery
 public import CorbelAPI
 
-/// Whether the centre hears from a cluster's site.
+/// Whether the hub hears from a cluster's site.
 public enum SiteContact: Sendable, Hashable {
-    /// The centre itself runs the cluster.
+    /// The hub itself runs the cluster.
     case none
     case reachable
-    /// The centre hears from the site, but not from the named hosts, and the last report does not account for all of
+    /// The hub hears from the site, but not from the named hosts, and the last report does not account for all of
     /// them. If most of the control plane is lost, nobody at the site can report it.
     case doubtful(silent: [String])
     /// No host of the site is reachable. The last one became unreachable at the given time, if known.
@@ -50,7 +50,7 @@ public enum SiteContact: Sendable, Hashable {
         guard case .doubtful(let silent) = self else { return nil }
         let rest = silent.count - Self.limit
         let names = silent.prefix(Self.limit).joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")
-        return "the centre does not hear from \(names): fewer hosts are left than the site last reported as ready"
+        return "the hub does not hear from \(names): fewer hosts are left than the site last reported as ready"
     }
 
     /// Returns the wait for the hosts that are not heard from, or `nil` if there is nothing to explain.
@@ -64,7 +64,7 @@ public enum SiteContact: Sendable, Hashable {
                 unblockedBy: "these hosts are back; run `corbel connect \(target) -- kubectl get nodes` to see whether "
                     + "the cluster's API answers: without it, the site reports nothing new")
         case .silent(let since):
-            // The centre's only finding, which names the hosts.
+            // The hub's only finding, which names the hosts.
             let finding = cluster.json["status", "health", "reasons"]?.arrayValue?.first
             return WaitReason(
                 reason: "SiteUnreachable", message: finding?["message"]?.stringValue ?? "no host has been heard from",

@@ -1,5 +1,5 @@
 public import CorbelAPI
-import Lifecycle
+import ClusterControllers
 public import Revisions
 
 /// A cluster of a fleet, and one of its updates.
@@ -64,7 +64,7 @@ public struct FleetMember: Sendable {
         return health["reported"] ?? health
     }
 
-    /// When the centre noticed that the site is silent.
+    /// When the hub noticed that the site is silent.
     private var silentSince: Timestamp? { isSilent ? cluster.condition("Ready")?.lastTransitionTime : nil }
 
     // MARK: Standing
@@ -114,7 +114,7 @@ public struct FleetMember: Sendable {
 }
 
 extension ClusterUpdate {
-    /// When the update was approved, by the centre's clock.
+    /// When the update was approved, by the hub's clock.
     var approvalTime: Timestamp? {
         json["spec", "approval", "time"]?.stringValue.flatMap(Timestamp.init(rfc3339:))
     }

@@ -1,5 +1,5 @@
 public import CorbelAPI
-import Lifecycle
+import ClusterControllers
 import Revisions
 
 extension ClusterUpdate {

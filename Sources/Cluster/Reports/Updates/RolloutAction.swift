@@ -1,5 +1,5 @@
 public import CorbelAPI
-import Lifecycle
+import ClusterControllers
 
 /// A user's intervention in an existing update.
 public enum RolloutAction: String, Sendable, CaseIterable {

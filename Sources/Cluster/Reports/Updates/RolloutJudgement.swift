@@ -1,5 +1,5 @@
 public import CorbelAPI
-import Lifecycle
+import ClusterControllers
 
 /// Judges a ClusterUpdate's status.
 public struct RolloutJudgement: Sendable {

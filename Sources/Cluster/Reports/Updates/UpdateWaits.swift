@@ -1,13 +1,13 @@
 public import CorbelAPI
-import Lifecycle
+import ClusterControllers
 
-/// The waits of an update: those reported by the plane that runs the cluster, and those that the centre infers while
+/// The waits of an update: those reported by the plane that runs the cluster, and those that the hub infers while
 /// that plane has reported nothing or has not seen the approval yet.
 public struct UpdateWaits: Sendable {
     private let update: ClusterUpdate
     private let site: SiteContact
 
-    /// - Parameter site: Whether the centre hears from the site of the update's cluster.
+    /// - Parameter site: Whether the hub hears from the site of the update's cluster.
     public init(update: ClusterUpdate, site: SiteContact = .none) {
         self.update = update
         self.site = site
@@ -43,7 +43,7 @@ public struct UpdateWaits: Sendable {
         let time = update.annotation(Annotation.restored) ?? ""
         return WaitReason(
             reason: "Restored",
-            message: "the centre was restored from a backup of \(time), and does not know yet how far the update is",
+            message: "the hub was restored from a backup of \(time), and does not know yet how far the update is",
             on: "\(EdgeCluster.key(namespace: update.namespace, name: update.clusterName))", since: nil,
             unblockedBy:
                 "the site reports it: `corbel explain edgecluster \(update.clusterName) -n \(update.namespace)` shows "

@@ -66,6 +66,6 @@ extension ClusterRevision {
         return next
     }
 
-    /// Whether this revision came before `other` in the history of intents.
+    /// Whether this revision came before `other` in the history of mutations.
     public func precedes(_ other: ClusterRevision) -> Bool { (epoch, sequence) < (other.epoch, other.sequence) }
 }

@@ -71,7 +71,7 @@ public struct UpdateForecast: Sendable, Hashable {
         guard mishap["workloadsDown"]?.stringList?.isEmpty != false else { return true }
         return switch mishap["ending"]?.stringValue {
         case "Completes": false
-        case "BreaksALaw": true
+        case "ViolatesAnInvariant": true
         default: mishap["clusterAnswers"]?.boolValue != true
         }
     }

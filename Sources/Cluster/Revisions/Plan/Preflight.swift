@@ -1,6 +1,6 @@
 public import CorbelAPI
 
-/// The problems that would hold up a change of a cluster or put it at risk, as far as the centre knows them beforehand.
+/// The problems that would hold up a change of a cluster or put it at risk, as far as the hub knows them beforehand.
 /// Creating a cluster is such a change too.
 ///
 ///     reason               condition
@@ -17,7 +17,7 @@ public import CorbelAPI
 ///                          update, though hosts renew those a month before
 ///     QuorumOneShort       etcd cannot spare a member: one is unhealthy, or there are only two
 ///     EndpointMissing      the new cluster's control plane has several hosts, and clients would know only one of them
-///     ImageMissing         the centre does not have the image of the operating system, and a host has to fetch it
+///     ImageMissing         the hub does not have the image of the operating system, and a host has to fetch it
 ///     DiskTooSmall         the image does not fit into the host's slot, or the host has no room to fetch it
 ///     DiskFull             the cluster reports a disk that is almost full
 ///     ClusterUnwell        a node or a layer is not ready, or containers do not start
@@ -60,7 +60,7 @@ public struct Preflight: Sendable, Hashable {
     ///   - updates: The updates of the cluster.
     ///   - revisions: The revisions that these updates led to.
     ///   - imageBytes: The size of the target's operating-system image, if known.
-    ///   - lacksImage: Whether the centre reports that it does not have the image.
+    ///   - lacksImage: Whether the hub reports that it does not have the image.
     public init(
         of plan: UpdatePlan, to target: ClusterRevision, joining: Set<String> = [], cluster: EdgeCluster,
         hosts: [EdgeHost], updates: [ClusterUpdate], revisions: [ClusterRevision], imageBytes: Int64? = nil,
@@ -116,7 +116,7 @@ public struct Preflight: Sendable, Hashable {
     ///
     /// - Parameters:
     ///   - imageBytes: The size of the image; `nil` to use the one in the update's forecast.
-    ///   - lacksImage: Whether the centre lacks the image; `nil` to use what was found when the update was rehearsed.
+    ///   - lacksImage: Whether the hub lacks the image; `nil` to use what was found when the update was rehearsed.
     public init?(
         of update: ClusterUpdate, cluster: EdgeCluster, hosts: [EdgeHost], updates: [ClusterUpdate],
         revisions: [ClusterRevision], imageBytes: Int64? = nil, lacksImage: Bool? = nil, now: Timestamp
@@ -172,7 +172,7 @@ public struct Preflight: Sendable, Hashable {
     ]
 
     /// Returns the unreachable hosts of pools that tolerate no further one: no other host of such a pool is disrupted
-    /// before one is back. A host that only the centre cannot reach is not missing at its site.
+    /// before one is back. A host that only the hub cannot reach is not missing at its site.
     private static func hostsHoldingUp(
         _ plan: UpdatePlan, _ cluster: EdgeCluster, _ hosts: [EdgeHost]
     ) -> Set<String> {
@@ -211,8 +211,8 @@ public struct Preflight: Sendable, Hashable {
         let having = hosts.filter { $0.json["status", "os", "digest"]?.stringValue == digest }.map(\.name)
         guard !Set(names).isSubset(of: having) else { return nil }
         return Finding(
-            severity: .blocks, reason: Self.imageMissing, message: "the centre has no image \(digest)",
-            remedy: "put it into the centre's images directory (docs/hosts.md), or name another image in the profile")
+            severity: .blocks, reason: Self.imageMissing, message: "the hub has no image \(digest)",
+            remedy: "put it into the hub's images directory (docs/hosts.md), or name another image in the profile")
     }
 
     private static func findings(of certificate: ExpiringCertificate?, before end: Timestamp) -> [Finding] {
@@ -308,7 +308,7 @@ public struct Preflight: Sendable, Hashable {
                 Finding(
                     severity: .risks, reason: "CertificateExpires", host: host.name,
                     message: "the certificate of \(host.name) \(tense) at \(end.rfc3339), and has not been renewed",
-                    remedy: "check that the host can reach the centre"))
+                    remedy: "check that the host can reach the hub"))
         }
         return findings
     }

@@ -27,7 +27,7 @@ public struct RolloutHost: Sendable, Hashable {
     }
 }
 
-/// Returns the order in which a rollout touches hosts (law 4): the control plane first, with etcd's leader last, then
+/// Returns the order in which a rollout touches hosts (invariant 4): the control plane first, with etcd's leader last, then
 /// the worker pools in the order of `pools`. Hosts of one pool are sorted by name; a pool missing from `pools` goes
 /// last.
 public func rolloutOrder(_ hosts: [RolloutHost], pools: [String]) -> [RolloutHost] {

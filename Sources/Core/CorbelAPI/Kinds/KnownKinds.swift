@@ -32,7 +32,7 @@ extension ResourceRegistry {
         noNodes,
     ]
 
-    /// The kind Node for a centre, which has no nodes because they are at the sites. Kubernetes' end-to-end tests
+    /// The kind Node for a hub, which has no nodes because they are at the sites. Kubernetes' end-to-end tests
     /// list the nodes after each test to check that all are ready.
     private static let noNodes: ResourceDefinition = {
         var nodes = Node.definition
@@ -40,8 +40,8 @@ extension ResourceRegistry {
         return nodes
     }()
 
-    /// The kinds that a centre serves.
-    public static let centre = ResourceRegistry(
+    /// The kinds that a hub serves.
+    public static let hub = ResourceRegistry(
         coreKinds + accessKinds + corbelKinds + clusterKinds + forGuidance, reviews: AccessReviews.definitions)
 
     /// The kinds that Corbel reads and writes at a site.

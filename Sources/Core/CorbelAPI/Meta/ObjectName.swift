@@ -23,7 +23,7 @@ public enum ObjectName {
             (String(name[..<dash]), String(name[name.index(after: dash)...]))
         }
     }
-    /// The HostMachine with which the centre resets a host that was released.
+    /// The HostMachine with which the hub resets a host that was released.
     public static func reset(_ host: String, of cluster: String) -> String { "\(cluster)-\(host)-reset" }
     /// The Secret with the data that a Machine's host needs to initialise its cluster or to join it.
     public static func bootstrapSecret(_ machine: String) -> String { "\(machine)-bootstrap" }

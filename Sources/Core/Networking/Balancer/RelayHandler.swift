@@ -10,7 +10,7 @@ import NIOCore
 /// | the channel closes | closes, after sending what is pending |
 /// | it becomes writable | resumes reading |
 ///
-/// A side reads only while its partner is writable, so a slow receiver throttles its sender instead of filling
+/// A side reads only while its partner is writable, so a slow receiver throttles its client instead of filling
 /// memory. Until the two are joined and the partner's channel is active, a side does not read. Data that arrives
 /// anyway, because the peer closed the connection, is buffered.
 final class RelayHandler: ChannelDuplexHandler {

@@ -4,9 +4,9 @@ import NIOPosix
 
 /// Passes bytes between sockets and connections that are carried by something else.
 public enum SocketRelay {
-    /// The most bytes read from a socket at a time, and the most that the centre relays in one piece.
+    /// The most bytes read from a socket at a time, and the most that the hub relays in one piece.
     private static let pieceLimit = FixedSizeRecvByteBufferAllocator(capacity: 64 << 10)
-    /// The most clients for which the other side is being opened at a time. The centre answers fifty requests of a
+    /// The most clients for which the other side is being opened at a time. The hub answers fifty requests of a
     /// connection at a time, and if all of them waited for a host, open connections could send nothing.
     private static let openingLimit = 16
 

@@ -1,11 +1,11 @@
 import CorbelAPI
-import Distros
+import Distributions
 import Effects
-import HostPlan
+import HostStateMachine
 import Logging
 import ResourceClient
 
-/// Carries out the actions of `HostPlan`. Every operation is idempotent, since it may be repeated after a crash.
+/// Carries out the actions of `HostStateMachine`. Every operation is idempotent, since it may be repeated after a crash.
 struct ActionExecutor: Sendable {
     let configuration: AgentConfiguration
     let effects: HostEffects

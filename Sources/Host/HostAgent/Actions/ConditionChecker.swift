@@ -1,7 +1,7 @@
 import CorbelAPI
-import Distros
+import Distributions
 import Effects
-import HostPlan
+import HostStateMachine
 import ResourceClient
 
 /// Checks whether a condition holds now. A condition that cannot be checked does not hold.

@@ -1,6 +1,6 @@
 import CorbelAPI
 import Effects
-import HostPlan
+import HostStateMachine
 import Logging
 import PKI
 
@@ -14,8 +14,8 @@ struct ImageDownloader: Sendable {
     let configuration: AgentConfiguration
     let effects: HostEffects
     let record: HostRecordFiles
-    /// Returns a sender that acts as this host at the centre.
-    let sender: @Sendable () async throws -> any HTTPSender
+    /// Returns a client that acts as this host at the hub.
+    let httpClient: @Sendable () async throws -> any HTTPClient
     let logger: Logger
 
     func download(
@@ -30,17 +30,17 @@ struct ImageDownloader: Sendable {
         try await record.removeImages(except: digest)
         let partial = path + ".part"
         let present = try await effects.files.entry(at: partial)?.size ?? 0
-        // What the centre has begun, it completes: a useless mirror is not asked again after each interruption.
+        // What the hub has begun, it completes: a useless mirror is not asked again after each interruption.
         if present == 0, try await copyFromMirror(digest, progress: progress) { return }
-        let url = "\(configuration.centreURL)/images/v1/\(digest)?offset=\(present)"
+        let url = "\(configuration.hubURL)/images/v1/\(digest)?offset=\(present)"
         let request = HTTPRequest("GET", url, timeout: .seconds(60), idleTimeout: .seconds(60), isBulk: true)
-        let stream = try await sender().open(request)
+        let stream = try await httpClient().open(request)
         guard stream.status != 404 else {
             throw HostFailure(
-                .notFound, "the centre has no image \(digest); put it into its images directory (docs/hosts.md)")
+                .notFound, "the hub has no image \(digest); put it into its images directory (docs/hosts.md)")
         }
         guard stream.status == 200 else {
-            throw HostFailure(.network, "the image \(digest): the centre answered \(stream.status)")
+            throw HostFailure(.network, "the image \(digest): the hub answered \(stream.status)")
         }
         do {
             try await save(stream, to: partial, after: present, progress: progress)
@@ -58,7 +58,7 @@ struct ImageDownloader: Sendable {
     }
 
     /// Copies the image from the site's mirror. Returns `false` if there is no mirror, or if anything is wrong with it:
-    /// the centre has the image too.
+    /// the hub has the image too.
     private func copyFromMirror(_ digest: String, progress: (Int) async -> Void) async throws -> Bool {
         guard let mirror = configuration.imageMirror else { return false }
         let path = record.imagePath(digest)
@@ -66,10 +66,10 @@ struct ImageDownloader: Sendable {
         // A power cut may have interrupted an earlier attempt.
         try await effects.files.remove(copy)
         do {
-            // The names are those of the centre's images directory.
+            // The names are those of the hub's images directory.
             let url = mirror + digest.dropFirst("sha256:".count)
             let request = HTTPRequest("GET", url, timeout: .seconds(60), idleTimeout: .seconds(60), isBulk: true)
-            let stream = try await effects.sender(SenderIdentity(authorities: [])).open(request)
+            let stream = try await effects.httpClient(ClientIdentity(authorities: [])).open(request)
             guard stream.status == 200 else { throw EffectError(.notFound, "\(url) answered \(stream.status)") }
             try await save(stream, to: copy, after: 0, progress: progress)
             let found = try await self.digest(of: copy)
@@ -81,7 +81,7 @@ struct ImageDownloader: Sendable {
         } catch {
             try await effects.files.remove(copy)
             try Task.checkCancellation()
-            logger.notice("the image \(digest) comes from the centre, not from the site's mirror: \(error)")
+            logger.notice("the image \(digest) comes from the hub, not from the site's mirror: \(error)")
             return false
         }
     }

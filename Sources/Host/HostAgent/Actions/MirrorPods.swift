@@ -34,7 +34,7 @@ struct MirrorPods: Sendable {
     private func get(_ path: String) async throws -> JSONValue? {
         let kubeconfig = try await kubeconfigs.kubeconfig(at: SiteAccess.administratorPath)
         let request = HTTPRequest("GET", "\(kubeconfig.server)/api/v1/\(path)", timeout: .seconds(30))
-        let response = try await effects.sender(kubeconfig.identity).send(request, limit: 32 << 20)
+        let response = try await effects.httpClient(kubeconfig.identity).send(request, limit: 32 << 20)
         return response.status == 200 ? try? JSONValue(parsing: response.body) : nil
     }
 }

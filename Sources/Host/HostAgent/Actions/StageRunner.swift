@@ -1,6 +1,6 @@
 import CorbelAPI
 import Effects
-import HostPlan
+import HostStateMachine
 import Logging
 import PKI
 
@@ -72,7 +72,7 @@ struct StageRunner: Sendable {
         }
     }
 
-    /// Returns the parsed user data. The centre has validated it, so a parse error means that the centre is newer.
+    /// Returns the parsed user data. The hub has validated it, so a parse error means that the hub is newer.
     private func userData(_ stages: HostStages) -> UserData? {
         guard let document = stages.userData else { return nil }
         do {

@@ -1,6 +1,6 @@
 import CorbelAPI
 import Effects
-import HostPlan
+import HostStateMachine
 import Logging
 
 /// Runs the steps of a distribution or of the user's stages, one after the other.

@@ -1,6 +1,6 @@
 import CorbelAPI
 import Effects
-import HostPlan
+import HostStateMachine
 
 /// The host's users and their SSH keys, managed through programs that every Linux has.
 struct UserAccounts: Sendable {

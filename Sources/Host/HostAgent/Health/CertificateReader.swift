@@ -1,7 +1,7 @@
 import CorbelAPI
-import Distros
+import Distributions
 import Effects
-import HostPlan
+import HostStateMachine
 import PKI
 
 /// Reads when the host's Kubernetes certificates expire. Unreadable ones are skipped: if a component cannot run

@@ -1,7 +1,7 @@
 import CorbelAPI
-import Distros
+import Distributions
 import Effects
-import HostPlan
+import HostStateMachine
 
 /// Checks when the host's certificates expire, periodically and after a change.
 struct CertificateWatcher: Sendable {

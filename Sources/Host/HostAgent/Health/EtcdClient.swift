@@ -1,6 +1,6 @@
 import CorbelAPI
 import Effects
-import HostPlan
+import HostStateMachine
 
 /// The host's own etcd member, through its JSON gateway (https://etcd.io/docs/v3.4/dev-guide/api_grpc_gateway/).
 /// Snapshots are taken with etcdctl, which every control-plane slot contains.
@@ -170,14 +170,14 @@ struct EtcdClient: Sendable {
         func pem(_ name: String) async throws -> [UInt8] {
             try await effects.files.read("\(Self.certificates)/\(name)", limit: 64 << 10)
         }
-        let sender = try effects.sender(
-            SenderIdentity(
+        let httpClient = try effects.httpClient(
+            ClientIdentity(
                 authorities: try await pem("ca.crt"), certificate: try await pem("healthcheck-client.crt"),
                 privateKey: try await pem("healthcheck-client.key")))
         let request = HTTPRequest(
             "POST", "\(url)/v3/\(path)", body: body.encoded, timeout: Self.timeout)
         do {
-            let reply = try await sender.send(request, limit: 1 << 20)
+            let reply = try await httpClient.send(request, limit: 1 << 20)
             let json = try JSONValue(parsing: reply.body)
             guard reply.status == 200 else {
                 let reason = json["message"]?.stringValue ?? json["error"]?.stringValue ?? "status \(reply.status)"

@@ -1,7 +1,7 @@
 import CorbelAPI
 import Effects
-import HostPlan
-import Lifecycle
+import HostStateMachine
+import ClusterControllers
 import ResourceClient
 
 /// The observed state of a host.
@@ -20,7 +20,7 @@ struct HealthReader: Sendable {
     let effects: HostEffects
     let hostName: String
     let address: String
-    let centre: CentreLink
+    let hub: HubLink
     let site: SiteAccess
     let record: HostRecordFiles
 
@@ -42,7 +42,7 @@ struct HealthReader: Sendable {
         observation.health.agent = .healthy
         // An error from `ip` is no reason to roll back a system.
         observation.health.network = await network ?? .healthy
-        observation.health.centreLink = await centre.isUp() ? .healthy : .failing("the centre does not answer")
+        observation.health.hubLink = await hub.isUp() ? .healthy : .failing("the hub does not answer")
         observation.health.kubelet = await kubelet
         let (apiServer, node, systemPods) = await api
         observation.health.apiServer = apiServer

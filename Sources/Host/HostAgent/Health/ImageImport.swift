@@ -1,5 +1,5 @@
 import Effects
-import HostPlan
+import HostStateMachine
 import Logging
 
 /// The import of the container images that systems bring: those of the booted system by `corbel-images.service`, and

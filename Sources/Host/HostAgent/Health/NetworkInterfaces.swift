@@ -1,6 +1,6 @@
 import CorbelAPI
 import Effects
-import HostPlan
+import HostStateMachine
 
 /// The host's network interfaces, through the program `ip`.
 struct NetworkInterfaces: Sendable {

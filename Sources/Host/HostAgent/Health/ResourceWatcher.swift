@@ -1,5 +1,5 @@
 import Effects
-import HostPlan
+import HostStateMachine
 
 /// Reads how much of its CPU, memory and disk the host uses.
 struct ResourceWatcher: Sendable {

@@ -3,13 +3,13 @@ import Effects
 import Logging
 import PKI
 
-/// The host's key, the certificate that the centre has issued for it, and the key that signs the centre's revisions, on
+/// The host's key, the certificate that the hub has issued for it, and the key that signs the hub's revisions, on
 /// the persistent partition.
 ///
 ///     identity/host.key           created once; see ``RecoverableFile``
 ///     identity/host.pem           the certificate
-///     identity/registration.json  the host's namespace and name at the centre, and the authority of its certificate
-///     identity/revisions.pem      the public key of revisions; missing until a centre has sent it
+///     identity/registration.json  the host's namespace and name at the hub, and the authority of its certificate
+///     identity/revisions.pem      the public key of revisions; missing until a hub has sent it
 struct HostIdentityStore: Sendable {
     let directory: String
     let files: any FileStore
@@ -84,7 +84,7 @@ struct HostIdentityStore: Sendable {
         try await files.writeDurably(certificatePath, record.certificate.bytes, mode: 0o644)
     }
 
-    /// Returns the key that signs the centre's revisions; `nil` until a centre has sent it.
+    /// Returns the key that signs the hub's revisions; `nil` until a hub has sent it.
     func revisionKey() async throws -> SignatureVerifier? {
         guard try await files.exists(revisionKeyPath) else { return nil }
         let pem = PEM(bytes: try await content(of: revisionKeyPath))
@@ -100,8 +100,8 @@ struct HostIdentityStore: Sendable {
     }
 }
 
-/// The centre's answer to a registration. If the disk has damaged the certificate or the authority, that text is empty
-/// until the centre has sent it again.
+/// The hub's answer to a registration. If the disk has damaged the certificate or the authority, that text is empty
+/// until the hub has sent it again.
 struct HostRegistrationRecord: Sendable, Hashable {
     var namespace: String
     var name: String
@@ -113,7 +113,7 @@ struct HostRegistrationRecord: Sendable, Hashable {
 extension HostRegistrationRecord {
     /// Creates the record from what is on the disk. Returns `nil` if nothing there names the host.
     ///
-    /// Both files name the host. With either of them it can continue its work, and identify itself to the centre. A
+    /// Both files name the host. With either of them it can continue its work, and identify itself to the hub. A
     /// changed character must not give it the name of another host, whose tasks it would carry out.
     ///
     /// - Parameters:

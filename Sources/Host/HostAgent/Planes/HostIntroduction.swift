@@ -1,28 +1,28 @@
 import APIMachinery
 import CorbelAPI
 import Effects
-import HostPlan
+import HostStateMachine
 import ResourceClient
 
-/// Reports the host's agent version, boot, operating system and size to the centre, when the agent starts and once an
+/// Reports the host's agent version, boot, operating system and size to the hub, when the agent starts and once an
 /// hour.
 struct HostIntroduction: Sendable {
     let registration: HostRegistrationRecord
     let facts: HostFacts
     let effects: HostEffects
     let record: HostRecordFiles
-    let centre: CentreLink
+    let hub: HubLink
 
     /// The granularity in bytes of the reported room for images, so that small changes cause no write.
     private static let roomStep: Int64 = 256 << 20
 
-    /// Reports until it is cancelled. A centre that was restored from a backup thus learns of the host too.
+    /// Reports until it is cancelled. A hub that was restored from a backup thus learns of the host too.
     func run() async throws {
         let key = EdgeHost.key(namespace: registration.namespace, name: registration.name)
         while true {
             let patch: JSONValue = ["status": try await status()]
             do {
-                _ = try await centre.client().patch(
+                _ = try await hub.client().patch(
                     key, .merge, patch, subresource: .status, WriteOptions(fieldManager: "corbel-agent"))
                 try await effects.time.sleep(for: .seconds(3600))
             } catch let error as StatusError where error.isTransient {

@@ -1,6 +1,6 @@
 import CorbelAPI
 import Effects
-import HostPlan
+import HostStateMachine
 
 /// What a user needs to see why this host fails: the state that the agent knows, and the output of a few commands.
 struct HostLogs: Sendable {
@@ -9,7 +9,7 @@ struct HostLogs: Sendable {
     let report: HostReport?
     let effects: HostEffects
 
-    /// The commands, and how many bytes of the end of each output are kept. The centre accepts 1,000,000 in all.
+    /// The commands, and how many bytes of the end of each output are kept. The hub accepts 1,000,000 in all.
     static func commands(ofLast seconds: Int) -> [(line: String, limit: Int)] {
         let journal = "journalctl --no-pager --output=short-iso --since=-\(seconds)s"
         return [

@@ -1,9 +1,9 @@
 import CorbelAPI
 import Effects
-import HostPlan
+import HostStateMachine
 import Logging
 
-/// Carries out what users ask of this host through the centre: it sends its logs, or restarts.
+/// Carries out what users ask of this host through the hub: it sends its logs, or restarts.
 struct HostRequests: Sendable {
     /// How many times the host tries to answer a request: logs are long, and a link may be slow or expensive.
     private static let attempts = 3
@@ -14,7 +14,7 @@ struct HostRequests: Sendable {
     /// The ID of the current boot.
     let bootID: String
     let effects: HostEffects
-    let centre: CentreLink
+    let hub: HubLink
     let machine: MachineLink
     let logger: Logger
 
@@ -29,8 +29,8 @@ struct HostRequests: Sendable {
         var id = ""
         var attempts = 0
         while true {
-            // The centre repeats a request until it has the answer, which may still be on its way.
-            if let request = await centre.requests?[kind], let newest = request["id"]?.stringValue {
+            // The hub repeats a request until it has the answer, which may still be on its way.
+            if let request = await hub.requests?[kind], let newest = request["id"]?.stringValue {
                 if newest != id { (id, attempts) = (newest, Self.attempts) }
                 if attempts > 0 { attempts = try await carryOut(request, id) ? 0 : attempts - 1 }
             }
@@ -38,11 +38,11 @@ struct HostRequests: Sendable {
         }
     }
 
-    /// Returns `false` if the answer did not reach the centre, but may do so next time.
+    /// Returns `false` if the answer did not reach the hub, but may do so next time.
     private func carryOut(_ request: JSONValue, _ id: String) async throws -> Bool {
         guard let text = try await answer(to: request) else { return true }
         do {
-            try await centre.answer(text, to: id)
+            try await hub.answer(text, to: id)
             return true
         } catch let error as StatusError {
             logger.warning("cannot answer a user's request: \(error.message)")
@@ -80,7 +80,7 @@ struct HostRequests: Sendable {
         if try await etcd.isMember(), let refusal = try await etcd.downtimeCheck(of: configuration.name).refusal {
             throw refusal
         }
-        logger.notice("restarting, as a user has requested at the centre")
+        logger.notice("restarting, as a user has requested at the hub")
         try await effects.power.reboot()
     }
 }

@@ -3,9 +3,9 @@ import Effects
 import Logging
 import Synchronization
 
-/// Connects users to the API servers of this host's site, through the centre.
+/// Connects users to the API servers of this host's site, through the hub.
 ///
-/// While users want connections, the centre says so with each heartbeat, and the host holds some ready. They lead to
+/// While users want connections, the hub says so with each heartbeat, and the host holds some ready. They lead to
 /// the host's balancer and nowhere else. TLS runs between the user and the API server.
 struct UserConnections: Sendable {
     /// The most connections that the host has at a time, in use or ready.
@@ -15,7 +15,7 @@ struct UserConnections: Sendable {
 
     let namespace: String
     let effects: HostEffects
-    let centre: CentreLink
+    let hub: HubLink
     let access: SiteAccess
     let logger: Logger
 
@@ -24,7 +24,7 @@ struct UserConnections: Sendable {
         let open = Mutex(0)
         try await withThrowingDiscardingTaskGroup { group in
             while true {
-                if let cluster = await centre.requests?["connect", "cluster"]?.stringValue,
+                if let cluster = await hub.requests?["connect", "cluster"]?.stringValue,
                     try await access.isControlPlaneHost()
                 {
                     let missing = open.withLock { open in
@@ -46,7 +46,7 @@ struct UserConnections: Sendable {
     /// Holds a connection ready, and serves the user who takes it.
     private func serve(_ cluster: ObjectKey) async {
         do {
-            let connection = try await centre.connection(forUserOf: cluster, id: effects.random.uuid())
+            let connection = try await hub.connection(forUserOf: cluster, id: effects.random.uuid())
             try await effects.balancer.forward(connection, to: access.balancer)
         } catch {
             // The user notices a broken connection, and the host soon holds another one ready.

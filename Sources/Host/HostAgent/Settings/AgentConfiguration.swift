@@ -5,7 +5,7 @@ public import Effects
 /// The configuration of an agent, a JSON file that is written when the agent is installed.
 ///
 ///     {"name": "host-1", "address": "127.0.1.1", "dataDirectory": "/var/lib/corbel",
-///      "centre": {"url": "https://centre:7443", "authorityFile": "/var/lib/corbel/centre-ca.pem"},
+///      "hub": {"url": "https://hub:7443", "authorityFile": "/var/lib/corbel/hub-ca.pem"},
 ///      "tokenFile": "/var/lib/corbel/token", "namespace": "default", "balancerPort": 6444}
 public struct AgentConfiguration: Sendable, Hashable {
     /// The name of the EdgeHost, and of the Node.
@@ -14,12 +14,12 @@ public struct AgentConfiguration: Sendable, Hashable {
     public var address: String
     /// The directory of the host's identity, journal and downloads. It is shared by both slots.
     public var dataDirectory: String
-    public var centreURL: String
-    /// The PEM file with the centre's authority.
+    public var hubURL: String
+    /// The PEM file with the hub's authority.
     public var authorityFile: String
-    /// The HTTP proxy for connections to the centre only; `nil` if there is none.
+    /// The HTTP proxy for connections to the hub only; `nil` if there is none.
     public var proxy: SocketEndpoint?
-    /// Whether users may connect to the site's API servers through the centre.
+    /// Whether users may connect to the site's API servers through the hub.
     public var acceptsConnections: Bool
     /// The file with the registration token; `nil` for a host that was announced by hand.
     public var tokenFile: String?
@@ -38,17 +38,17 @@ public struct AgentConfiguration: Sendable, Hashable {
 
     /// The fields `logLevel` and `host` are read by the agent's executable.
     private static let fields = [
-        "name", "address", "dataDirectory", "centre", "tokenFile", "namespace", "balancerPort", "imageMirror",
+        "name", "address", "dataDirectory", "hub", "tokenFile", "namespace", "balancerPort", "imageMirror",
         "heartbeatSeconds", "healthSeconds", "logLevel", "host",
     ]
 
-    private static let centreFields = ["url", "authorityFile", "proxy", "connections"]
+    private static let hubFields = ["url", "authorityFile", "proxy", "connections"]
 
     /// - Throws: `invalid`, naming every field that is wrong.
     public init(json: JSONValue) throws {
         unknownFields =
             FieldError.unknownFields(in: json, besides: Self.fields)
-            + FieldError.unknownFields(in: json, at: ["centre"], besides: Self.centreFields)
+            + FieldError.unknownFields(in: json, at: ["hub"], besides: Self.hubFields)
         var problems: [FieldError] = []
         func text(_ path: [String], required: Bool = true) -> String {
             let field = path.joined(separator: ".")
@@ -81,12 +81,12 @@ public struct AgentConfiguration: Sendable, Hashable {
             problems.append(.invalid("address", .string(address), "must be an IP address, such as 192.0.2.11"))
         }
         dataDirectory = text(["dataDirectory"])
-        centreURL = text(["centre", "url"])
-        authorityFile = text(["centre", "authorityFile"])
-        proxy = Self.proxy(json["centre", "proxy"], &problems)
-        acceptsConnections = json["centre", "connections"]?.boolValue ?? true
-        if let given = json["centre", "connections"], given.boolValue == nil {
-            problems.append(.invalid("centre.connections", given, "must be true or false"))
+        hubURL = text(["hub", "url"])
+        authorityFile = text(["hub", "authorityFile"])
+        proxy = Self.proxy(json["hub", "proxy"], &problems)
+        acceptsConnections = json["hub", "connections"]?.boolValue ?? true
+        if let given = json["hub", "connections"], given.boolValue == nil {
+            problems.append(.invalid("hub.connections", given, "must be true or false"))
         }
         let token = text(["tokenFile"], required: false)
         tokenFile = token.isEmpty ? nil : token
@@ -99,8 +99,8 @@ public struct AgentConfiguration: Sendable, Hashable {
         imageMirror = Self.mirror(json["imageMirror"], &problems)
         heartbeatInterval = seconds("heartbeatSeconds", default: 30)
         healthInterval = seconds("healthSeconds", default: 5)
-        if !centreURL.isEmpty, !centreURL.hasPrefix("https://") {
-            problems.append(.invalid("centre.url", .string(centreURL), "must begin with https://"))
+        if !hubURL.isEmpty, !hubURL.hasPrefix("https://") {
+            problems.append(.invalid("hub.url", .string(hubURL), "must begin with https://"))
         }
         guard problems.isEmpty else {
             throw StatusError.invalid(GroupKind("", "AgentConfiguration"), self.name, problems)
@@ -113,11 +113,11 @@ public struct AgentConfiguration: Sendable, Hashable {
         let text = value.stringValue ?? ""
         if text.contains("@") {
             // Leave out the value, which contains a password: everyone who may read the journal sees the error.
-            problems.append(.forbidden("centre.proxy", "proxies that require a password are not supported"))
+            problems.append(.forbidden("hub.proxy", "proxies that require a password are not supported"))
             return nil
         }
         guard let endpoint = SocketEndpoint(proxy: text) else {
-            problems.append(.invalid("centre.proxy", value, "must be http://host:port"))
+            problems.append(.invalid("hub.proxy", value, "must be http://host:port"))
             return nil
         }
         return endpoint

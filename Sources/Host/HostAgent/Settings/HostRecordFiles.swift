@@ -1,6 +1,6 @@
 import CorbelAPI
 import Effects
-import HostPlan
+import HostStateMachine
 
 /// The agent's files on the persistent partition: the journal, downloaded images, the last settings and etcd
 /// snapshots.

@@ -1,7 +1,7 @@
 import CorbelAPI
-import Distros
+import Distributions
 import Effects
-import HostPlan
+import HostStateMachine
 import PKI
 import ResourceClient
 
@@ -133,7 +133,7 @@ struct SettingsReader: Sendable {
         guard !registration.authority.text.isEmpty else {
             throw HostFailure(
                 .unavailable,
-                "\(identity.registrationPath) is damaged: the configuration stays as it is until the centre has sent "
+                "\(identity.registrationPath) is damaged: the configuration stays as it is until the hub has sent "
                     + "the authority of the hosts' certificates again")
         }
         return registration.authority.text

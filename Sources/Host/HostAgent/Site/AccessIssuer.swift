@@ -5,10 +5,10 @@ import Logging
 import PKI
 import ResourceClient
 
-/// Issues certificates of the site to users of the centre: forwards their requests to the site's own signer, and the
+/// Issues certificates of the site to users of the hub: forwards their requests to the site's own signer, and the
 /// certificates back.
 ///
-///     centre                        site
+///     hub                        site
 ///     request of corbel.dev/site ─▶ request of kubernetes.io/kube-apiserver-client, approved here
 ///     status.certificate         ◀─ status.certificate; then the copy is deleted
 ///
@@ -16,7 +16,7 @@ import ResourceClient
 /// (``AccessPolicy``).
 struct AccessIssuer: Sendable {
     private static let manager = "access-issuer"
-    /// The label on the site's copies with the UID of the request at the centre.
+    /// The label on the site's copies with the UID of the request at the hub.
     private static let originLabel = "corbel.dev/access-request"
     /// How often a pass checks whether the site's signer has signed; ``interval`` is the time between two checks.
     private static let looks = 12
@@ -24,12 +24,12 @@ struct AccessIssuer: Sendable {
 
     let namespace: String
     let site: any ResourceClient
-    let centre: any ResourceClient
+    let hub: any ResourceClient
     /// Real time, which users and signers go by.
     let time: any TimeSource
     let logger: Logger
 
-    /// Answers the requests that are open at the centre.
+    /// Answers the requests that are open at the hub.
     func pass() async throws {
         var open: Set<String> = []
         for cluster in try await site.list(EdgeCluster.self, namespace: namespace) {
@@ -40,12 +40,12 @@ struct AccessIssuer: Sendable {
         try await deleteCopies(except: open)
     }
 
-    /// Returns the requests at the centre that still need an answer from this cluster's site.
+    /// Returns the requests at the hub that still need an answer from this cluster's site.
     private func requests(for cluster: EdgeCluster) async throws -> [CertificateSigningRequest] {
         var options = ListOptions()
         options.labelSelector =
             "\(WellKnown.clusterName)=\(cluster.name),\(WellKnown.clusterNamespace)=\(cluster.namespace)"
-        return try await centre.list(CertificateSigningRequest.groupKind, options).items
+        return try await hub.list(CertificateSigningRequest.groupKind, options).items
             .map { CertificateSigningRequest($0) }
             .filter { $0.isForSite(ofCluster: cluster.name, in: cluster.namespace) && !$0.isFinished && !$0.isDeleting }
     }
@@ -68,7 +68,7 @@ struct AccessIssuer: Sendable {
         if let certificate = signed.certificate {
             var answered = request
             answered.certificate = certificate
-            _ = try await centre.updateStatus(answered, by: Self.manager)
+            _ = try await hub.updateStatus(answered, by: Self.manager)
             logger.notice("issued a certificate of \(cluster.name) to \(request.userName)")
             return true
         }
@@ -106,8 +106,8 @@ struct AccessIssuer: Sendable {
         var approved = copy
         approved.set(
             Condition(
-                CertificateSigningRequest.approved, .isTrue, reason: "AskedThroughCentre",
-                message: "\(request.userName) requested it from the centre"), now: time.now)
+                CertificateSigningRequest.approved, .isTrue, reason: "AskedThroughHub",
+                message: "\(request.userName) requested it from the hub"), now: time.now)
         let options = WriteOptions(fieldManager: Self.manager)
         let written = try await site.update(Unstructured(approved), subresource: .approval, options)
         return CertificateSigningRequest(written)
@@ -118,7 +118,7 @@ struct AccessIssuer: Sendable {
         var refused = request
         refused.set(
             Condition(CertificateSigningRequest.failed, .isTrue, reason: "SiteRefuses", message: reason), now: time.now)
-        _ = try await centre.updateStatus(refused, by: Self.manager)
+        _ = try await hub.updateStatus(refused, by: Self.manager)
         logger.notice("refused a certificate to \(request.userName): \(reason)")
         return true
     }
@@ -136,9 +136,9 @@ struct AccessIssuer: Sendable {
     }
 }
 
-/// The rules by which a site issues certificates to users of the centre.
+/// The rules by which a site issues certificates to users of the hub.
 enum AccessPolicy {
-    /// The longest validity of such a certificate. A user who loses access to the centre thus loses access to the
+    /// The longest validity of such a certificate. A user who loses access to the hub thus loses access to the
     /// site within a day, without a revocation list.
     static let longest: Duration = .seconds(86_400)
     private static let preset: Duration = .seconds(8 * 3600)
@@ -153,7 +153,7 @@ enum AccessPolicy {
         of request: CertificateSigningRequest, for subject: CertificateSubject, at cluster: EdgeCluster
     ) -> String? {
         if cluster.json["status", "authority"]?.stringValue == "Site" {
-            return "the site is under its own authority, and issues no certificates through the centre"
+            return "the site is under its own authority, and issues no certificates through the hub"
         }
         // The site's API server compares names by their bytes.
         guard subject.commonName.utf8.elementsEqual(request.userName.utf8) else {

@@ -1,6 +1,6 @@
 import CorbelAPI
 import Effects
-import HostPlan
+import HostStateMachine
 import KubeClient
 
 /// Credentials that the cluster's authority signs on a control-plane host, with `kubeadm kubeconfig user`.

@@ -1,7 +1,7 @@
 import APIMachinery
 import CorbelAPI
 import Effects
-import HostPlan
+import HostStateMachine
 import Logging
 import ResourceClient
 

@@ -1,7 +1,7 @@
 import CorbelAPI
-import Distros
+import Distributions
 import Effects
-import HostPlan
+import HostStateMachine
 import KubeClient
 
 /// The credentials for joining a cluster: a short-lived certificate, and for a control-plane host the authorities'

@@ -1,6 +1,6 @@
 import CorbelAPI
 import Effects
-import Lifecycle
+import ClusterControllers
 import Logging
 import PKI
 import ResourceClient

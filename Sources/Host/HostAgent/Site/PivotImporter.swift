@@ -2,23 +2,23 @@ import ControlLoop
 import ControllerRuntime
 import CorbelAPI
 import Effects
-import Lifecycle
+import ClusterControllers
 import Logging
 import ResourceClient
 
-/// The site's side of the pivot, on a control-plane host: fetches the bundle that the centre has sealed, writes it to
+/// The site's side of the pivot, on a control-plane host: fetches the bundle that the hub has sealed, writes it to
 /// the site's API server, and reports. `PivotImport` derives every step from the current state, so a crash anywhere
 /// is followed by the same step again.
 struct PivotImporter: Sendable {
     /// The kinds that a bundle may contain.
     private static let kinds = PivotBundle.movedKinds + [EdgeCluster.groupKind, ClusterRevision.groupKind]
-    /// The time between two polls after a pivot. Only a centre that gives the site up, or was restored, has news then.
+    /// The time between two polls after a pivot. Only a hub that gives the site up, or was restored, has news then.
     private static let interval = Duration.seconds(60)
 
     let registration: HostRegistrationRecord
     let configuration: AgentConfiguration
     let effects: HostEffects
-    let centre: CentreLink
+    let hub: HubLink
     let machine: MachineLink
     let access: SiteAccess
     let logger: Logger
@@ -27,7 +27,7 @@ struct PivotImporter: Sendable {
     func run() async throws {
         var refusals = LoggedRefusals()
         var known = KnownObjects()
-        var written: [Intent] = []
+        var written: [Mutation] = []
         var last: PivotStatus?
         var polls = 0
         while true {
@@ -61,7 +61,7 @@ struct PivotImporter: Sendable {
         }
     }
 
-    /// Whether a poll fetches the bundle, which may be large. As long as the pivot stays the same at the centre, only
+    /// Whether a poll fetches the bundle, which may be large. As long as the pivot stays the same at the hub, only
     /// the 1st, 2nd, 4th, 8th and 16th poll and every 32nd do: the site may be refusing the bundle.
     ///
     /// - Parameter polls: The number of polls that found this state of the pivot, including this one.
@@ -74,7 +74,7 @@ struct PivotImporter: Sendable {
             await machine.hold(false)
             return nil
         }
-        let client = await centre.client()
+        let client = await hub.client()
         guard let name = EdgeHost(try await known.read(hostKey, from: client)).consumerCluster else { return nil }
         let key = EdgeCluster.key(namespace: registration.namespace, name: name)
         let status = PivotStatus(of: EdgeCluster(try await known.read(key, from: client)))
@@ -84,9 +84,9 @@ struct PivotImporter: Sendable {
 
     /// Takes one step. Returns whether another may follow at once.
     ///
-    /// - Parameter written: The intents that were written last. If the same ones are due again, they had no effect,
+    /// - Parameter written: The mutations that were written last. If the same ones are due again, they had no effect,
     ///   and an immediate retry would not help.
-    private func step(_ written: inout [Intent]) async throws -> Bool {
+    private func step(_ written: inout [Mutation]) async throws -> Bool {
         guard let site = try await access.administrator(),
             let cluster = try await clusterName(), let sealed = try await fetch(cluster)
         else { return false }
@@ -99,14 +99,14 @@ struct PivotImporter: Sendable {
         guard let pivot = PivotImport(bundle: bundle, cluster: edgeCluster, site: held) else { return false }
         let epoch = sealed["bundle", "epoch"] ?? 0
         switch pivot.next {
-        case .write(let intents):
+        case .write(let mutations):
             // Check all of them before the first write, so that no part of a forged bundle stays at the site.
-            if let key = await centre.revisionKey { for intent in intents { try key.check(intent) } }
-            let writer = IntentWriter(client: site, manager: "pivot")
-            for intent in intents { try await writer.write(intent) }
-            logger.info("pivot: \(intents.count) objects written")
-            defer { written = intents }
-            return intents != written
+            if let key = await hub.revisionKey { for intent in mutations { try key.check(intent) } }
+            let writer = MutationWriter(client: site, manager: "pivot")
+            for intent in mutations { try await writer.write(intent) }
+            logger.info("pivot: \(mutations.count) objects written")
+            defer { written = mutations }
+            return mutations != written
         case .report(let digest): try await report(["epoch": epoch, "importedDigest": .string(digest)], cluster)
         case .reportRelease: try await report(["epoch": epoch, "released": true], cluster)
         case .wait(let wait): logger.info("pivot: waiting: \(wait.message)")
@@ -118,16 +118,16 @@ struct PivotImporter: Sendable {
     private var hostKey: ObjectKey { EdgeHost.key(namespace: registration.namespace, name: registration.name) }
 
     private func clusterName() async throws -> String? {
-        EdgeHost(try await centre.client().get(hostKey)).consumerCluster
+        EdgeHost(try await hub.client().get(hostKey)).consumerCluster
     }
 
     private func url(_ cluster: String) -> String {
-        "\(configuration.centreURL)/pivot/v1alpha1/\(registration.namespace)/\(cluster)"
+        "\(configuration.hubURL)/pivot/v1alpha1/\(registration.namespace)/\(cluster)"
     }
 
-    /// Returns what the centre has sealed; `nil` if it has not yet.
+    /// Returns what the hub has sealed; `nil` if it has not yet.
     private func fetch(_ cluster: String) async throws -> JSONValue? {
-        let reply = try await centre.sender().send(HTTPRequest("GET", url(cluster)), limit: 64 << 20)
+        let reply = try await hub.httpClient().send(HTTPRequest("GET", url(cluster)), limit: 64 << 20)
         if reply.status == 404 || reply.status == 403 { return nil }
         let json = try JSONValue(parsing: reply.body, limits: JSONLimits(bytes: 64 << 20))
         guard reply.status == 200 else { throw StatusError(json: json) }
@@ -136,7 +136,7 @@ struct PivotImporter: Sendable {
 
     private func report(_ body: JSONValue, _ cluster: String) async throws {
         let headers = [HTTPRequest.Header("Content-Type", "application/json")]
-        let reply = try await centre.sender().send(
+        let reply = try await hub.httpClient().send(
             HTTPRequest("POST", url(cluster), headers: headers, body: body.encoded), limit: 1 << 20)
         guard reply.status == 200 else { throw StatusError(json: try JSONValue(parsing: reply.body)) }
         logger.notice("pivot: reported \(body.encodedText)")
@@ -149,7 +149,7 @@ struct PivotImporter: Sendable {
         where !Self.kinds.contains(object.groupKind) || object.namespace != registration.namespace
             || object.hasKind(ClusterRevision.groupKind) && ClusterRevision(object).clusterName != cluster
         {
-            throw StatusError(.invalid, "the centre has sealed \(object.key), which is no part of a cluster")
+            throw StatusError(.invalid, "the hub has sealed \(object.key), which is no part of a cluster")
         }
     }
 

@@ -4,7 +4,7 @@ import PKI
 import Revisions
 
 extension SignatureVerifier {
-    /// Checks a revision that comes from the centre.
+    /// Checks a revision that comes from the hub.
     ///
     /// - Parameter key: The key under which the host asked for the revision, or under which it is about to store it.
     /// - Throws: `invalid` if this key has not signed exactly that revision.
@@ -14,12 +14,12 @@ extension SignatureVerifier {
             throw StatusError(
                 .invalid,
                 "the ClusterRevision \(key.name) is not signed with the key that this host knows: either the "
-                    + "centre's key was replaced, or the revision is forged (docs/agent.md)")
+                    + "hub's key was replaced, or the revision is forged (docs/agent.md)")
         }
     }
 
     /// Checks the revision that a write brings to the site. Other writes pass.
-    func check(_ intent: Intent) throws(StatusError) {
+    func check(_ intent: Mutation) throws(StatusError) {
         switch intent {
         case .create(let object), .update(let object):
             if object.hasKind(ClusterRevision.groupKind) { try check(ClusterRevision(object), as: object.key) }

@@ -11,15 +11,15 @@ struct SiteAccess: Sendable {
 
     let effects: HostEffects
     let directory: SiteDirectory
-    let centre: CentreLink
+    let hub: HubLink
     /// The address on which the host's balancer listens.
     let balancer: SocketEndpoint
     private let kubeconfigs: KubeconfigReader
 
-    init(effects: HostEffects, directory: SiteDirectory, centre: CentreLink, balancer: SocketEndpoint) {
+    init(effects: HostEffects, directory: SiteDirectory, hub: HubLink, balancer: SocketEndpoint) {
         self.effects = effects
         self.directory = directory
-        self.centre = centre
+        self.hub = hub
         self.balancer = balancer
         kubeconfigs = KubeconfigReader(effects: effects)
     }
@@ -27,17 +27,17 @@ struct SiteAccess: Sendable {
     /// Returns a client that acts as this host, and may access the host's own objects; `nil` while the site is
     /// unknown. A host has this client even before it joins.
     ///
-    /// The centre issues the host's certificate, which expires if the link is down for a month, and which the disk may
+    /// The hub issues the host's certificate, which expires if the link is down for a month, and which the disk may
     /// have damaged. A control-plane host then acts as the administrator.
     func host() async throws -> (any ResourceClient)? {
         guard let authority = try await directory.authority() else { return nil }
-        let identity = try await centre.identity(trusting: authority)
+        let identity = try await hub.identity(trusting: authority)
         if !isUsable(identity), let administrator = try await administrator() { return administrator }
-        let sender = try effects.sender(identity)
-        return KubeClient(server: "https://\(balancer)", sender: sender, registry: .site, userAgent: "corbel-agent")
+        let httpClient = try effects.httpClient(identity)
+        return KubeClient(server: "https://\(balancer)", httpClient: httpClient, registry: .site, userAgent: "corbel-agent")
     }
 
-    private func isUsable(_ identity: SenderIdentity) -> Bool {
+    private func isUsable(_ identity: ClientIdentity) -> Bool {
         guard let info = try? CertificateInfo(pem: PEM(bytes: identity.certificate)) else { return false }
         return effects.realTime.now <= info.validity.notAfter
     }
@@ -55,10 +55,10 @@ struct SiteAccess: Sendable {
     private func client(_ paths: [String]) async throws -> (any ResourceClient)? {
         for path in paths where try await effects.files.exists(path) {
             let kubeconfig = try await kubeconfigs.kubeconfig(at: path)
-            let sender = try effects.sender(kubeconfig.identity)
+            let httpClient = try effects.httpClient(kubeconfig.identity)
             // Layers may add kinds of their own.
             return KubeClient(
-                server: kubeconfig.server, sender: sender, registry: .site, asksForKinds: true,
+                server: kubeconfig.server, httpClient: httpClient, registry: .site, asksForKinds: true,
                 userAgent: "corbel-agent")
         }
         return nil
@@ -67,12 +67,12 @@ struct SiteAccess: Sendable {
     /// Whether an API server reports that it is ready: the one at this endpoint, or by default any of the site's.
     func isReady(at endpoint: String? = nil, timeout: Duration = .seconds(3)) async throws -> Bool {
         guard let authority = try await directory.authority() else { return false }
-        var identity = SenderIdentity(authorities: authority)
+        var identity = ClientIdentity(authorities: authority)
         identity.retriesConnections = false
-        let sender = try effects.sender(identity)
+        let httpClient = try effects.httpClient(identity)
         let server = endpoint ?? balancer.description
         do {
-            let reply = try await sender.send(
+            let reply = try await httpClient.send(
                 HTTPRequest("GET", "https://\(server)/readyz", timeout: timeout), limit: 1 << 16)
             return reply.status == 200
         } catch is StatusError {

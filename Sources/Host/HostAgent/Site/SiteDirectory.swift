@@ -1,10 +1,10 @@
 import CorbelAPI
-import Distros
+import Distributions
 import Effects
 
 /// What this host knows of its site: the addresses of the API servers, their authority, and which are ready.
 ///
-/// Addresses and authority are saved to disk, so that a host that boots without a link to the centre finds its site
+/// Addresses and authority are saved to disk, so that a host that boots without a link to the hub finds its site
 /// again.
 actor SiteDirectory {
     private static let clusterAuthority = "/etc/kubernetes/pki/ca.crt"
@@ -80,7 +80,7 @@ actor SiteDirectory {
     private func address() async throws -> SiteAddress? {
         if isLoaded { return known }
         if try await files.exists(path) {
-            // A damaged file counts as missing. The centre knows the address too.
+            // A damaged file counts as missing. The hub knows the address too.
             guard let bytes = try? await files.read(path, limit: 1 << 20) else { return nil }
             known = (try? JSONValue(parsing: bytes)).flatMap { SiteAddress(json: $0) }
         }

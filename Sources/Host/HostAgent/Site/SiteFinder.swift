@@ -3,19 +3,19 @@ import Effects
 import Logging
 import ResourceClient
 
-/// Keeps the host's ``SiteDirectory`` up to date: from the site itself, or from the centre if the site does not
-/// answer. A host that has yet to join can find the site only through the centre.
+/// Keeps the host's ``SiteDirectory`` up to date: from the site itself, or from the hub if the site does not
+/// answer. A host that has yet to join can find the site only through the hub.
 struct SiteFinder: Sendable {
     /// The time between two requests while no API server of the site is known.
     private static let searchInterval = Duration.seconds(3)
     /// The time between two requests while the site answers, which is how soon a new API server is used.
     private static let interval = Duration.seconds(5)
-    /// The time between two requests while only the centre answers, which serves a whole fleet.
+    /// The time between two requests while only the hub answers, which serves a whole fleet.
     private static let fallbackInterval = Duration.seconds(30)
 
     let registration: HostRegistrationRecord
     let effects: HostEffects
-    let centre: CentreLink
+    let hub: HubLink
     let directory: SiteDirectory
     let access: SiteAccess
     let logger: Logger
@@ -26,7 +26,7 @@ struct SiteFinder: Sendable {
             var siteAnswers = false
             do {
                 siteAnswers = try await learnFromSite()
-                if !siteAnswers { try await learnFromCentre() }
+                if !siteAnswers { try await learnFromHub() }
             } catch let error as StatusError {
                 logger.debug("the site's address: \(error.message)")
             }
@@ -52,8 +52,8 @@ struct SiteFinder: Sendable {
         }
     }
 
-    private func learnFromCentre() async throws {
-        let client = await centre.client()
+    private func learnFromHub() async throws {
+        let client = await hub.client()
         let key = EdgeHost.key(namespace: registration.namespace, name: registration.name)
         guard let name = EdgeHost(try await client.get(key)).consumerCluster else {
             return try await directory.forget()

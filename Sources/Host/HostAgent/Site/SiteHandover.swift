@@ -1,5 +1,5 @@
 import Effects
-import HostPlan
+import HostStateMachine
 
 /// Moves the site's leadership and its endpoint to another host before this one goes down, and new connections before
 /// its API server may restart.

@@ -2,7 +2,7 @@ import ControlLoop
 import ControllerRuntime
 import CorbelAPI
 import Effects
-import Lifecycle
+import ClusterControllers
 import Logging
 import ResourceClient
 
@@ -13,7 +13,7 @@ struct SiteLeader: Sendable {
 
     let registration: HostRegistrationRecord
     let effects: HostEffects
-    let centre: CentreLink
+    let hub: HubLink
     let access: SiteAccess
     let leadership: SiteLeadership
     let holder: EndpointHolder
@@ -64,7 +64,7 @@ struct SiteLeader: Sendable {
         try await runTogether([runner.run, { try await runLink(site) }, publisher.run])
     }
 
-    /// Exchanges with the centre whenever the link is up, until it is cancelled.
+    /// Exchanges with the hub whenever the link is up, until it is cancelled.
     private func runLink(_ site: any ResourceClient) async throws {
         var link = SiteLink(namespace: registration.namespace, site: site, time: effects.time)
         var refusals = LoggedRefusals()
@@ -78,10 +78,10 @@ struct SiteLeader: Sendable {
                 }
             }
             // The client changes with every renewal of the host's certificate.
-            let client = await centre.client()
-            link.revisionKey = await centre.revisionKey
+            let client = await hub.client()
+            link.revisionKey = await hub.revisionKey
             let issuer = AccessIssuer(
-                namespace: registration.namespace, site: site, centre: client, time: effects.realTime, logger: logger)
+                namespace: registration.namespace, site: site, hub: client, time: effects.realTime, logger: logger)
             let pauses = [
                 await noting("link", &refusals) { try await link.exchange(with: client) },
                 await noting("access", &refusals) { try await issuer.pass() },

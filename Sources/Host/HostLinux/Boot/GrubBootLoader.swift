@@ -1,5 +1,5 @@
 public import Effects
-import HostPlan
+import HostStateMachine
 
 /// GRUB with the two copies of the boot variables that `packaging/boot/grub.cfg` reads: the files `boot-0.env` and
 /// `boot-1.env` in a directory of the EFI system partition.

@@ -1,5 +1,5 @@
 import CorbelAPI
-import HostPlan
+import HostStateMachine
 
 /// One copy of the boot variables in the format of GRUB's `load_env` and `save_env`: lines of `name=value` between a
 /// signature and padding of `#`.

@@ -111,7 +111,7 @@ async function follow() {
   try {
     if (!document.hidden) goesOn = await refresh()
   } catch {
-    say(`The centre does not answer. This page is ${seconds(lastAnswer)} seconds old.`)
+    say(`The hub does not answer. This page is ${seconds(lastAnswer)} seconds old.`)
   }
   if (goesOn) setTimeout(follow, pause)
 }

@@ -3,7 +3,7 @@ import Reports
 
 // The actions as buttons.
 extension RolloutAction {
-    /// Whether the action would change anything, as far as the centre knows.
+    /// Whether the action would change anything, as far as the hub knows.
     func isOffered(for update: ClusterUpdate) -> Bool {
         if update.isFinal || update.isAborted { return false }
         switch self {

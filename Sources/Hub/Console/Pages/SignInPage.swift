@@ -36,7 +36,7 @@ struct SignInPage: Page {
                 HTML("button", .class("main")) { "Sign in" }
             }
             HTML("p") {
-                "On the centre's machine, "
+                "On the hub's machine, "
                 HTML("code") { "corbel console --data-dir DIR" }
                 " prints an address that signs you in, and "
                 HTML("code") { "corbel token --data-dir DIR --user NAME" }

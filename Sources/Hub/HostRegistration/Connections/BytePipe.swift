@@ -1,7 +1,7 @@
 import Effects
 import Synchronization
 
-/// Passes bytes from one task to another, a piece at a time. The sender waits until the receiver has taken the previous
+/// Passes bytes from one task to another, a piece at a time. The client waits until the receiver has taken the previous
 /// piece, so a slow receiver slows it down instead of filling memory.
 final class BytePipe: Sendable {
     private struct State {

@@ -3,14 +3,14 @@ import CorbelAPI
 public import Effects
 public import ResourceClient
 
-/// Relays connections between users and the API servers of their sites. Both sides dial out to the centre.
+/// Relays connections between users and the API servers of their sites. Both sides dial out to the hub.
 ///
 ///     POST /connections/v1alpha1/clusters/NAMESPACE/NAME?id=ID   connects a user to the cluster's API server
 ///     GET  /connections/v1alpha1/clusters/NAMESPACE/NAME?id=ID   waits for a user, with the certificate of a host
 ///     POST /connections/v1alpha1/bytes?id=ID                     sends the body to the other end
 ///
 /// The first two respond with what the other end sends, for as long as the connection lasts. Clients choose the ID, a
-/// random text. The centre cannot read the bytes: TLS runs between the user and the API server.
+/// random text. The hub cannot read the bytes: TLS runs between the user and the API server.
 public struct SiteConnectionHandler: RequestHandler {
     public static let pathPrefix = "/connections/v1alpha1/"
     public static let bytesPath = pathPrefix + "bytes"
@@ -50,16 +50,16 @@ public struct SiteConnectionHandler: RequestHandler {
         guard (16...64).contains(id.utf8.count) else {
             throw StatusError(.badRequest, "query parameter id: must be a random text of 16 to 64 bytes")
         }
-        let sender = SiteConnections.Sender(user: request.user, id: id)
+        let caller = SiteConnections.Caller(user: request.user, id: id)
         let path = request.path.dropFirst(Self.pathPrefix.count).split(separator: "/").map(String.init)
-        if request.method == "POST", path == ["bytes"] { return try await send(request, from: sender) }
+        if request.method == "POST", path == ["bytes"] { return try await send(request, from: caller) }
         let isHost = HostIdentity(request.user) != nil
         guard path.count == 3, path[0] == "clusters", request.method == (isHost ? "GET" : "POST") else {
             throw StatusError(.notFound, "the server could not find the requested resource")
         }
         let cluster = EdgeCluster.key(namespace: path[1], name: path[2])
         if let refusal = await refusal(of: request.user, to: cluster) { throw refusal }
-        return stream(try await isHost ? offer(to: cluster, by: sender) : connect(to: cluster, by: sender))
+        return stream(try await isHost ? offer(to: cluster, by: caller) : connect(to: cluster, by: caller))
     }
 
     /// Returns why a user has no access to a site; `nil` if the user has.
@@ -83,14 +83,14 @@ public struct SiteConnectionHandler: RequestHandler {
 
     // MARK: The two ends
 
-    private func offer(to cluster: ObjectKey, by host: SiteConnections.Sender) throws -> SiteConnections.End {
+    private func offer(to cluster: ObjectKey, by host: SiteConnections.Caller) throws -> SiteConnections.End {
         guard let end = connections.offer(to: cluster, by: host) else {
             throw StatusError(.conflict, "no user wants a connection to \(cluster.name)")
         }
         return end
     }
 
-    private func connect(to key: ObjectKey, by user: SiteConnections.Sender) async throws -> SiteConnections.End {
+    private func connect(to key: ObjectKey, by user: SiteConnections.Caller) async throws -> SiteConnections.End {
         let cluster = EdgeCluster(try await client.get(key))
         try connections.want(key, by: user.user.name)
         if let end = await take(to: key, by: user) { return end }
@@ -103,13 +103,13 @@ public struct SiteConnectionHandler: RequestHandler {
         throw StatusError(
             .timeout,
             "no connection to the site of \(key.name) was free within \(Self.patience.components.seconds) s, although "
-                + "the centre hears from \(hosts.joined(separator: ", ")): too many are in use (one user gets at most "
-                + "half of them), or the agent is older than the centre, has centre.connections set to false or "
-                + "heartbeatSeconds to a minute or more, or is connected to another one of several centres")
+                + "the hub hears from \(hosts.joined(separator: ", ")): too many are in use (one user gets at most "
+                + "half of them), or the agent is older than the hub, has hub.connections set to false or "
+                + "heartbeatSeconds to a minute or more, or is connected to another one of several hubs")
     }
 
     /// Takes a ready connection. Its host may have been revoked since it offered the connection.
-    private func take(to cluster: ObjectKey, by user: SiteConnections.Sender) async -> SiteConnections.End? {
+    private func take(to cluster: ObjectKey, by user: SiteConnections.Caller) async -> SiteConnections.End? {
         while let end = connections.take(to: cluster, by: user) {
             if await refusal(of: end.host, to: cluster) == nil { return end }
         }
@@ -151,12 +151,12 @@ public struct SiteConnectionHandler: RequestHandler {
 
     // MARK: Bytes
 
-    private func send(_ request: APIRequest, from sender: SiteConnections.Sender) async throws -> APIResponse {
+    private func send(_ request: APIRequest, from caller: SiteConnections.Caller) async throws -> APIResponse {
         guard (1...Self.pieceLimit).contains(request.body.count) else {
             throw StatusError(
                 .badRequest, "the body has \(request.body.count) bytes, but must have 1 to \(Self.pieceLimit)")
         }
-        guard let route = connections.route(of: sender) else { throw Self.closed }
+        guard let route = connections.route(of: caller) else { throw Self.closed }
         // Whoever loses access neither sends nor receives any more.
         if let refusal = await refusal(of: request.user, to: route.cluster) {
             route.connection.close()

@@ -3,7 +3,7 @@ import CorbelAPI
 public import Effects
 import Synchronization
 
-/// The connections between users and the API servers of sites that pass through this centre.
+/// The connections between users and the API servers of sites that pass through this hub.
 ///
 /// Hosts only dial out. So while users want connections to a cluster, the hosts of its control plane hold some ready,
 /// and each user takes one.
@@ -23,16 +23,16 @@ public final class SiteConnections: Sendable {
     }
 
     /// A user or a host, with the ID that it has chosen for its end of a connection.
-    struct Sender: Sendable {
+    struct Caller: Sendable {
         var user: UserInfo
         var id: String
 
-        /// Identifies the sender's end. Of the user, only the name counts: a token, and the groups in it, may be
+        /// Identifies the client's end. Of the user, only the name counts: a token, and the groups in it, may be
         /// renewed while the connection lasts.
         fileprivate var key: [String] { [user.name, id] }
     }
 
-    /// Where the bytes of a sender go.
+    /// Where the bytes of a client go.
     struct Route: Sendable {
         let cluster: ObjectKey
         let connection: Connection
@@ -44,25 +44,25 @@ public final class SiteConnections: Sendable {
     final class End: Sendable {
         let received: BytePipe
         /// Who holds this end.
-        var user: UserInfo { sender.user }
+        var user: UserInfo { caller.user }
         /// The host at one of the two ends.
         var host: UserInfo { route.connection.host }
         var cluster: ObjectKey { route.cluster }
         private let route: Route
-        private let sender: Sender
+        private let caller: Caller
         private let connections: SiteConnections
 
         fileprivate init(
-            receiving received: BytePipe, sendingBy route: Route, _ sender: Sender, in connections: SiteConnections
+            receiving received: BytePipe, sendingBy route: Route, _ caller: Caller, in connections: SiteConnections
         ) {
             self.received = received
             self.route = route
-            self.sender = sender
+            self.caller = caller
             self.connections = connections
         }
 
         deinit {
-            connections.remove(route, of: sender)
+            connections.remove(route, of: caller)
             route.connection.close()
         }
     }
@@ -85,7 +85,7 @@ public final class SiteConnections: Sendable {
 
     private struct State {
         var sites: [ObjectKey: Site] = [:]
-        /// By the key of the sender.
+        /// By the key of the client.
         var routes: [[String]: Route] = [:]
         /// How many connections each user has to each cluster.
         var uses: [Use: Int] = [:]
@@ -144,23 +144,23 @@ public final class SiteConnections: Sendable {
     }
 
     /// Holds a host's connection ready for the next user. Returns `nil` if no user wants one.
-    func offer(to cluster: ObjectKey, by sender: Sender) -> End? {
-        let connection = Connection(host: sender.user)
+    func offer(to cluster: ObjectKey, by caller: Caller) -> End? {
+        let connection = Connection(host: caller.user)
         let route = Route(cluster: cluster, connection: connection, destination: connection.toUser)
         let isWanted = state.withLock { state in
             guard state.sites[cluster] != nil else { return false }
             state.sites[cluster]?.ready.append(connection)
-            state.routes[sender.key] = route
+            state.routes[caller.key] = route
             return true
         }
-        return isWanted ? End(receiving: connection.toHost, sendingBy: route, sender, in: self) : nil
+        return isWanted ? End(receiving: connection.toHost, sendingBy: route, caller, in: self) : nil
     }
 
     /// Gives a user one of the connections that are ready. Returns `nil` if there is none for this user.
     ///
     /// A user leaves as many ready as it already has, so that none can take up a site's connections for all others.
-    func take(to cluster: ObjectKey, by sender: Sender) -> End? {
-        let use = Use(user: sender.user.name, cluster: cluster)
+    func take(to cluster: ObjectKey, by caller: Caller) -> End? {
+        let use = Use(user: caller.user.name, cluster: cluster)
         let route = state.withLock { state -> Route? in
             let own = state.uses[use, default: 0]
             guard state.sites[cluster]?.ready.count ?? 0 > own,
@@ -168,20 +168,20 @@ public final class SiteConnections: Sendable {
             else { return nil }
             state.uses[use] = own + 1
             let route = Route(cluster: cluster, connection: connection, destination: connection.toHost)
-            state.routes[sender.key] = route
+            state.routes[caller.key] = route
             return route
         }
-        return route.map { End(receiving: $0.connection.toUser, sendingBy: $0, sender, in: self) }
+        return route.map { End(receiving: $0.connection.toUser, sendingBy: $0, caller, in: self) }
     }
 
-    func route(of sender: Sender) -> Route? { state.withLock { $0.routes[sender.key] } }
+    func route(of caller: Caller) -> Route? { state.withLock { $0.routes[caller.key] } }
 
-    private func remove(_ route: Route, of sender: Sender) {
+    private func remove(_ route: Route, of caller: Caller) {
         state.withLock { state in
-            if state.routes[sender.key]?.connection === route.connection { state.routes[sender.key] = nil }
+            if state.routes[caller.key]?.connection === route.connection { state.routes[caller.key] = nil }
             state.sites[route.cluster]?.ready.removeAll { $0 === route.connection }
             // The end of a host does not count.
-            let use = Use(user: sender.user.name, cluster: route.cluster)
+            let use = Use(user: caller.user.name, cluster: route.cluster)
             if let own = state.uses[use] { state.uses[use] = own > 1 ? own - 1 : nil }
         }
     }

@@ -4,7 +4,7 @@ import Synchronization
 
 /// Limits how many requests are answered at a time, in total and for each user; the others wait.
 ///
-/// Thousands arrive at once when a network recovers or a centre restarts. Answering a request takes more memory
+/// Thousands arrive at once when a network recovers or a hub restarts. Answering a request takes more memory
 /// than keeping a watch open, and answering more of them at a time would not finish any sooner. Streams that have
 /// begun do not count.
 public struct ConcurrencyLimitHandler: RequestHandler {

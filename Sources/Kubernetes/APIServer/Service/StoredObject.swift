@@ -12,7 +12,7 @@ import ResourceStore
 /// copies bytes, without decoding or encoding.
 enum StoredObject {
     /// The maximum size of an object, in bytes. The limit is that of Kubernetes: etcd accepts writes of up to 1.5
-    /// MiB, keys included, and objects of the centre may have to move to a site.
+    /// MiB, keys included, and objects of the hub may have to move to a site.
     static let byteLimit = 1_500_000
 
     /// The limit for objects that are being deleted. It is a little higher, so that there is always room for the

@@ -1,5 +1,5 @@
 import CorbelAPI
-import HostPlan
+import HostStateMachine
 
 /// The part of a machine that survives a power cut: two slots, the boot loader's blocks, the agent's journal, and
 /// whether Kubernetes has been set up.

@@ -1,6 +1,6 @@
 import ControlLoop
 import CorbelAPI
-import HostPlan
+import HostStateMachine
 
 /// A machine: its disk, its power, and the agent that runs on it while it is up.
 struct SimulatedMachine: Sendable {
@@ -10,7 +10,7 @@ struct SimulatedMachine: Sendable {
     /// The index of its site in the world, and the key of its HostMachine.
     let site: Int
     let key: ObjectKey
-    /// The key of the object by which the centre has the host reset once its site has released it.
+    /// The key of the object by which the hub has the host reset once its site has released it.
     let resetKey: ObjectKey
     /// The keys of its HostMachine, its Machine and its Node, in human-readable form.
     let shownKeys: [String]
@@ -39,8 +39,8 @@ struct SimulatedMachine: Sendable {
     var agentIsUp = false
     /// The number of agents that have run on it, so that events planned for an earlier one do not happen.
     var agents = 0
-    /// When it last reached the centre, and when it last sent a heartbeat.
-    var reachedCentreAt = Timestamp(microseconds: 0)
+    /// When it last reached the hub, and when it last sent a heartbeat.
+    var reachedHubAt = Timestamp(microseconds: 0)
     var lastAgentHeartbeat = Timestamp(microseconds: 0)
     /// The steps that currently fail on it.
     var failing: [FallibleStep: ActiveFailure] = [:]
@@ -48,7 +48,7 @@ struct SimulatedMachine: Sendable {
     var lastNodeHeartbeat = Timestamp(microseconds: 0)
     var cutOffSince = Timestamp(microseconds: 0)
     var cutOffFromSiteUntil = Timestamp(microseconds: 0)
-    var cutOffFromCentreUntil = Timestamp(microseconds: 0)
+    var cutOffFromHubUntil = Timestamp(microseconds: 0)
     var diskIsFullUntil = Timestamp(microseconds: 0)
     var diskIsSlowUntil = Timestamp(microseconds: 0)
     var diskSlowness = 1
@@ -94,7 +94,7 @@ struct SimulatedAgent: Sendable {
         var number: Int
     }
 
-    var plan = HostPlan()
+    var plan = HostStateMachine()
     /// The rest of the batch after the running action.
     var queue: [HostAction] = []
     var running: Running?
@@ -126,8 +126,8 @@ struct SimulatedAgent: Sendable {
     }
 }
 
-/// The API server that has a cluster's objects: the centre's or a site's.
+/// The API server that has a cluster's objects: the hub's or a site's.
 enum PlaneID: Sendable, Hashable {
-    case centre
+    case hub
     case site(Int)
 }

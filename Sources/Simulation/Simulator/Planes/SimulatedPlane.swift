@@ -142,7 +142,7 @@ struct SimulatedPlane {
     // MARK: Writing
 
     /// Performs a write with the checks that a real server makes, and returns the object as stored.
-    mutating func perform(_ intent: Intent, now: Timestamp) throws(StatusError) -> Unstructured? {
+    mutating func perform(_ intent: Mutation, now: Timestamp) throws(StatusError) -> Unstructured? {
         switch intent {
         case .create(let object): return try create(object, now: now)
         case .update(let object): return try update(object, now: now)

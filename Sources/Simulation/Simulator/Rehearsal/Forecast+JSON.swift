@@ -67,21 +67,21 @@ extension RehearsedRun.Ending {
         case .completes: "Completes"
         case .halts: "HaltsSafely"
         case .waits: "Waits"
-        case .breaksALaw: "BreaksALaw"
+        case .violatesAnInvariant: "ViolatesAnInvariant"
         }
     }
 
     public var message: String? {
         switch self {
         case .completes: nil
-        case .halts(let why, _), .waits(let why, _), .breaksALaw(let why): why
+        case .halts(let why, _), .waits(let why, _), .violatesAnInvariant(let why): why
         }
     }
 
     public var goesOn: String? {
         switch self {
         case .halts(_, let goesOn), .waits(_, let goesOn): goesOn
-        case .completes, .breaksALaw: nil
+        case .completes, .violatesAnInvariant: nil
         }
     }
 }

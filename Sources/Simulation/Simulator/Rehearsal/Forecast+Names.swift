@@ -48,7 +48,7 @@ extension RehearsedRun.Ending {
         case .completes: .completes
         case .halts(let why, let goesOn): .halts(why: change(why), goesOn: change(goesOn))
         case .waits(let why, let goesOn): .waits(why: change(why), goesOn: change(goesOn))
-        case .breaksALaw(let text): .breaksALaw(change(text))
+        case .violatesAnInvariant(let text): .violatesAnInvariant(change(text))
         }
     }
 }

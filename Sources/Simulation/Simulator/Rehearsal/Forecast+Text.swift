@@ -36,7 +36,7 @@ extension Forecast {
             "the update completes" + (isSafe ? ", and no mishap that was tried takes the cluster down" : "")
         case .halts(let why, _): "the update halts: \(why)"
         case .waits(let why, let goesOn): "the update waits: \(why); until \(goesOn)"
-        case .breaksALaw(let text): "the update breaks a law of the simulator, which is a bug in Corbel: \(text)"
+        case .violatesAnInvariant(let text): "the update breaks an invariant of the simulator, which is a bug in Corbel: \(text)"
         }
     }
 
@@ -77,7 +77,7 @@ extension Forecast.Trial {
             return ["  \(mishap.text): halts\(cluster)", "      \(why)", "      then: \(goesOn)"]
         case .waits(let why, let goesOn):
             return ["  \(mishap.text): waits\(cluster)", "      \(why)", "      until: \(goesOn)"]
-        case .breaksALaw(let text): return ["  \(mishap.text): BREAKS A LAW: \(text)"]
+        case .violatesAnInvariant(let text): return ["  \(mishap.text): BREAKS A LAW: \(text)"]
         }
     }
 }

@@ -118,7 +118,7 @@ public struct Forecast: Sendable, Hashable {
             return switch trial.run.ending {
             case .completes: true
             case .halts, .waits: trial.run.clusterAnswers
-            case .breaksALaw: false
+            case .violatesAnInvariant: false
             }
         }
     }

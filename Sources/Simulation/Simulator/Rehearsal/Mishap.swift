@@ -14,7 +14,7 @@ public enum Mishap: Sendable, Hashable {
     case newPodsStayAway(String)
     /// The registry does not answer for the first ten minutes.
     case slowRegistry
-    /// The link to the centre is down from the approval on.
+    /// The link to the hub is down from the approval on.
     case noLink
 
     /// One word in CamelCase that programs branch on.
@@ -40,7 +40,7 @@ public enum Mishap: Sendable, Hashable {
         case .podsStayAway(let workload): "pods of \(workload) that have left a host do not become ready again"
         case .newPodsStayAway(let workload): "the new pods of \(workload) do not start"
         case .slowRegistry: "the registry does not answer for ten minutes"
-        case .noLink: "the link to the centre is down throughout"
+        case .noLink: "the link to the hub is down throughout"
         }
     }
 

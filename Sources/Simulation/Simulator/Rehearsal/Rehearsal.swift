@@ -1,8 +1,8 @@
 import APIMachinery
 import ControlLoop
 import CorbelAPI
-import HostPlan
-import Lifecycle
+import HostStateMachine
+import ClusterControllers
 public import Revisions
 
 /// A trial of a change before it is made. A miniature cluster with the user's hosts and pools comes up with the running
@@ -173,7 +173,7 @@ public struct RehearsalRefusal: Error, Sendable, Hashable, CustomStringConvertib
 
 extension SimulatedWorld {
     fileprivate var isUp: Bool {
-        let cluster = clusterAtCentre(0)
+        let cluster = clusterAtHub(0)
         return cluster.phase == .running && cluster.json["status", "health", "level"]?.stringValue == "Green"
             && cluster.currentRevision != nil
     }
@@ -221,13 +221,13 @@ extension SimulatedWorld {
 
     /// The reasons why the cluster is not up.
     fileprivate var reasons: [String] {
-        let (original, held) = (clusterAtCentre(0), clusterAtSite(0))
-        let laws = violations.map { "\($0.law): \($0.text)" }
+        let (original, held) = (clusterAtHub(0), clusterAtSite(0))
+        let invariants = violations.map { "\($0.invariant): \($0.text)" }
         let findings = (held ?? original).json["status", "health", "reasons"]?.arrayValue ?? []
         let waits = [original, held].compactMap { $0?.json["status", "waits"]?.arrayValue }.joined()
         let sentences = (findings + waits).compactMap { $0["message"]?.stringValue }
         let conditions = original.conditions.filter { $0.status != .isTrue }.map(\.message).filter { !$0.isEmpty }
-        return ["it is \(original.phase.rawValue)"] + laws + conditions + sentences
+        return ["it is \(original.phase.rawValue)"] + invariants + conditions + sentences
     }
 
     /// Changes whenever a rollout makes progress: the site's revisions of the kinds that are involved.

@@ -12,8 +12,8 @@ public struct RehearsedRun: Sendable, Hashable {
         case halts(why: String, goesOn: String)
         /// The rollout waits for something that does not happen by itself.
         case waits(why: String, goesOn: String)
-        /// A law was broken, which is a fault in Corbel.
-        case breaksALaw(String)
+        /// An invariant was broken, which is a fault in Corbel.
+        case violatesAnInvariant(String)
     }
 
     /// A host's course through the update.
@@ -141,7 +141,7 @@ public struct RehearsedRun: Sendable, Hashable {
     }
 
     private static func ending(of world: SimulatedWorld) -> Ending {
-        if let violation = world.violations.first { return .breaksALaw("\(violation.law): \(violation.text)") }
+        if let violation = world.violations.first { return .violatesAnInvariant("\(violation.invariant): \(violation.text)") }
         guard let update = world.updateAtSite else {
             return .waits(why: "no update was created", goesOn: "the plan of the change is reviewed")
         }

@@ -105,7 +105,7 @@ extension Script {
         let host = chance.pick(clusters.flatMap(\.machines)) ?? ""
         switch chance.next() % 22 {
         case 0...3: return .powerCut(host: host, off: chance.duration(.seconds(5)...(.seconds(600))))
-        case 4: return .centreKilled(off: chance.duration(.seconds(1)...(.seconds(300))))
+        case 4: return .hubKilled(off: chance.duration(.seconds(1)...(.seconds(300))))
         case 5:
             let cluster = clusters.count > 1 ? chance.pick(clusters)?.name : nil
             return .linkCut(chance.duration(.seconds(10)...(.seconds(1200))), cluster: cluster)
@@ -118,7 +118,7 @@ extension Script {
                 percent: 5 + Int(chance.next() % 40), for: chance.duration(.seconds(60)...(.seconds(600))))
         case 9: return .registryDown(chance.duration(.seconds(10)...(.seconds(900))))
         case 10, 16:
-            let neighbour: Neighbour? = chance.pick([nil, .centre, .site]) ?? nil
+            let neighbour: Neighbour? = chance.pick([nil, .hub, .site]) ?? nil
             return .isolation(host: host, from: neighbour, chance.duration(.seconds(5)...(.seconds(600))))
         case 11: return .fullDisk(host: host, chance.duration(.seconds(10)...(.seconds(900))))
         case 12:

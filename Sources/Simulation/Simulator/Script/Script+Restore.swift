@@ -1,7 +1,7 @@
 import CorbelAPI
 
 extension Script {
-    /// Draws a centre that is lost, and restored from a backup that is up to an hour old.
+    /// Draws a hub that is lost, and restored from a backup that is up to an hour old.
     ///
     /// - Parameter chance: A generator for these draws only, so that seeds keep everything else that they draw.
     mutating func drawRestore(_ chance: inout SeededGenerator) {

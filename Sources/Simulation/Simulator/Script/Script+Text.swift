@@ -50,7 +50,7 @@ extension Script {
         case .powerCut(let host, let off): "power-cut \(host) for \(text(of: off))"
         case .lost(let host): "lost \(host)"
         case .agentKilled(let host): "agent-killed \(host)"
-        case .centreKilled(let off): "centre-killed for \(text(of: off))"
+        case .hubKilled(let off): "hub-killed for \(text(of: off))"
         case .linkCut(let duration, let cluster):
             "link-cut\(cluster.map { " \($0)" } ?? "") for \(text(of: duration))"
         case .rareLinks(let period, let duration): "rare-links by \(text(of: period)) for \(text(of: duration))"
@@ -63,7 +63,7 @@ extension Script {
         case .slowDisk(let host, let factor, let duration): "slow-disk \(host) by \(factor) for \(text(of: duration))"
         case .bitRot(let host, let part): "bit-rot \(host) in \(part.rawValue)"
         case .fullDisk(let host, let duration): "full-disk \(host) for \(text(of: duration))"
-        case .clockStep(let host, let step): "clock-step \(host ?? "centre") by \(text(of: step))"
+        case .clockStep(let host, let step): "clock-step \(host ?? "hub") by \(text(of: step))"
         case .doubledWatches(let duration): "doubled-watches for \(text(of: duration))"
         case .missingImage(let image, let duration): "missing-image \(image) for \(text(of: duration))"
         case .failingSystemPod(let host, let duration): "failing-system-pod \(host) for \(text(of: duration))"
@@ -215,8 +215,8 @@ extension Script {
             return value(after: "in", in: words).flatMap(StoredPart.init).map { .bitRot(host: host, $0) }
         case ("full-disk", let host?, let length?): return .fullDisk(host: host, length)
         case ("clock-step", let whose?, nil):
-            return amount.flatMap(duration).map { .clockStep(host: whose == "centre" ? nil : whose, $0) }
-        case ("centre-killed", nil, let off?): return .centreKilled(off: off)
+            return amount.flatMap(duration).map { .clockStep(host: whose == "hub" ? nil : whose, $0) }
+        case ("hub-killed", nil, let off?): return .hubKilled(off: off)
         case ("link-cut", let cluster, let length?): return .linkCut(length, cluster: cluster)
         case ("rare-links", nil, let length?):
             return amount.flatMap(duration).map { .rareLinks(every: $0, for: length) }
@@ -272,9 +272,9 @@ public struct ScriptError: Error, Sendable, Hashable, CustomStringConvertible {
         "add HOST… to POOL", "remove HOST…", "replace HOST by HOST", "standby HOST… for POOL", "scale POOL to N",
         "max-unavailable POOL to N", "maintain HOST", "unmaintain HOST", "delete", "make", "backup", "restore",
         "reclaim", "run NAME by PODS", "spare NAME by PODS", "meddle NAME by PODS", "cordon HOST", "uncordon HOST",
-        "power-cut HOST for TIME", "lost HOST", "agent-killed HOST", "isolation HOST [from centre|site] for TIME",
+        "power-cut HOST for TIME", "lost HOST", "agent-killed HOST", "isolation HOST [from hub|site] for TIME",
         "full-disk HOST for TIME", "slow-disk HOST by FACTOR for TIME", "bit-rot HOST in variables|journal|slot",
-        "clock-step HOST|centre by TIME", "centre-killed for TIME", "link-cut [CLUSTER] for TIME",
+        "clock-step HOST|hub by TIME", "hub-killed for TIME", "link-cut [CLUSTER] for TIME",
         "rare-links by TIME for TIME", "registry-down for TIME", "compaction", "slow-watches by TIME for TIME",
         "doubled-watches for TIME", "lossy-network by N% for TIME", "missing-image NAME for TIME",
         "failing STEP on HOST by N|for TIME", "failing-system-pod HOST for TIME", "short-certificates HOST for TIME",

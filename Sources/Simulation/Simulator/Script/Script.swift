@@ -6,18 +6,18 @@
 ///     begin bare                              or: begin running
 ///     image 2.0.0 panics on b                 see ``ImageBehaviour``; without a host: everywhere
 ///     at 81.705s power-cut e for 305.229s
-///     at 120s clock-step centre by -3600s
+///     at 120s clock-step hub by -3600s
 ///     at 600s set os 2.0.0
 ///     at 660s approve
 ///     at 660s approve in shop                 if there are several clusters
-///     at 700s add f g to masters              at the centre: adds hosts to a pool,
+///     at 700s add f g to masters              at the hub: adds hosts to a pool,
 ///     at 700s remove d                        removes one from its pool,
 ///     at 700s replace d by f                  or puts one in another's place
 ///     at 700s standby f g for masters         has hosts stand by to replace failed ones
 ///     at 700s scale workers to 1              at the site, as `kubectl scale` does it
 ///     at 900s delete
 ///     at 950s make                            creates the cluster again, as soon as it is gone
-///     at 960s backup                          backs up the centre,
+///     at 960s backup                          backs up the hub,
 ///     at 990s restore                         and replaces it with that backup
 ///
 /// The seed decides what the script leaves open: how long a request takes, and which one is lost.

@@ -1,7 +1,7 @@
 import ControlLoop
 import CorbelAPI
-import HostPlan
-import Lifecycle
+import HostStateMachine
+import ClusterControllers
 
 /// What keeps a world from rest. At rest, clusters run what was requested last on the hosts that were named last,
 /// complete and healthy; released hosts are free; and nothing that should end is left.
@@ -16,26 +16,26 @@ extension SimulatedWorld {
     var obstacles: [String] {
         sites.indices.flatMap { site -> [String] in
             guard let obstacle = obstacle(at: site) else { return [] }
-            let clusters = [clusterAtCentre(site), clusterAtSite(site)].compactMap(\.self)
+            let clusters = [clusterAtHub(site), clusterAtSite(site)].compactMap(\.self)
             let waits = clusters.flatMap { $0.json["status", "waits"]?.arrayValue ?? [] }
             let rest = [remains(at: site)].compactMap(\.self) + waits.compactMap { $0["message"]?.stringValue }
             return ["\(sites[site].cluster): \(obstacle)"] + rest.filter { $0 != obstacle }
         }
     }
 
-    /// Whether a cluster is being deleted, or gone. Its site may know that while a restored centre does not.
+    /// Whether a cluster is being deleted, or gone. Its site may know that while a restored hub does not.
     func isEnding(_ site: Int) -> Bool {
         if clusterAtSite(site)?.annotation(Annotation.deleting) != nil { return true }
-        return centre.get(EdgeCluster.self, namespace: Self.namespace, name: sites[site].cluster)?.isDeleting ?? true
+        return hub.get(EdgeCluster.self, namespace: Self.namespace, name: sites[site].cluster)?.isDeleting ?? true
     }
 
     /// Returns the first thing that is not at rest.
     private func obstacle(at site: Int) -> String? {
         if sites[site].awaitsRecreation { return "a user is about to create it again" }
-        if sites[site].retriesAt > now { return "a user is about to repeat what the centre has refused" }
-        let cluster = centre.get(EdgeCluster.self, namespace: Self.namespace, name: sites[site].cluster)
+        if sites[site].retriesAt > now { return "a user is about to repeat what the hub has refused" }
+        let cluster = hub.get(EdgeCluster.self, namespace: Self.namespace, name: sites[site].cluster)
         guard let cluster else { return obstacleToRelease(of: Array(sites[site].hosts)) ?? remains(at: site) }
-        if cluster.isRestored { return "the restored centre has not taken the cluster over" }
+        if cluster.isRestored { return "the restored hub has not taken the cluster over" }
         if cluster.phase != .running { return "the cluster is \(cluster.phase.rawValue)" }
         let level = cluster.json["status", "health", "level"]?.stringValue ?? "unknown"
         if level != "Green" { return "its health is \(level)" }
@@ -79,7 +79,7 @@ extension SimulatedWorld {
     private func hasSettings(_ machine: HostMachine?, of cluster: EdgeCluster) -> Bool {
         let wanted = SimulatedProfiles.settings(of: cluster)
         guard !wanted.isEmpty, let machine, let running = machine.running else { return true }
-        let revision = centre.get(ClusterRevision.self, namespace: Self.namespace, name: running.revision)
+        let revision = hub.get(ClusterRevision.self, namespace: Self.namespace, name: running.revision)
         return revision.map { SimulatedProfiles.settings(of: $0) == wanted } ?? true
     }
 
@@ -107,13 +107,13 @@ extension SimulatedWorld {
                 return "etcd still has the member of \(machine.name)"
             }
             if site.plane.get(Node.self, name: machine.name) != nil { return "the node \(machine.name) still exists" }
-            for (plane, name) in [(site.plane, "its site"), (centre, "the centre")] {
+            for (plane, name) in [(site.plane, "its site"), (hub, "the hub")] {
                 if plane.snapshot[machine.key] != nil || plane.snapshot[machine.resetKey] != nil {
                     return "\(machine.key) still exists at \(name)"
                 }
             }
-            let registered = centre.get(EdgeHost.self, namespace: Self.namespace, name: machine.name)
-            let isNamed = clusterAtCentre(machine.site).pools.contains {
+            let registered = hub.get(EdgeHost.self, namespace: Self.namespace, name: machine.name)
+            let isNamed = clusterAtHub(machine.site).pools.contains {
                 ($0.hosts + $0.spares).contains(machine.name)
             }
             if registered?.consumerCluster != nil, !isNamed { return "\(machine.name) is still claimed" }
@@ -130,17 +130,17 @@ extension SimulatedWorld {
     /// gone.
     private func remains(at site: Int) -> String? {
         let cluster = sites[site].cluster
-        let isGone = centre.get(EdgeCluster.self, namespace: Self.namespace, name: cluster) == nil
+        let isGone = hub.get(EdgeCluster.self, namespace: Self.namespace, name: cluster) == nil
         for kind in Self.endingKinds {
             if let object = sites[site].plane.snapshot.list(kind).first(where: { $0.isDeleting || isGone }) {
                 return "\(object.key) still exists at \(cluster)"
             }
-            let left = centre.snapshot.list(kind).first { object in
+            let left = hub.snapshot.list(kind).first { object in
                 let owner =
                     object.label(WellKnown.clusterName) ?? object.spec["clusterName"]?.stringValue ?? object.name
                 return owner == cluster && (object.isDeleting || isGone)
             }
-            if let left { return "\(left.key) still exists at the centre" }
+            if let left { return "\(left.key) still exists at the hub" }
         }
         return nil
     }

@@ -1,5 +1,5 @@
 import CorbelAPI
-import HostPlan
+import HostStateMachine
 
 /// A step that may fail, on a host or in an API server that is called on its behalf.
 enum FallibleStep: String, Sendable, Hashable, CaseIterable {

@@ -1,6 +1,6 @@
 import CorbelAPI
 
-/// A site with one cluster: its API server's objects, its etcd, and its end of the link to the centre.
+/// A site with one cluster: its API server's objects, its etcd, and its end of the link to the hub.
 struct SimulatedSite {
     /// The name of the EdgeCluster.
     let cluster: String
@@ -14,7 +14,7 @@ struct SimulatedSite {
     var linkIsRareUntil = SimulatedWorld.start
     /// Whether a user waits for the cluster to be gone, to create it again.
     var awaitsRecreation = false
-    /// When a user tries again what a restored centre has refused.
+    /// When a user tries again what a restored hub has refused.
     var retriesAt = SimulatedWorld.start
     /// The number of times that its etcd has been created.
     private(set) var lives = 1
@@ -52,14 +52,14 @@ struct SimulatedSite {
 
     /// The revisions of the kinds that a link carries.
     struct LinkPosition: Hashable {
-        private let centre: [Int]
+        private let hub: [Int]
         private let site: [Int]
 
-        init(centre: SimulatedPlane, site: SimulatedPlane) {
+        init(hub: SimulatedPlane, site: SimulatedPlane) {
             let kinds = [
                 EdgeCluster.groupKind, ClusterRevision.groupKind, ClusterUpdate.groupKind, Secret.groupKind,
             ]
-            self.centre = kinds.map(centre.revision(of:))
+            self.hub = kinds.map(hub.revision(of:))
             self.site = kinds.map(site.revision(of:))
         }
     }

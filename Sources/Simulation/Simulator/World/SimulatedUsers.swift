@@ -1,6 +1,6 @@
 import ControlLoop
 import CorbelAPI
-import Lifecycle
+import ClusterControllers
 
 /// What users do in a world that has healed: they approve what is pending, resume what is paused, choose another system
 /// if one fails repeatedly, end all maintenance, keep spares that have replaced failed hosts, and undo what holds up a
@@ -43,7 +43,7 @@ struct SimulatedUsers {
             takeNextSystem(at: site, in: &world)
         default:
             if hasLostPatience, world.hasFailedToJoin(at: site) {
-                if update.toRevision == world.clusterAtCentre(site).latestRevision {
+                if update.toRevision == world.clusterAtHub(site).latestRevision {
                     return helpToJoin(at: site, in: &world)
                 }
                 // What they have requested since waits for this update, which may be waiting for that very host.
@@ -59,7 +59,7 @@ struct SimulatedUsers {
         for budget in snapshot.list(PodDisruptionBudget.self) where budget.spec["maxUnavailable"]?.intValue == 0 {
             world.perform(.spare(budget.name, pods: 1), on: cluster)
         }
-        for host in world.centre.snapshot.list(EdgeHost.self) where host.isInMaintenance {
+        for host in world.hub.snapshot.list(EdgeHost.self) where host.isInMaintenance {
             world.perform(.maintain(host: host.name, false), on: cluster)
         }
         if hasLostPatience { world.allowFailedImages(at: site) }
@@ -72,7 +72,7 @@ struct SimulatedUsers {
 
     /// Names spares as hosts of their pool, in place of the failed hosts that they have replaced.
     private func keepSpares(at site: Int, in world: inout SimulatedWorld) {
-        let cluster = world.clusterAtCentre(site)
+        let cluster = world.clusterAtHub(site)
         let members = Set(cluster.json["status", "members"]?.stringList ?? [])
         for pool in cluster.scaled(cluster.pools) {
             let failed = pool.activeHosts.filter { !members.contains($0) }
@@ -105,11 +105,11 @@ struct SimulatedUsers {
 
     /// After an abort the intent remains, but nothing leads to it, so users request the next system.
     private mutating func askAgain(at site: Int, in world: inout SimulatedWorld) {
-        let cluster = world.clusterAtCentre(site)
+        let cluster = world.clusterAtHub(site)
         let current = cluster.json["status", "currentRevision"]?.stringValue
         if hasLostPatience, world.hasFailedToJoin(at: site) { return helpToJoin(at: site, in: &world) }
         if world.hasFallenBack(at: site) { return takeNextSystem(at: site, in: &world) }
-        let last = world.centre.snapshot.lastUpdate(of: cluster.name)
+        let last = world.hub.snapshot.lastUpdate(of: cluster.name)
         guard cluster.phase == .running, current != nil,
             cluster.json["status", "latestRevision"]?.stringValue != current, last?.phase == .aborted
         else { return }
@@ -123,7 +123,7 @@ extension SimulatedWorld {
     fileprivate mutating func abort(_ update: ClusterUpdate, at site: Int) {
         let cluster = sites[site].cluster
         guard update.isAborted else { return perform(.abort, on: cluster) }
-        let pools = clusterAtCentre(site).pools
+        let pools = clusterAtHub(site).pools
         if let host = hostsThatFailToJoin(at: site).first, let pool = pools.first(where: { $0.hosts.contains(host) }) {
             replace(host, in: pool, at: site)
         }
@@ -145,7 +145,7 @@ extension SimulatedWorld {
 
     /// Whether the cluster's health says that a host has fallen back to its previous system.
     fileprivate func hasFallenBack(at site: Int) -> Bool {
-        let reasons = clusterAtCentre(site).json["status", "health", "reasons"]?.arrayValue ?? []
+        let reasons = clusterAtHub(site).json["status", "health", "reasons"]?.arrayValue ?? []
         return reasons.contains { $0["reason"] == "SystemFellBack" }
     }
 
@@ -157,13 +157,13 @@ extension SimulatedWorld {
 
     fileprivate func requestedKubernetes(at site: Int) -> SemanticVersion? {
         SemanticVersion(
-            clusterAtCentre(site).variables["kubernetes"]?.stringValue ?? SimulatedProfiles.firstKubernetes)
+            clusterAtHub(site).variables["kubernetes"]?.stringValue ?? SimulatedProfiles.firstKubernetes)
     }
 
     fileprivate func hasFailedToJoin(at site: Int) -> Bool { !hostsThatFailToJoin(at: site).isEmpty }
 
     private func hostsThatFailToJoin(at site: Int) -> [String] {
-        let machines = centre.snapshot.list(HostMachine.self).filter { $0.clusterName == sites[site].cluster }
+        let machines = hub.snapshot.list(HostMachine.self).filter { $0.clusterName == sites[site].cluster }
         let failed = (machines + sites[site].plane.snapshot.list(HostMachine.self)).filter { host in
             host.running?.kubernetesVersion.isEmpty != false
                 && [.reverted, .refused, .failed].contains(host.taskStatus?.phase)

@@ -1,6 +1,6 @@
 import ControlLoop
 import CorbelAPI
-import HostPlan
+import HostStateMachine
 import Revisions
 
 /// What agents do to their machines, and what prevents it.
@@ -41,7 +41,7 @@ extension SimulatedWorld {
 
     /// Returns the time from the agent's start until the services of a member are up.
     mutating func settlingTime(of host: Int) -> Duration {
-        let probation = HostPlan.Configuration().trial
+        let probation = HostStateMachine.Configuration().trial
         let validate = configuration.durations[.validate, of: machines[host].name]
         let (least, most) = (validate.atLeast - probation, validate.atMost - probation)
         // In most worlds nothing is left to chance here, and no number is drawn.
@@ -95,7 +95,7 @@ extension SimulatedWorld {
         }
         switch operation {
         case .downloadImage:
-            let isUp = now >= registryIsDownUntil && !isCutOffFromCentre(host)
+            let isUp = now >= registryIsDownUntil && !isCutOffFromHub(host)
             return isUp ? nil : HostFailure(.network, "the registry does not answer")
         case .prepareSlot where !hasNewSystem(host),
             .runSteps(.upgradeKubernetes(_, _, fromNewSlot: true)) where !hasNewSystem(host):

@@ -1,7 +1,7 @@
 import ControlLoop
 import CorbelAPI
-import HostPlan
-import Lifecycle
+import HostStateMachine
+import ClusterControllers
 
 /// What an agent does besides carrying out actions: it follows its HostMachine, reports, checks its health, and on a
 /// control-plane host stands for election.
@@ -15,18 +15,18 @@ extension SimulatedWorld {
 
     // MARK: The machine's object
 
-    /// Looks for the host's machine in the site's plane first, then in the centre's.
+    /// Looks for the host's machine in the site's plane first, then in the hub's.
     mutating func look(from host: Int, _ agent: Int) {
         guard machines[host].agents == agent, machines[host].agentIsUp else { return }
-        if answers(.centre, to: host) {
+        if answers(.hub, to: host) {
             recordHeartbeat(from: host)
-            // The centre knows where a site is once the site runs the cluster.
-            if !machines[host].disk.knowsSite, clusterAtCentre(machines[host].site).isAtSite {
+            // The hub knows where a site is once the site runs the cluster.
+            if !machines[host].disk.knowsSite, clusterAtHub(machines[host].site).isAtSite {
                 machines[host].disk.knowsSite = true
             }
         }
         var answered = false
-        for plane in [PlaneID.site(machines[host].site), .centre] where answers(plane, to: host) {
+        for plane in [PlaneID.site(machines[host].site), .hub] where answers(plane, to: host) {
             answered = true
             guard let found = machine(of: host, in: plane) else { continue }
             plan(.agentLooks(host, agent: agent), in: Self.lookInterval + chance.duration(.zero...(.milliseconds(500))))
@@ -39,12 +39,12 @@ extension SimulatedWorld {
     }
 
     private func machine(of host: Int, in plane: PlaneID) -> Unstructured? {
-        guard plane == .centre else { return self[plane].snapshot[machines[host].key] }
-        // From the commit of a pivot on, the centre does not show hosts what is left there, except for its own orders.
-        // Nor does a restored centre, until it has heard from the site.
-        let cluster = clusterAtCentre(machines[host].site)
+        guard plane == .hub else { return self[plane].snapshot[machines[host].key] }
+        // From the commit of a pivot on, the hub does not show hosts what is left there, except for its own orders.
+        // Nor does a restored hub, until it has heard from the site.
+        let cluster = clusterAtHub(machines[host].site)
         let isShown = !cluster.isAtSite && !cluster.isRestored
-        return (isShown ? centre.snapshot[machines[host].key] : nil) ?? centre.snapshot[machines[host].resetKey]
+        return (isShown ? hub.snapshot[machines[host].key] : nil) ?? hub.snapshot[machines[host].resetKey]
     }
 
     private mutating func take(_ found: HostMachine, from plane: PlaneID, on host: Int) {
@@ -93,8 +93,8 @@ extension SimulatedWorld {
     }
 
     private func answers(_ plane: PlaneID, to host: Int) -> Bool {
-        plane == .centre
-            ? linkIsUp(to: machines[host].site) && !isCutOffFromCentre(host)
+        plane == .hub
+            ? linkIsUp(to: machines[host].site) && !isCutOffFromHub(host)
             : machines[host].disk.knowsSite && siteAnswers(host)
     }
 
@@ -133,7 +133,7 @@ extension SimulatedWorld {
         report.kubelet = serves(host) && kubeletIsHealthy(host) ? .healthy : .failing("it is inactive")
         let siteAnswers = siteAnswers(host)
         report.apiServer = siteAnswers ? .healthy : .failing("it does not answer")
-        report.centreLink = answers(.centre, to: host) ? .healthy : .failing("the centre does not answer")
+        report.hubLink = answers(.hub, to: host) ? .healthy : .failing("the hub does not answer")
         if siteAnswers {
             let node = sites[site].plane.get(Node.self, name: machines[host].name)
             let current = node?.isStale(inBoot: bootID(of: host)) == false ? node : nil

@@ -1,5 +1,5 @@
 import CorbelAPI
-import HostPlan
+import HostStateMachine
 
 /// Kubernetes certificates: those that kubeadm issues for a control-plane host, which expire unless they are
 /// renewed, and each kubelet's own, which kubelet renews itself as long as it can reach an API server.

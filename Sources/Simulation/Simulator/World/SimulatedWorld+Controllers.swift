@@ -1,6 +1,6 @@
 import ControlLoop
 import CorbelAPI
-import Lifecycle
+import ClusterControllers
 
 /// A `ControllerStateMachine` while its process lives, and the positions of its watches.
 struct ControllerProcess: Sendable {
@@ -30,13 +30,13 @@ extension SimulatedWorld {
     private subscript(id: ProcessID) -> ControllerProcess? {
         _read {
             switch id {
-            case .centre: yield centreProcess
+            case .hub: yield hubProcess
             case .site(let host): yield siteProcesses[host]
             }
         }
         _modify {
             switch id {
-            case .centre: yield &centreProcess
+            case .hub: yield &hubProcess
             case .site(let host): yield &siteProcesses[host]
             }
         }
@@ -44,7 +44,7 @@ extension SimulatedWorld {
 
     private func plane(of id: ProcessID) -> PlaneID {
         switch id {
-        case .centre: .centre
+        case .hub: .hub
         case .site(let host): .site(machines[host].site)
         }
     }
@@ -99,7 +99,7 @@ extension SimulatedWorld {
     /// Whether the plane currently answers a process.
     private func answers(_ id: ProcessID) -> Bool {
         switch id {
-        case .centre: centreIsUp
+        case .hub: hubIsUp
         case .site(let host): siteAnswers(host) && certificatesAreValid(on: host)
         }
     }
@@ -131,7 +131,7 @@ extension SimulatedWorld {
         _ work: ControllerStateMachine.Work, _ results: [ControllerStateMachine.WriteResult], of id: ProcessID,
         _ life: Int
     ) {
-        let intent = work.intents[results.count]
+        let intent = work.mutations[results.count]
         let result = write(intent, by: id, work.key.reconciler)
         let all = results + [result]
         let isOver = work.next(after: all) == nil
@@ -144,7 +144,7 @@ extension SimulatedWorld {
     }
 
     private mutating func write(
-        _ intent: Intent, by id: ProcessID, _ author: String
+        _ intent: Mutation, by id: ProcessID, _ author: String
     ) -> ControllerStateMachine.WriteResult {
         guard answers(id) else { return .unanswered }
         let isLost = isLost()
@@ -158,16 +158,16 @@ extension SimulatedWorld {
         }
     }
 
-    /// Performs a write, after showing it to the laws.
+    /// Performs a write, after showing it to the invariants.
     mutating func perform(
-        _ intent: Intent, on plane: PlaneID, _ author: String
+        _ intent: Mutation, on plane: PlaneID, _ author: String
     ) throws(StatusError) -> Unstructured? {
         observe(.write(intent, plane, author: author))
         let stored: Unstructured?
         switch plane {
-        case .centre:
-            trace.mix(UInt64(centre.revision))
-            stored = try centre.perform(intent, now: now)
+        case .hub:
+            trace.mix(UInt64(hub.revision))
+            stored = try hub.perform(intent, now: now)
         case .site(let site):
             trace.mix(UInt64(sites[site].plane.revision))
             if case .evict(let pod, _) = intent { try throwIfDrainFails(pod, at: site) }
@@ -181,7 +181,7 @@ extension SimulatedWorld {
 
     /// Plans a delivery for every process whose plane has changed.
     mutating func announceNews() {
-        announce(centre.takeChangedKinds(), to: .centre)
+        announce(hub.takeChangedKinds(), to: .hub)
         for site in sites.indices where sites[site].plane.hasChanged {
             let kinds = sites[site].plane.takeChangedKinds()
             for host in sites[site].hosts where siteProcesses[host] != nil { announce(kinds, to: .site(host: host)) }
@@ -199,7 +199,7 @@ extension SimulatedWorld {
     private func isBehind(_ id: ProcessID, _ kinds: [GroupKind]) -> Bool {
         guard let process = self[id], !process.isAwaitingNews else { return false }
         switch id {
-        case .centre: return process.isBehind(centre, kinds)
+        case .hub: return process.isBehind(hub, kinds)
         case .site(let host): return process.isBehind(sites[machines[host].site].plane, kinds)
         }
     }
@@ -231,39 +231,39 @@ extension SimulatedWorld {
 
     /// What reconcilers still want to write, although nothing wakes them any more.
     var restless: [String] {
-        let ids = [ProcessID.centre] + machines.indices.map { ProcessID.site(host: $0) }
+        let ids = [ProcessID.hub] + machines.indices.map { ProcessID.site(host: $0) }
         return ids.flatMap { id in
             let wanted = self[id]?.machine.wanted(wallClock: wallClock(of: id.host)) ?? []
             return wanted.map { work in
-                let targets = work.intents.compactMap(\.target).map(\.description).joined(separator: ", ")
+                let targets = work.mutations.compactMap(\.target).map(\.description).joined(separator: ", ")
                 return "\(work.key.reconciler) was not triggered for \(work.key.key): it would write \(targets)"
             }
         }
     }
 
-    // MARK: The centre's process
+    // MARK: The hub's process
 
-    mutating func startCentre() {
-        centreIsUp = true
-        tell("the centre starts")
+    mutating func startHub() {
+        hubIsUp = true
+        tell("the hub starts")
         startHeartbeatChecks()
         start(
-            .centre,
-            Reconcilers.centre(resolver: configuration.resolver) { text throws(YAMLSyntaxError) in
+            .hub,
+            Reconcilers.hub(resolver: configuration.resolver) { text throws(YAMLSyntaxError) in
                 // JSON, a subset of YAML, is enough here.
                 do {
                     return try JSONValue(parsing: Array(text.utf8))
                 } catch {
                     throw YAMLSyntaxError(line: 1, column: 1)
                 }
-            } + Reconcilers.bootstrapPlane() + configuration.plantedAtCentre)
+            } + Reconcilers.bootstrapPlane() + configuration.plantedAtHub)
     }
 
-    mutating func killCentre(for off: Duration) {
-        guard centreIsUp else { return }
-        tell("the centre is killed")
-        centreIsUp = false
-        stop(.centre)
-        plan(.centreStarts, in: off)
+    mutating func killHub(for off: Duration) {
+        guard hubIsUp else { return }
+        tell("the hub is killed")
+        hubIsUp = false
+        stop(.hub)
+        plan(.hubStarts, in: off)
     }
 }

@@ -1,6 +1,6 @@
 import ControlLoop
 import CorbelAPI
-import Lifecycle
+import ClusterControllers
 
 /// Faults, and the actions of users.
 extension SimulatedWorld {
@@ -13,7 +13,7 @@ extension SimulatedWorld {
             plan(.powerOn(host), in: off)
         case .lost(let name): if let host = index(of: name) { lose(host) }
         case .agentKilled(let name): if let host = index(of: name) { killAgent(on: host) }
-        case .centreKilled(let off): killCentre(for: off)
+        case .hubKilled(let off): killHub(for: off)
         case .linkCut(let duration, let cluster):
             tell("the link\(cluster.map { " to \($0)" } ?? "") is cut for \(duration)")
             for site in sites.indices where cluster == nil || cluster == sites[site].cluster {
@@ -27,7 +27,7 @@ extension SimulatedWorld {
             }
         case .compaction:
             tell("both planes compact")
-            centre.compact()
+            hub.compact()
             for site in sites.indices { sites[site].plane.compact() }
         case .slowWatches(let delay, let duration):
             tell("watch events are \(delay) late for \(duration)")
@@ -79,13 +79,13 @@ extension SimulatedWorld {
         sites[machines[host].site].workloadsIdleAt = nil
     }
 
-    /// - Parameter name: The host; `nil` for the centre.
+    /// - Parameter name: The host; `nil` for the hub.
     private mutating func setClock(of name: String?, by step: Duration) {
-        tell("the clock of \(name ?? "the centre") steps by \(step)")
+        tell("the clock of \(name ?? "the hub") steps by \(step)")
         if let name {
             if let host = index(of: name) { machines[host].clockOffset += step }
         } else {
-            centreClockOffset += step
+            hubClockOffset += step
         }
     }
 
@@ -93,8 +93,8 @@ extension SimulatedWorld {
         guard let host = index(of: name) else { return }
         tell("\(name) is cut off from \(neighbour.map { "the \($0.rawValue)" } ?? "everything") for \(duration)")
         machines[host].cutOffSince = now
-        if neighbour != .site { machines[host].cutOffFromCentreUntil = now + duration }
-        if neighbour != .centre { machines[host].cutOffFromSiteUntil = now + duration }
+        if neighbour != .site { machines[host].cutOffFromHubUntil = now + duration }
+        if neighbour != .hub { machines[host].cutOffFromSiteUntil = now + duration }
     }
 
     /// Ends every fault, and restores power to every machine that is not lost.
@@ -109,10 +109,10 @@ extension SimulatedWorld {
         networkIsLossyUntil = now
         watchesAreDoubledUntil = now
         missingImages = [:]
-        centreClockOffset = .zero
+        hubClockOffset = .zero
         for host in machines.indices {
             machines[host].cutOffFromSiteUntil = now
-            machines[host].cutOffFromCentreUntil = now
+            machines[host].cutOffFromHubUntil = now
             machines[host].diskIsFullUntil = now
             machines[host].diskIsSlowUntil = now
             machines[host].systemPodFailsUntil = now
@@ -120,7 +120,7 @@ extension SimulatedWorld {
             machines[host].failing = [:]
         }
         for host in machines.indices where machines[host].power == .off { plan(.powerOn(host), in: .seconds(1)) }
-        if !centreIsUp { plan(.centreStarts, in: .seconds(1)) }
+        if !hubIsUp { plan(.hubStarts, in: .seconds(1)) }
     }
 
     // MARK: The circumstances of a fault
@@ -133,7 +133,7 @@ extension SimulatedWorld {
             index(of: name).map { machines[$0].site } ?? 0
         case .clockStep(let name, _): name.flatMap(index).map { machines[$0].site } ?? 0
         case .linkCut(_, let cluster): sites.firstIndex { $0.cluster == cluster } ?? 0
-        case .centreKilled, .rareLinks, .compaction, .slowWatches, .lossyNetwork, .registryDown, .doubledWatches,
+        case .hubKilled, .rareLinks, .compaction, .slowWatches, .lossyNetwork, .registryDown, .doubledWatches,
             .missingImage:
             0
         }
@@ -141,7 +141,7 @@ extension SimulatedWorld {
 
     /// Returns what a cluster is doing, as one of ``Coverage/phases``.
     func phase(of site: Int) -> String {
-        let cluster = clusterAtCentre(site)
+        let cluster = clusterAtHub(site)
         switch cluster.phase {
         case .pivoting: return "pivot"
         case .deleting: return "deleting"
@@ -168,9 +168,9 @@ extension SimulatedWorld {
 
     // MARK: Users
 
-    /// Performs a user's action at the centre. If the centre does not answer, the user tries again a little later.
+    /// Performs a user's action at the hub. If the hub does not answer, the user tries again a little later.
     mutating func perform(_ act: UserAction, on cluster: String?) {
-        guard centreIsUp else { return plan(.act(act, cluster: cluster), in: .seconds(30)) }
+        guard hubIsUp else { return plan(.act(act, cluster: cluster), in: .seconds(30)) }
         guard let site = cluster.map({ name in sites.firstIndex { $0.cluster == name } }) ?? 0 else { return }
         guard !isRefused(act, at: site) else {
             sites[site].retriesAt = now + .seconds(30)
@@ -181,15 +181,15 @@ extension SimulatedWorld {
         case .restore: restore()
         case .reclaim:
             tell("a user gives up the site of \(sites[site].cluster)")
-            centre.change(EdgeCluster.self, namespace: Self.namespace, name: sites[site].cluster, now: now) {
+            hub.change(EdgeCluster.self, namespace: Self.namespace, name: sites[site].cluster, now: now) {
                 $0.annotations[Annotation.reclaim] = String($0.epoch)
             }
         case .setVariable(let name, let value):
             tell("a user sets \(name) of \(sites[site].cluster) to \(value)")
-            centre.change(EdgeCluster.self, namespace: Self.namespace, name: sites[site].cluster, now: now) {
+            hub.change(EdgeCluster.self, namespace: Self.namespace, name: sites[site].cluster, now: now) {
                 $0.json["spec", "variables", name] = .string(value)
             }
-            acknowledge(EdgeCluster.key(namespace: Self.namespace, name: sites[site].cluster), on: .centre)
+            acknowledge(EdgeCluster.key(namespace: Self.namespace, name: sites[site].cluster), on: .hub)
         case .window(let delay, let length): setWindow(at: site, after: delay, for: length)
         case .approve(let downtime):
             guard let update = openUpdate(of: site),
@@ -210,7 +210,7 @@ extension SimulatedWorld {
             change(update, "retries") { $0.annotations[Annotation.retry] = String(attempt + 1) }
         case .maintain(let host, let isInMaintenance):
             tell("a user \(isInMaintenance ? "begins" : "ends") the maintenance of \(host)")
-            centre.change(EdgeHost.self, namespace: Self.namespace, name: host, now: now) {
+            hub.change(EdgeHost.self, namespace: Self.namespace, name: host, now: now) {
                 $0.isInMaintenance = isInMaintenance
             }
         case .add, .remove, .replace, .standBy, .maxUnavailable, .delete, .make: reshape(act, at: site)
@@ -221,7 +221,7 @@ extension SimulatedWorld {
     private mutating func setWindow(at site: Int, after delay: Duration, for length: Duration) {
         let opens = wallClock(of: nil) + delay
         tell("a user lets updates of \(sites[site].cluster) take hosts down from \(opens) on for \(length), every day")
-        centre.change(EdgeCluster.self, namespace: Self.namespace, name: sites[site].cluster, now: now) {
+        hub.change(EdgeCluster.self, namespace: Self.namespace, name: sites[site].cluster, now: now) {
             $0.json["spec", "update", "windows"] = [
                 [
                     "start": .string(String(opens.rfc3339.dropFirst(11).prefix(5))),
@@ -231,19 +231,19 @@ extension SimulatedWorld {
         }
     }
 
-    /// Returns the last update of a cluster that is not over, as the centre knows it.
+    /// Returns the last update of a cluster that is not over, as the hub knows it.
     func openUpdate(of site: Int) -> ClusterUpdate? {
-        centre.snapshot.lastUpdate(of: sites[site].cluster) { !$0.isOver }
+        hub.snapshot.lastUpdate(of: sites[site].cluster) { !$0.isOver }
     }
 
     private mutating func change(_ update: ClusterUpdate?, _ verb: String, _ body: (inout ClusterUpdate) -> Void) {
         guard let update else { return }
         tell("a user \(verb) \(update.name)")
-        centre.change(ClusterUpdate.self, namespace: update.namespace, name: update.name, now: now, body)
-        acknowledge(update.key, on: .centre)
+        hub.change(ClusterUpdate.self, namespace: update.namespace, name: update.name, now: now, body)
+        acknowledge(update.key, on: .hub)
     }
 
-    /// Tells the laws that a user's write has been confirmed.
+    /// Tells the invariants that a user's write has been confirmed.
     mutating func acknowledge(_ key: ObjectKey, on plane: PlaneID) {
         if let stored = self[plane].snapshot[key] { observe(.acknowledged(stored, plane)) }
     }

@@ -1,6 +1,6 @@
 import ControlLoop
 import CorbelAPI
-import HostPlan
+import HostStateMachine
 
 /// Steps that fail.
 extension SimulatedWorld {

@@ -1,6 +1,6 @@
 import ControlLoop
 import CorbelAPI
-import Lifecycle
+import ClusterControllers
 
 /// Machines that never return, and what users do about them.
 extension SimulatedWorld {
@@ -21,7 +21,7 @@ extension SimulatedWorld {
         for host in lost {
             let name = machines[host].name
             revoke(name)
-            let pool = clusterAtCentre(site).pools.first { $0.hosts.contains(name) }
+            let pool = clusterAtHub(site).pools.first { $0.hosts.contains(name) }
             guard let pool, !isPatient || pool.spares.allSatisfy(isLost) else { continue }
             replace(name, in: pool, at: site)
         }
@@ -32,7 +32,7 @@ extension SimulatedWorld {
     /// pool. A control plane keeps an odd number of hosts: one of five loses another one too, and one of three gets a
     /// worker.
     mutating func replace(_ name: String, in pool: HostPool, at site: Int) {
-        let cluster = clusterAtCentre(site)
+        let cluster = clusterAtHub(site)
         if let free = freeHost(of: site) { return perform(.replace(name, by: free), on: cluster.name) }
         guard pool.role == .controlPlane else { return perform(.remove([name]), on: cluster.name) }
         if pool.hosts.count > 3, let other = pool.hosts.last(where: { !isLost($0) }) {
@@ -55,24 +55,24 @@ extension SimulatedWorld {
     func isLost(_ name: String) -> Bool { index(of: name).map { machines[$0].isLost } ?? false }
 
     private mutating func revoke(_ name: String) {
-        guard let host = centre.get(EdgeHost.self, namespace: Self.namespace, name: name), !host.isRevoked else {
+        guard let host = hub.get(EdgeHost.self, namespace: Self.namespace, name: name), !host.isRevoked else {
             return
         }
         tell("a user revokes \(name)")
-        centre.change(EdgeHost.self, namespace: Self.namespace, name: name, now: now) {
+        hub.change(EdgeHost.self, namespace: Self.namespace, name: name, now: now) {
             $0.json["spec", "revoked"] = true
         }
     }
 
     /// Returns the name of a spare that does not serve, or of a machine that serves no cluster and that no pool names.
     func freeHost(of site: Int) -> String? {
-        let cluster = clusterAtCentre(site)
+        let cluster = clusterAtHub(site)
         let serving = cluster.json["status", "members"]?.stringList ?? []
         let spares = cluster.pools.flatMap(\.spares)
         if let spare = spares.first(where: { !isLost($0) && !serving.contains($0) }) { return spare }
         let named = spares + cluster.pools.flatMap(\.hosts)
         return sites[site].hosts.map { machines[$0].name }.first { name in
-            let registered = centre.get(EdgeHost.self, namespace: Self.namespace, name: name)
+            let registered = hub.get(EdgeHost.self, namespace: Self.namespace, name: name)
             return !isLost(name) && !named.contains(name) && registered?.consumerCluster == nil
         }
     }
@@ -80,7 +80,7 @@ extension SimulatedWorld {
     /// Has users give up what cannot recover: a site whose etcd has lost its quorum for good, and before the pivot's
     /// commit a cluster whose only member is lost.
     private mutating func giveUpIfHopeless(_ site: Int) {
-        let cluster = clusterAtCentre(site)
+        let cluster = clusterAtHub(site)
         if cluster.isAtSite {
             // A site that has released its hosts is needed no more.
             let hosts = cluster.json["status", "members"]?.stringList ?? []
@@ -93,9 +93,9 @@ extension SimulatedWorld {
         }
     }
 
-    /// Whether a lost machine has become a member of a cluster that the centre runs.
+    /// Whether a lost machine has become a member of a cluster that the hub runs.
     private func isLostMember(_ host: Int) -> Bool {
-        guard machines[host].isLost, let machine = centre.snapshot[machines[host].key] else { return false }
+        guard machines[host].isLost, let machine = hub.snapshot[machines[host].key] else { return false }
         let running = HostMachine(json: machine.json).running?.kubernetesVersion ?? ""
         return machine.json["status", "etcd"] != nil || !running.isEmpty
     }

@@ -1,6 +1,6 @@
 import ControlLoop
 import CorbelAPI
-import HostPlan
+import HostStateMachine
 
 /// Power, boots, and running agents.
 extension SimulatedWorld {
@@ -132,7 +132,7 @@ extension SimulatedWorld {
     private mutating func runAgent(on host: Int) {
         machines[host].agents += 1
         machines[host].agentIsUp = true
-        machines[host].agent.plan = HostPlan(configuration: configuration.hosts)
+        machines[host].agent.plan = HostStateMachine(configuration: configuration.hosts)
         let disk = machines[host].disk
         let facts = HostFacts(
             booted: machines[host].bootedSlot, bootID: bootID(of: host), slots: disk.slots, bootBlocks: disk.blocks,

@@ -1,6 +1,6 @@
 import ControlLoop
 import CorbelAPI
-import HostPlan
+import HostStateMachine
 
 /// Hosts that join their site's cluster, and leave it.
 ///
@@ -10,7 +10,7 @@ extension SimulatedWorld {
     /// Whether the host joins etcd. Its bootstrap Secret says so, which the host has whether or not a plane answers
     /// now.
     private func joinsEtcd(_ host: Int) -> Bool {
-        let planes = [PlaneID.site(machines[host].site), .centre]
+        let planes = [PlaneID.site(machines[host].site), .hub]
         let told = planes.lazy.compactMap { self[$0].snapshot[machines[host].key] }.first
         return told.map { HostMachine(json: $0.json).role == .controlPlane } ?? false
     }
@@ -50,7 +50,7 @@ extension SimulatedWorld {
         machines[host].servesFrom = now
         tell("\(machines[host].name) has joined")
         let name = machines[host].name
-        if clusterAtCentre(site).pools.contains(where: { $0.spares.contains(name) }) {
+        if clusterAtHub(site).pools.contains(where: { $0.spares.contains(name) }) {
             coverage.note("spare joined", during: phase(of: site))
         }
         makeCertificates(of: host)

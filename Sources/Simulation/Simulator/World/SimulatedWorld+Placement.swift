@@ -1,7 +1,7 @@
 import APIMachinery
 import ControlLoop
 import CorbelAPI
-import Lifecycle
+import ClusterControllers
 
 /// The scheduling of pods, and what nodes report for it.
 extension SimulatedWorld {
@@ -25,7 +25,7 @@ extension SimulatedWorld {
     /// Returns the settings that the host was given for joining.
     private func settings(of host: Int) -> JSONValue? {
         let name = ObjectName.bootstrapSecret(machines[host].key.name)
-        let planes = [PlaneID.site(machines[host].site), .centre]
+        let planes = [PlaneID.site(machines[host].site), .hub]
         let secret = planes.lazy.compactMap { self[$0].get(Secret.self, namespace: Self.namespace, name: name) }.first
         guard let value = secret?.json["data", "value"]?.stringValue.flatMap(Base64.decode) else { return nil }
         return try? JSONValue(parsing: value)

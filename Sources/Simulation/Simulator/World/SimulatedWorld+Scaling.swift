@@ -1,5 +1,5 @@
 import CorbelAPI
-import Lifecycle
+import ClusterControllers
 
 /// Users who add hosts to a cluster, remove or replace them, and delete clusters.
 extension SimulatedWorld {
@@ -45,11 +45,11 @@ extension SimulatedWorld {
                 }
             }
         case .delete:
-            guard let object = centre.get(EdgeCluster.self, namespace: Self.namespace, name: cluster) else { return }
+            guard let object = hub.get(EdgeCluster.self, namespace: Self.namespace, name: cluster) else { return }
             tell("a user deletes \(cluster)")
             note("cluster deleted", at: site)
-            centre.end(object.key, now: now)
-            acknowledge(object.key, on: .centre)
+            hub.end(object.key, now: now)
+            acknowledge(object.key, on: .hub)
         case .make: recreateCluster(site)
         default: break
         }
@@ -57,22 +57,22 @@ extension SimulatedWorld {
 
     private mutating func recreateCluster(_ site: Int) {
         let cluster = sites[site].cluster
-        if let present = centre.get(EdgeCluster.self, namespace: Self.namespace, name: cluster) {
+        if let present = hub.get(EdgeCluster.self, namespace: Self.namespace, name: cluster) {
             sites[site].awaitsRecreation = present.isDeleting
             if present.isDeleting { plan(.act(.make, cluster: cluster), in: .seconds(30)) }
             return
         }
         sites[site].awaitsRecreation = false
-        if hasOutlivedCentre(site) { return applyAgain(site) }
+        if hasOutlivedHub(site) { return applyAgain(site) }
         guard let made = configuration.clusters.first(where: { $0.name == cluster }) else { return }
         tell("a user creates \(cluster) again")
         note("cluster recreated", at: site)
-        centre.put(edgeCluster(made), now: now)
+        hub.put(edgeCluster(made), now: now)
     }
 
-    /// Changes pools as the centre's API server allows it: what it would refuse is not done.
+    /// Changes pools as the hub's API server allows it: what it would refuse is not done.
     private mutating func changePools(of site: Int, _ deed: String, _ change: (inout [JSONValue]) -> Void) {
-        guard let cluster = centre.get(EdgeCluster.self, namespace: Self.namespace, name: sites[site].cluster),
+        guard let cluster = hub.get(EdgeCluster.self, namespace: Self.namespace, name: sites[site].cluster),
             !cluster.isDeleting
         else { return }
         var pools = cluster.spec["pools"]?.arrayValue ?? []
@@ -83,10 +83,10 @@ extension SimulatedWorld {
         guard JSONValue.array(pools) != cluster.spec["pools"] else { return }
         tell("a user \(deed)")
         note("pool changed", at: site)
-        centre.change(EdgeCluster.self, namespace: Self.namespace, name: cluster.name, now: now) {
+        hub.change(EdgeCluster.self, namespace: Self.namespace, name: cluster.name, now: now) {
             $0.json["spec", "pools"] = .array(pools)
         }
-        acknowledge(cluster.key, on: .centre)
+        acknowledge(cluster.key, on: .hub)
     }
 
     /// Scales a pool at the site, as `kubectl scale` does it.
@@ -94,7 +94,7 @@ extension SimulatedWorld {
         let cluster = sites[site].cluster
         tell("a user at \(cluster) scales \(pool) to \(count)")
         note("pool scaled at the site", at: site)
-        let role = clusterAtCentre(site).pools.first { $0.name == pool }?.role
+        let role = clusterAtHub(site).pools.first { $0.name == pool }?.role
         if role == .controlPlane {
             let name = ObjectName.controlPlane(cluster)
             sites[site].plane.change(EdgeControlPlane.self, namespace: Self.namespace, name: name, now: now) {

@@ -1,6 +1,6 @@
 import ControlLoop
 import CorbelAPI
-import Lifecycle
+import ClusterControllers
 import Revisions
 
 /// Kubernetes at the site, the link, and the pivot's importer.
@@ -112,32 +112,32 @@ extension SimulatedWorld {
         observe(.passes(site: site))
         guard linkIsUp(to: site), isUp(site: site) else { return }
         importPivot(to: site)
-        guard let leader = leader(of: site), !isCutOffAtSite(leader), !isCutOffFromCentre(leader),
+        guard let leader = leader(of: site), !isCutOffAtSite(leader), !isCutOffFromHub(leader),
             speaks(leader, for: site)
         else { return }
         for _ in 0..<4 {
-            let position = SimulatedSite.LinkPosition(centre: centre, site: sites[site].plane)
+            let position = SimulatedSite.LinkPosition(hub: hub, site: sites[site].plane)
             if position == sites[site].linkIsIdleAt { return }
-            let exchange = LinkExchange(between: centre.snapshot, and: sites[site].plane.snapshot)
+            let exchange = LinkExchange(between: hub.snapshot, and: sites[site].plane.snapshot)
             let isTold = write(exchange.down, of: exchange, to: .site(site))
-            guard write(exchange.up, of: exchange, to: .centre), isTold else { return }
+            guard write(exchange.up, of: exchange, to: .hub), isTold else { return }
             if exchange.down.isEmpty, exchange.up.isEmpty { sites[site].linkIsIdleAt = position }
             if exchange.down.isEmpty { return }
         }
     }
 
-    /// Whether the centre accepts what a host reports for its site.
+    /// Whether the hub accepts what a host reports for its site.
     private func speaks(_ host: Int, for site: Int) -> Bool {
-        let (cluster, name) = (clusterAtCentre(site), machines[host].name)
-        let registered = centre.get(EdgeHost.self, namespace: Self.namespace, name: name)
+        let (cluster, name) = (clusterAtHub(site), machines[host].name)
+        let registered = hub.get(EdgeHost.self, namespace: Self.namespace, name: name)
         guard let registered, !registered.isRevoked, registered.consumerCluster == cluster.name else { return false }
         return cluster.isRestored ? cluster.mayReport(name) : cluster.isOfControlPlane(name)
     }
 
     /// Writes in order. After a failed write, continues with what the exchange leaves. Returns whether every write
     /// succeeded.
-    private mutating func write(_ intents: [Intent], of exchange: LinkExchange, to plane: PlaneID) -> Bool {
-        var (news, isWhole) = (intents[...], true)
+    private mutating func write(_ mutations: [Mutation], of exchange: LinkExchange, to plane: PlaneID) -> Bool {
+        var (news, isWhole) = (mutations[...], true)
         while let intent = news.popFirst() {
             do {
                 _ = try perform(intent, on: plane, "link")
@@ -152,20 +152,20 @@ extension SimulatedWorld {
 
     /// Takes one step of the import, as the agent of a control-plane host does.
     private mutating func importPivot(to site: Int) {
-        let cluster = clusterAtCentre(site)
+        let cluster = clusterAtHub(site)
         guard let status = PivotStatus(of: cluster) else {
             sites[site].isPivoting = false
             return
         }
         sites[site].isPivoting = status.isUnderWay
         guard status.awaitsSite else { return }
-        let bundle = PivotBundle(of: cluster, in: centre.snapshot)
+        let bundle = PivotBundle(of: cluster, in: hub.snapshot)
         guard let pivot = PivotImport(bundle: bundle, cluster: cluster, site: sites[site].plane.snapshot) else {
             return
         }
         switch pivot.next {
-        case .write(let intents):
-            for intent in intents {
+        case .write(let mutations):
+            for intent in mutations {
                 do { _ = try perform(intent, on: .site(site), "pivot") } catch { return trace.mix(3) }
             }
         case .report(let digest): report(of: cluster) { try $0.take(importedDigest: digest, epoch: $0.epoch) }
@@ -178,7 +178,7 @@ extension SimulatedWorld {
         guard var status = PivotStatus(of: cluster) else { return }
         do { try body(&status) } catch { return }
         let json = status.json
-        centre.change(EdgeCluster.self, namespace: Self.namespace, name: cluster.name, now: now) {
+        hub.change(EdgeCluster.self, namespace: Self.namespace, name: cluster.name, now: now) {
             $0.json["status", "pivot"] = json
         }
     }

@@ -1,7 +1,7 @@
 import ControlLoop
 import CorbelAPI
-import HostPlan
-import Lifecycle
+import HostStateMachine
+import ClusterControllers
 
 /// The pods of kube-proxy, one on each node. They stand for the pods of all system DaemonSets.
 extension SimulatedWorld {

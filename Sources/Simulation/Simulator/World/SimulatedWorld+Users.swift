@@ -1,6 +1,6 @@
 import CorbelAPI
 
-/// Users at a site who bypass the centre and use the site's own API server.
+/// Users at a site who bypass the hub and use the site's own API server.
 extension SimulatedWorld {
     /// The namespace of workloads that users run on their own.
     static let ownNamespace = "default"

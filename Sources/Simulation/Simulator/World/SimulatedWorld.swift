@@ -1,9 +1,9 @@
 import ControlLoop
 import CorbelAPI
-import HostPlan
-import Lifecycle
+import HostStateMachine
+import ClusterControllers
 
-/// A centre, sites with machines, the networks between them and the users around, on one thread and in virtual time.
+/// A hub, sites with machines, the networks between them and the users around, on one thread and in virtual time.
 /// Everything that happens follows from the seed.
 ///
 /// The shipped code decides: the reconcilers, their queues and caches, the election, the steps of the pivot and of the
@@ -17,7 +17,7 @@ struct SimulatedWorld: Sendable {
     var eventQueue = EventQueue<WorldEvent>()
     var chance: SeededGenerator
     var trace: Trace
-    var laws: [any Law] = []
+    var invariants: [any Invariant] = []
     var violations: [Violation] = []
     var coverage = Coverage()
     /// When the present run began.
@@ -25,11 +25,11 @@ struct SimulatedWorld: Sendable {
     /// The number of events that have happened.
     var steps = 0
 
-    var centre = SimulatedPlane("centre")
+    var hub = SimulatedPlane("hub")
     var sites: [SimulatedSite] = []
     var machines: [SimulatedMachine] = []
-    /// The controller process of the centre, and that of each host that leads its site.
-    var centreProcess: ControllerProcess?
+    /// The controller process of the hub, and that of each host that leads its site.
+    var hubProcess: ControllerProcess?
     var siteProcesses: [ControllerProcess?] = []
     var lives = 0
     /// How images behave, by digest, and exceptions for individual hosts.
@@ -43,11 +43,11 @@ struct SimulatedWorld: Sendable {
     /// The only template with which pods of a workload start from now on, by `namespace/name`; empty if none start.
     var soleTemplates: [String: String] = [:]
 
-    /// The last backup of the centre, and when it was made.
-    var backup: (centre: SimulatedPlane, at: Timestamp)?
+    /// The last backup of the hub, and when it was made.
+    var backup: (hub: SimulatedPlane, at: Timestamp)?
 
     // The present faults.
-    var centreIsUp = false
+    var hubIsUp = false
     var registryIsDownUntil: Timestamp = SimulatedWorld.start
     var watchDelay = Duration.zero
     var watchesAreSlowUntil: Timestamp = SimulatedWorld.start
@@ -56,19 +56,19 @@ struct SimulatedWorld: Sendable {
     var watchesAreDoubledUntil: Timestamp = SimulatedWorld.start
     /// Images of workloads that cannot be pulled, and until when.
     var missingImages: [String: Timestamp] = [:]
-    /// How far the centre's clock is ahead.
-    var centreClockOffset = Duration.zero
-    /// The centre's record of heartbeats since it started, and when that was.
+    /// How far the hub's clock is ahead.
+    var hubClockOffset = Duration.zero
+    /// The hub's record of heartbeats since it started, and when that was.
     var heartbeats = HeartbeatTracker<String>(timeout: SimulatedWorld.heartbeatTimeout)
-    var centreStartedAt: Timestamp = SimulatedWorld.start
+    var hubStartedAt: Timestamp = SimulatedWorld.start
     var heartbeatsAreDueAt: Timestamp = SimulatedWorld.start
 
     init(seed: UInt64, configuration: SimulationConfiguration, keepsTrace: Bool = false) {
         self.configuration = configuration
         chance = SeededGenerator(seed: seed)
         trace = Trace(from: Self.start, keepsLines: keepsTrace)
-        laws = Laws.all
-        eventQueue.plan(.centreStarts, at: now)
+        invariants = Invariants.all
+        eventQueue.plan(.hubStarts, at: now)
         for cluster in configuration.clusters { add(cluster) }
         siteProcesses = machines.map { _ in nil }
     }
@@ -87,9 +87,9 @@ struct SimulatedWorld: Sendable {
             eventQueue.plan(.powerOn(host), at: now + .milliseconds(10))
             var registered = EdgeHost(namespace: Self.namespace, name: machines[host].name)
             registered.isApproved = true
-            centre.put(registered, now: now)
+            hub.put(registered, now: now)
         }
-        centre.put(edgeCluster(cluster), now: now)
+        hub.put(edgeCluster(cluster), now: now)
     }
 
     /// Returns the cluster as a user creates it.
@@ -164,7 +164,7 @@ struct SimulatedWorld: Sendable {
         case .dropsDead(let host, let boot): if machines[host].boots == boot { reset(host) }
         case .kubernetes(let site): stepKubernetes(at: site)
         case .link(let site): stepLink(to: site)
-        case .centreStarts: startCentre()
+        case .hubStarts: startHub()
         case .fault(let fault): inject(fault)
         case .act(let act, let cluster): perform(act, on: cluster)
         }
@@ -174,31 +174,31 @@ struct SimulatedWorld: Sendable {
 
     // MARK: Observing
 
-    /// Shows every law what has just happened.
+    /// Shows every invariant what has just happened.
     mutating func observe(_ observation: Observation) {
-        var all = laws
-        // The laws look at the world, which contains them.
-        laws = []
+        var all = invariants
+        // The invariants look at the world, which contains them.
+        invariants = []
         let broken = judge(observation, by: &all)
-        laws = all
+        invariants = all
         note(broken)
     }
 
-    /// Has every law check a world that has healed and come to rest.
-    mutating func observeRest() { note(laws.flatMap { law in law.atRest(in: self).map { (law.name, $0) } }) }
+    /// Has every invariant check a world that has healed and come to rest.
+    mutating func observeRest() { note(invariants.flatMap { invariant in invariant.atRest(in: self).map { (invariant.name, $0) } }) }
 
-    private mutating func note(_ broken: [(law: String, text: String)]) {
-        for (law, text) in broken {
-            violations.append(Violation(law: law, text: text, at: now - origin))
-            trace.tell("VIOLATION \(law): \(text)", at: now)
+    private mutating func note(_ broken: [(invariant: String, text: String)]) {
+        for (invariant, text) in broken {
+            violations.append(Violation(invariant: invariant, text: text, at: now - origin))
+            trace.tell("VIOLATION \(invariant): \(text)", at: now)
         }
     }
 
-    /// Returns the violations. The world does not change meanwhile, and is not copied for each law.
-    private func judge(_ observation: Observation, by laws: inout [any Law]) -> [(law: String, text: String)] {
-        var broken: [(law: String, text: String)] = []
-        for index in laws.indices {
-            for text in laws[index].observe(observation, in: self) { broken.append((laws[index].name, text)) }
+    /// Returns the violations. The world does not change meanwhile, and is not copied for each invariant.
+    private func judge(_ observation: Observation, by invariants: inout [any Invariant]) -> [(invariant: String, text: String)] {
+        var broken: [(invariant: String, text: String)] = []
+        for index in invariants.indices {
+            for text in invariants[index].observe(observation, in: self) { broken.append((invariants[index].name, text)) }
         }
         return broken
     }
@@ -211,9 +211,9 @@ struct SimulatedWorld: Sendable {
         return now >= machines[host].servicesDownUntil
     }
 
-    /// Whether a host is cut off from its neighbours, and whether it is cut off from the centre.
+    /// Whether a host is cut off from its neighbours, and whether it is cut off from the hub.
     func isCutOffAtSite(_ host: Int) -> Bool { now < machines[host].cutOffFromSiteUntil }
-    func isCutOffFromCentre(_ host: Int) -> Bool { now < machines[host].cutOffFromCentreUntil }
+    func isCutOffFromHub(_ host: Int) -> Bool { now < machines[host].cutOffFromHubUntil }
 
     /// Whether the host's etcd member is alive and can be reached.
     func memberIsAlive(_ host: Int) -> Bool {
@@ -232,14 +232,14 @@ struct SimulatedWorld: Sendable {
     }
 
     func linkIsUp(to site: Int) -> Bool {
-        guard centreIsUp, now >= sites[site].linkIsCutUntil else { return false }
+        guard hubIsUp, now >= sites[site].linkIsCutUntil else { return false }
         guard now < sites[site].linkIsRareUntil, sites[site].linkPeriod > .zero else { return true }
         return (now - Self.start).milliseconds % sites[site].linkPeriod.milliseconds < 120_000
     }
 
-    /// Returns the time of day by the clock of a host, or of the centre if `host` is `nil`.
+    /// Returns the time of day by the clock of a host, or of the hub if `host` is `nil`.
     func wallClock(of host: Int?) -> Timestamp {
-        if let host { now + machines[host].clockOffset } else { now + centreClockOffset }
+        if let host { now + machines[host].clockOffset } else { now + hubClockOffset }
     }
 
     func behaviour(of digest: String, on host: Int) -> ImageBehaviour {
@@ -259,14 +259,14 @@ struct SimulatedWorld: Sendable {
 
     subscript(plane: PlaneID) -> SimulatedPlane {
         switch plane {
-        case .centre: centre
+        case .hub: hub
         case .site(let site): sites[site].plane
         }
     }
 
-    /// Returns the cluster of a site as the centre knows it, and as the site does.
-    func clusterAtCentre(_ site: Int) -> EdgeCluster {
-        centre.get(EdgeCluster.self, namespace: Self.namespace, name: sites[site].cluster)
+    /// Returns the cluster of a site as the hub knows it, and as the site does.
+    func clusterAtHub(_ site: Int) -> EdgeCluster {
+        hub.get(EdgeCluster.self, namespace: Self.namespace, name: sites[site].cluster)
             ?? EdgeCluster(namespace: Self.namespace, name: sites[site].cluster)
     }
     func clusterAtSite(_ site: Int) -> EdgeCluster? {

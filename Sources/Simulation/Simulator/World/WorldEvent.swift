@@ -1,7 +1,7 @@
 import ControlLoop
 import CorbelAPI
-import HostPlan
-import Lifecycle
+import HostStateMachine
+import ClusterControllers
 
 /// Something that happens in a world. An event for a process or a boot names it, and is dropped if that is gone.
 enum WorldEvent: Sendable {
@@ -27,17 +27,17 @@ enum WorldEvent: Sendable {
 
     /// The site's kubelets, Kubernetes' own controllers and etcd take a step.
     case kubernetes(site: Int)
-    /// The link between the site and its centre takes a step.
+    /// The link between the site and its hub takes a step.
     case link(site: Int)
-    case centreStarts
+    case hubStarts
     indirect case fault(Fault)
     /// An action on a cluster; on the first one if none is named.
     indirect case act(UserAction, cluster: String?)
 }
 
-/// A controller process: the centre's, or that of a host that leads its site.
+/// A controller process: the hub's, or that of a host that leads its site.
 enum ProcessID: Sendable, Hashable, Comparable {
-    case centre
+    case hub
     case site(host: Int)
 
     var host: Int? {
@@ -61,7 +61,7 @@ enum Fault: Sendable, Hashable {
     case lost(host: String)
     /// A host's agent is killed, whatever it is doing, and started again by systemd. The rest of the host continues.
     case agentKilled(host: String)
-    case centreKilled(off: Duration)
+    case hubKilled(off: Duration)
     /// The link to one cluster is cut, or to all of them.
     case linkCut(Duration, cluster: String?)
     /// All links are up for only two minutes of every period.
@@ -82,7 +82,7 @@ enum Fault: Sendable, Hashable {
     case bitRot(host: String, StoredPart)
     /// A host's disk is full for a while.
     case fullDisk(host: String, Duration)
-    /// The clock of a host is changed, or the centre's if no host is named.
+    /// The clock of a host is changed, or the hub's if no host is named.
     case clockStep(host: String?, Duration)
     /// Watches deliver everything twice for a while.
     case doubledWatches(for: Duration)
@@ -107,7 +107,7 @@ enum Fault: Sendable, Hashable {
         case .powerCut: "power cut"
         case .lost: "machine lost"
         case .agentKilled: "agent killed"
-        case .centreKilled: "centre killed"
+        case .hubKilled: "hub killed"
         case .linkCut: "link cut"
         case .rareLinks: "links rarely up"
         case .compaction: "compaction"
@@ -115,7 +115,7 @@ enum Fault: Sendable, Hashable {
         case .lossyNetwork: "lost requests"
         case .registryDown: "registry down"
         case .isolation(_, from: nil, _): "host cut off"
-        case .isolation(_, from: .centre?, _): "host cut off from the centre"
+        case .isolation(_, from: .hub?, _): "host cut off from the hub"
         case .isolation(_, from: .site?, _): "host cut off at its site"
         case .slowDisk: "slow disk"
         case .bitRot: "bit rot"
@@ -131,7 +131,7 @@ enum Fault: Sendable, Hashable {
 }
 
 /// What a host is cut off from: everything, if none is given.
-enum Neighbour: String, Sendable, Hashable { case centre, site }
+enum Neighbour: String, Sendable, Hashable { case hub, site }
 
 /// What can rot on a disk: a copy of the boot variables, the journal, or the slot that is not in use.
 enum StoredPart: String, Sendable, Hashable, CaseIterable { case variables, journal, slot }
@@ -164,14 +164,14 @@ enum UserAction: Sendable, Hashable {
     case delete
     /// Create the cluster again, as soon as it is gone.
     case make
-    /// Back the centre up.
+    /// Back the hub up.
     case backup
-    /// Replace the centre with its last backup.
+    /// Replace the hub with its last backup.
     case restore
     /// Give up the site as lost.
     case reclaim
 
-    // At the site, bypassing the centre:
+    // At the site, bypassing the hub:
 
     /// Run a workload of the user's own with this many pods.
     case run(String, pods: Int)

@@ -5,10 +5,10 @@ import Testing
 struct DefinitionTests {
     private static let kinds = ResourceRegistry.site.definitions.map(\.groupKind)
 
-    /// Returns the centre's definition of a kind if there is one, since a site's definition allows fields of any
+    /// Returns the hub's definition of a kind if there is one, since a site's definition allows fields of any
     /// name.
     private func definition(_ kind: GroupKind) throws -> ResourceDefinition {
-        try #require(ResourceRegistry.centre[kind] ?? ResourceRegistry.site[kind])
+        try #require(ResourceRegistry.hub[kind] ?? ResourceRegistry.site[kind])
     }
 
     @Test("The schema is consistent", arguments: kinds)

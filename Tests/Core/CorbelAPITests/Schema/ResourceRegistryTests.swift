@@ -31,14 +31,14 @@ struct ResourceRegistryTests {
                 == ResourceRegistry.site.definitions.count)
     }
 
-    @Test("The centre has no workloads, and a few additional kinds for clients")
-    func centre() {
+    @Test("The hub has no workloads, and a few additional kinds for clients")
+    func hub() {
         let site = Set(ResourceRegistry.site.definitions.map(\.groupKind))
-        let centre = Set(ResourceRegistry.centre.definitions.map(\.groupKind))
-        #expect(centre.subtracting(site).map(\.kind).sorted() == ["Event", "MachinePool", "Service"])
+        let hub = Set(ResourceRegistry.hub.definitions.map(\.groupKind))
+        #expect(hub.subtracting(site).map(\.kind).sorted() == ["Event", "MachinePool", "Service"])
         let workloads = ["Pod", "Deployment", "DaemonSet", "PodDisruptionBudget"]
-        #expect(site.subtracting(centre).map(\.kind).sorted() == workloads.sorted())
-        #expect(ResourceRegistry.centre[Node.groupKind]?.isReadOnly == true)
+        #expect(site.subtracting(hub).map(\.kind).sorted() == workloads.sorted())
+        #expect(ResourceRegistry.hub[Node.groupKind]?.isReadOnly == true)
     }
 
     @Test("Short names, singulars and plurals are unique")

@@ -4,7 +4,7 @@ import Testing
 
 @Suite("Default roles")
 struct DefaultRoleTests {
-    private let defaults = DefaultRoles(for: .centre)
+    private let defaults = DefaultRoles(for: .hub)
 
     /// The roles with their aggregated rules.
     private var settled: [String: ClusterRole] {

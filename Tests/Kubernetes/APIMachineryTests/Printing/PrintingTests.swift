@@ -103,7 +103,7 @@ struct TableTests {
         var event = Event(namespace: "default", name: "e")
         event.json["involvedObject"] = ["kind": "EdgeHost", "name": "h", "fieldPath": "spec.x"]
         event.json["source"] = ["component": "corbel"]
-        event.json["reportingInstance"] = "centre"
+        event.json["reportingInstance"] = "hub"
         for (name, value) in [("type", "Normal"), ("reason", "Started"), ("message", "It began.")] {
             event.json[name] = .string(value)
         }
@@ -119,7 +119,7 @@ struct TableTests {
                 "Subobject", "Source", "First Seen", "Count", "Name",
             ])
         let cells: JSONValue = [
-            .string(last), "Normal", "Started", "edgehost/h", "spec.x", "corbel, centre", "It began.", .string(first),
+            .string(last), "Normal", "Started", "edgehost/h", "spec.x", "corbel, hub", "It began.", .string(first),
             JSONValue(count), "e",
         ]
         #expect(table["rows"]?.arrayValue?.first?["cells"] == cells)

@@ -1,6 +1,6 @@
 import APIMachinery
 import CorbelAPI
-import ScriptedEffects
+import TestSupport
 
 /// Generates objects of a kind: by its schema, so that many are valid, and with faults, so that many are not.
 struct ObjectMaker {

@@ -62,14 +62,14 @@ struct RequestFuzzTests {
     func requests() async throws {
         let server = try await Server()
         try await FuzzRun.run { chance in
-            var maker = RequestMaker(chance, .centre)
+            var maker = RequestMaker(chance, .hub)
             let request = maker.request()
             guard let fault = try await fault(of: request, server) else { return nil }
             let body = String(decoding: request.body.prefix(2000), as: UTF8.self)
             return "\(fault)\nfor \(request.method) \(request.path) \(request.query) \(request.contentType)\n"
                 + "accepting \(request.accept)\n\(body)"
         }
-        for definition in ResourceRegistry.centre.definitions {
+        for definition in ResourceRegistry.hub.definitions {
             let list = await server.send("GET", definition.root + "/" + definition.plural)
             #expect(list.status == 200, "\(definition.plural): \(list.json)")
         }

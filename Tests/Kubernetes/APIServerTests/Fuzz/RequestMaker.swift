@@ -1,7 +1,7 @@
 import APIMachinery
 import APIServer
 import CorbelAPI
-import ScriptedEffects
+import TestSupport
 
 extension ResourceDefinition {
     /// The start of the paths of the kind, such as `/apis/corbel.dev/v1alpha1`.

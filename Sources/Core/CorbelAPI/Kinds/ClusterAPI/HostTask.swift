@@ -61,7 +61,7 @@ public struct HostTask: Sendable, Hashable {
         /// `parameters.withinSeconds`, only if the first of them expires within that time.
         case renewCertificates = "RenewCertificates"
         /// Leave the cluster: stop Kubernetes and wipe its data. With `parameters.forgetsSite`, the host also forgets
-        /// how to reach the site, and has to learn from the centre where its next one is.
+        /// how to reach the site, and has to learn from the hub where its next one is.
         case reset = "Reset"
     }
 
@@ -161,7 +161,7 @@ public struct HostTaskStatus: Sendable, Hashable {
         public var isPastGate: Bool { self == .applying || self == .rebooting || self == .validating }
     }
 
-    /// The cause of a failure (law 3). A host failure marks the version as failed on that host; a cluster failure
+    /// The cause of a failure (invariant 3). A host failure marks the version as failed on that host; a cluster failure
     /// blames nothing.
     public enum Cause: String, Sendable, Hashable {
         case host = "Host"

@@ -1,4 +1,4 @@
-/// The complete desired state of a cluster, resolved: the contract between the centre, the site and the hosts.
+/// The complete desired state of a cluster, resolved: the contract between the hub, the site and the hosts.
 ///
 /// A revision is written once. Its `spec.digest` identifies its content (all of `spec` except epoch, sequence, digest
 /// and signature), so two revisions with the same digest describe the same cluster. Revisions are ordered by (epoch,
@@ -13,7 +13,7 @@ public struct ClusterRevision: TypedResource {
         group: APIGroup.corbel, version: "v1alpha1", kind: "ClusterRevision", plural: "clusterrevisions",
         shortNames: ["crev"], categories: ["corbel"],
         schema: .object(
-            "The fully resolved desired state of a cluster. The centre writes it once.", required: ["spec"],
+            "The fully resolved desired state of a cluster. The hub writes it once.", required: ["spec"],
             ["spec": specSchema, "status": statusSchema]),
         columns: [
             .init("Cluster", .field(["spec", "clusterName"]), "The name of the EdgeCluster."),
@@ -55,15 +55,15 @@ public struct ClusterRevision: TypedResource {
         set { json["spec", "digest"] = .string(newValue) }
     }
 
-    /// The centre's signature of the spec, in base64. Restored centres check it, and agents that do not know
+    /// The hub's signature of the spec, in base64. Restored hubs check it, and agents that do not know
     /// ``objectSignature``.
     public var signature: String? {
         get { json["spec", "signature"]?.stringValue }
         set { json["spec", "signature"] = newValue.map { .string($0) } }
     }
 
-    /// The centre's signature of the spec with the namespace and the name, in base64. It is an annotation because the
-    /// spec is immutable, and a centre with a new key signs its revisions again.
+    /// The hub's signature of the spec with the namespace and the name, in base64. It is an annotation because the
+    /// spec is immutable, and a hub with a new key signs its revisions again.
     public var objectSignature: String? {
         get { annotation("corbel.dev/signature") }
         set { annotations["corbel.dev/signature"] = newValue }
@@ -261,7 +261,7 @@ extension ClusterRevision {
             "variables": .array("The values of the variables.", of: variableSchema),
             "digest": Schema.string("The digest of the content.")
                 .matching("^sha256:[0-9a-f]{64}$", "sha256: and 64 hexadecimal digits"),
-            "signature": .string("The centre's signature of the spec, in base64."),
+            "signature": .string("The hub's signature of the spec, in base64."),
         ]
     ).immutable
 

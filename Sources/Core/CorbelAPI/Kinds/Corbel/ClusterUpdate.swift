@@ -12,7 +12,7 @@ public struct ClusterUpdate: TypedResource {
         shortNames: ["cu"],
         categories: ["corbel"],
         schema: .object(
-            "An update of a running cluster from one revision to another. The centre creates it, and an operator "
+            "An update of a running cluster from one revision to another. The hub creates it, and an operator "
                 + "approves it.",
             required: ["spec"], ["spec": specSchema, "status": statusSchema]),
         columns: [
@@ -150,8 +150,8 @@ public struct ClusterUpdate: TypedResource {
                 [
                     "approved": .boolean("Whether the update may begin."),
                     "revision": .string("The approved revision, which must be the one that the update leads to."),
-                    "by": .string("Who approved the update. Set by the centre."),
-                    "time": .time("When the update was approved. Set by the centre."),
+                    "by": .string("Who approved the update. Set by the hub."),
+                    "time": .time("When the update was approved. Set by the hub."),
                     "downtime": .boolean("Whether downtime is approved, too. Required if the plan includes any."),
                     "outsideWindows": .boolean(
                         "Whether the update may take hosts down outside the cluster's maintenance windows, too."),
@@ -166,14 +166,14 @@ public struct ClusterUpdate: TypedResource {
     /// Fields are added, never changed.
     private static let forecastSchema: Schema = {
         var schema = Schema.object(
-            "The result of rehearsing the update on a simulated cluster. The centre writes it, and creates it again "
+            "The result of rehearsing the update on a simulated cluster. The hub writes it, and creates it again "
                 + "if it is removed.",
             [
                 "toRevision": .string("The revision that was rehearsed."),
                 "safe": .boolean(
                     "Whether the update completes, no simulated failure makes the cluster's API unavailable, no "
                         + "workload loses more pods than it may, and no finding or omission could change that."),
-                "ending": .string("How the rehearsal ends: Completes, HaltsSafely, Waits or BreaksALaw."),
+                "ending": .string("How the rehearsal ends: Completes, HaltsSafely, Waits or ViolatesAnInvariant."),
                 "message": .string("Why the update does not complete."),
                 "goesOn": .string("What must happen before the update continues."),
                 "totalSeconds": .anyObject(

@@ -42,7 +42,7 @@ extension EdgeCluster {
                             + "unset, UTC."
                     ).length(1...64),
                     "timeZoneRule": .string(
-                        "The rule of the time zone, in the notation of the environment variable TZ. Set by the centre."
+                        "The rule of the time zone, in the notation of the environment variable TZ. Set by the hub."
                     ),
                     "approvedRevision": .contentDigest(
                         "The change that this intent approves, by its `digest` in `corbel plan -o json`. Any other "
@@ -123,7 +123,7 @@ extension EdgeCluster {
         [
             "epoch": epochSchema,
             "site": .anyObject(
-                "What the site reports to a restored centre.",
+                "What the site reports to a restored hub.",
                 [
                     "cluster": .anyObject(
                         "The site's copy of the EdgeCluster.",
@@ -145,9 +145,9 @@ extension EdgeCluster {
                 "The phase of the cluster's life cycle: \(Phase.allCases.map(\.rawValue).joined(separator: ", "))."),
             "conditions": .conditions,
             "observedGeneration": .integer("The latest generation that the controller has observed."),
-            "authority": .string("Who may change the intent.", oneOf: ["Centre", "Site"]),
+            "authority": .string("Who may change the intent.", oneOf: ["Hub", "Site"]),
             "epoch": epochSchema,
-            "plane": .string("Whose API server holds the cluster's objects.", oneOf: ["Centre", "Site"]),
+            "plane": .string("Whose API server holds the cluster's objects.", oneOf: ["Hub", "Site"]),
             "currentRevision": .string("The revision that every host runs."),
             "latestRevision": .string("The latest revision that was created from the intent."),
             "usedApprovals": .strings(
@@ -173,7 +173,7 @@ extension EdgeCluster {
             "controlPlaneMembers": .hostNames("The members that serve the control plane, until they have left it."),
             "membersGeneration": .integer("The generation of the spec whose pools determined the members."),
             "handedBack": .hostNames(
-                "The hosts that were released before they were reset. The centre resets them once they are reachable."),
+                "The hosts that were released before they were reset. The hub resets them once they are reachable."),
             "takenBack": .hostNames("The hosts in `handedBack` that have been reset since."),
             "layers": .array(
                 "The layers: their names, whether they are ready, and what is missing.", of: .anyObject("A layer.")

@@ -19,7 +19,7 @@ public struct EdgeCluster: TypedResource {
             .init("Revision", .field(["status", "currentRevision"]), "The revision that every host runs."),
             .age,
             .init(
-                "Authority", .field(["status", "authority"]), "Who may change the intent: Centre or Site.", wide: true),
+                "Authority", .field(["status", "authority"]), "Who may change the intent: Hub or Site.", wide: true),
             .init("Plane", .field(["status", "plane"]), "Whose API server holds the cluster's objects.", wide: true),
         ])
 
@@ -79,7 +79,7 @@ public struct EdgeCluster: TypedResource {
     /// The user's Secret with the hosts' user data, as text.
     public var userDataSecretName: String? { json["spec", "userDataFrom", "name"]?.stringValue }
 
-    /// The centre's Secret with the same user data as a JSON document, in the form that hosts apply.
+    /// The hub's Secret with the same user data as a JSON document, in the form that hosts apply.
     public static func userDataDocumentName(_ cluster: String) -> String { "\(cluster)-user-data" }
 
     /// The Secrets whose entries are the values of sensitive variables, in order.
@@ -141,7 +141,7 @@ public struct EdgeCluster: TypedResource {
         set { json["status", "latestRevision"] = newValue.map { .string($0) } }
     }
 
-    /// The ClusterUpdates that have not finished, as far as the centre knows. The site requests them by these names.
+    /// The ClusterUpdates that have not finished, as far as the hub knows. The site requests them by these names.
     public var openUpdates: [String] {
         get { json["status", "openUpdates"]?.stringList ?? [] }
         set { json["status", "openUpdates"] = newValue.isEmpty ? nil : JSONValue(newValue) }
@@ -160,7 +160,7 @@ public struct EdgeCluster: TypedResource {
         }
     }
 
-    /// The hosts that the cluster's pools name and the centre refuses, for which the site need not wait.
+    /// The hosts that the cluster's pools name and the hub refuses, for which the site need not wait.
     public var revokedHosts: [String] {
         get { json["status", "revokedHosts"]?.stringList ?? [] }
         set { json["status", "revokedHosts"] = newValue.isEmpty ? nil : JSONValue(newValue) }
@@ -208,7 +208,7 @@ extension EdgeCluster {
             || controlPlaneMembers.contains(host)
     }
 
-    /// The annotation with which users tell a restored centre that hosts and Secrets belong to the cluster although the
+    /// The annotation with which users tell a restored hub that hosts and Secrets belong to the cluster although the
     /// backup does not know them: a comma-separated list of `edgehost/NAME`, `secret/NAME` and, for a host that may
     /// report what the site runs, `control-plane/NAME`.
     public static let confirmationAnnotation = "corbel.dev/restored-with"

@@ -1,7 +1,7 @@
 /// A bare-metal machine that has registered, or that an operator has announced: its identity, its inventory and its
 /// health.
 ///
-/// An EdgeHost exists only at the centre. Its name is the host's identity: the common name of the host's certificate
+/// An EdgeHost exists only at the hub. Its name is the host's identity: the common name of the host's certificate
 /// is `corbel:host:<namespace>:<name>`.
 public struct EdgeHost: TypedResource {
     public var json: JSONValue

@@ -1,6 +1,6 @@
 /// When updates may take the hosts of a cluster down: `spec.update.windows` of the EdgeCluster.
 ///
-/// A pure function of the cluster and the time, so that a site needs neither the centre nor a time zone database.
+/// A pure function of the cluster and the time, so that a site needs neither the hub nor a time zone database.
 public struct MaintenanceWindows: Sendable, Hashable {
     /// The range of a window's duration in whole seconds. In less time, a host might never be drained and restarted.
     public static let durationSeconds = 1800...604_800

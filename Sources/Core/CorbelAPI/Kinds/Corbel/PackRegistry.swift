@@ -6,7 +6,7 @@ public struct PackRegistry: TypedResource {
     public enum RegistryType: String, Sendable, Hashable, CaseIterable {
         /// An OCI registry whose repositories are packs.
         case oci
-        /// The registry that the centre itself serves.
+        /// The registry that the hub itself serves.
         case builtIn = "built-in"
     }
 

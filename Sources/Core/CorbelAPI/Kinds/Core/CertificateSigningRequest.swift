@@ -28,7 +28,7 @@ public struct CertificateSigningRequest: TypedResource {
     public static let kubeletClientSigner = "kubernetes.io/kube-apiserver-client-kubelet"
     /// The signer of client certificates that a user has approved.
     public static let clientSigner = "kubernetes.io/kube-apiserver-client"
-    /// The signer for certificates of a site, requested at the centre. The site of the cluster in the request's
+    /// The signer for certificates of a site, requested at the hub. The site of the cluster in the request's
     /// labels signs them.
     public static let siteSigner = "\(APIGroup.corbel)/site"
 
@@ -37,7 +37,7 @@ public struct CertificateSigningRequest: TypedResource {
         case admin = "kubeadm:cluster-admins"
         case view = "corbel:viewers"
 
-        /// The verb on `edgeclusters/kubeconfig` that a user needs at the centre to request the role.
+        /// The verb on `edgeclusters/kubeconfig` that a user needs at the hub to request the role.
         public var verb: String {
             switch self {
             case .admin: "admin"
@@ -46,7 +46,7 @@ public struct CertificateSigningRequest: TypedResource {
         }
     }
 
-    /// Creates a request for a site's certificate. It is created at the centre and answered by the site of that
+    /// Creates a request for a site's certificate. It is created at the hub and answered by the site of that
     /// cluster.
     public init(generateName prefix: String, atSiteOf cluster: EdgeCluster) {
         self.init(name: "")

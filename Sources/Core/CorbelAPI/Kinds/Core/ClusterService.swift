@@ -1,6 +1,6 @@
 /// A network service (core/v1 Service).
 ///
-/// A centre has only the service for its own API, as every Kubernetes cluster has, and accepts no others. kubectl and
+/// A hub has only the service for its own API, as every Kubernetes cluster has, and accepts no others. kubectl and
 /// Kubernetes' end-to-end tests look for it first.
 public struct ClusterService: TypedResource {
     public var json: JSONValue
@@ -10,7 +10,7 @@ public struct ClusterService: TypedResource {
         group: APIGroup.core, version: "v1", kind: "Service", plural: "services", shortNames: ["svc"],
         categories: ["all"],
         schema: .object(
-            "A network service. A centre has only the one for its own API.",
+            "A network service. A hub has only the one for its own API.",
             [
                 "spec": .anyObject("The desired state of the service."),
                 "status": .anyObject("The observed state of the service."),

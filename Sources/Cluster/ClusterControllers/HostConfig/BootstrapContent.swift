@@ -1,0 +1,99 @@
+import ControlLoop
+import CorbelAPI
+
+/// The content of a bootstrap Secret: `value`, a JSON document of settings (the contract's key); for a host that
+/// joins, `join`, which the site's agents publish for its role; and `userData`, the user's cloud-init data as JSON.
+struct BootstrapContent {
+    private let config: HostConfig
+    private let scope: ClusterScope
+    let machine: Machine?
+
+    init(_ config: HostConfig, _ scope: ClusterScope) {
+        self.config = config
+        self.scope = scope
+        machine = scope.find(config.name)
+    }
+
+    var host: String { machine?.hostName ?? "" }
+
+    /// The credentials with which a host of this role joins. A worker's never contain the keys of an authority.
+    private var joinMaterial: JSONValue? {
+        let published: Secret? = scope.find(ObjectName.joinSecret(scope.name))
+        return published?.json["data", config.role.rawValue]
+    }
+
+    private var revision: ClusterRevision? { scope.find(config.revision) }
+    private var userDataName: String? { scope.edgeCluster?.userDataSecretName }
+    private var userData: Secret? {
+        userDataName.flatMap { _ in scope.find(EdgeCluster.userDataDocumentName(scope.name)) }
+    }
+
+    /// The missing input, or `nil` if the Secret can be created.
+    var obstacle: Wait? {
+        if machine == nil || revision == nil {
+            return Wait(
+                "RevisionMissing", "the revision \(config.revision) is not in this plane", on: config.key,
+                unblockedBy: "the ClusterRevision arrives")
+        }
+        if config.mode == .join, joinMaterial == nil {
+            return Wait(
+                "WaitingForJoinMaterial",
+                "the Secret \(ObjectName.joinSecret(scope.name)) has no entry \(config.role.rawValue)",
+                on: Secret.key(namespace: scope.namespace, name: ObjectName.joinSecret(scope.name)),
+                unblockedBy: "the agent of the control-plane host that leads the site publishes it")
+        }
+        guard let name = userDataName, userData == nil else { return nil }
+        let document = EdgeCluster.userDataDocumentName(scope.name)
+        return Wait(
+            "UserDataMissing", "the Secret \(document), which the hub creates from \(name), is not in this plane",
+            on: Secret.key(namespace: scope.namespace, name: document),
+            unblockedBy: "the hub has read the Secret \(name), and its link to this plane is up")
+    }
+
+    func secret(over present: Secret?) -> Secret {
+        var secret = present ?? Secret(namespace: config.namespace, name: ObjectName.bootstrapSecret(config.name))
+        secret.labels[WellKnown.clusterName] = scope.name
+        if present == nil {
+            secret.setController(config)
+            secret.type = clusterSecretType
+        }
+        var data: JSONValue = ["value": .string(Base64.encode(settings.encoded))]
+        if config.mode == .join { data["join"] = joinMaterial }
+        data["userData"] = userData?.json["data", "userData"]
+        secret.json["data"] = data
+        return secret
+    }
+
+    /// Returns the Secret with fresh join material. Everything else stays as it was when the host joined.
+    func refreshingJoinMaterial(over present: Secret) -> Secret {
+        var secret = present
+        if config.mode == .join { secret.json["data", "join"] = joinMaterial }
+        return secret
+    }
+
+    /// Returns the settings in a bootstrap Secret, or `nil` if it has none.
+    static func settings(in secret: Secret) -> JSONValue? {
+        secret.json["data", "value"]?.stringValue.flatMap(Base64.decode).flatMap { try? JSONValue(parsing: $0) }
+    }
+
+    private var settings: JSONValue {
+        let pool = machine.flatMap(scope.pool(of:))
+        var settings: JSONValue = [
+            "cluster": .string(scope.name), "host": .string(host), "mode": .string(config.mode.rawValue),
+            "role": .string(config.role.rawValue), "revision": .string(config.revision),
+            "labels": JSONValue(pool?.labels ?? [:]),
+            "sshAuthorizedKeys": scope.edgeCluster?.spec["sshAuthorizedKeys"] ?? [],
+        ]
+        settings["taints"] = taints(of: pool).map { .array($0) }
+        settings["network"] = scope.edgeCluster?.spec["network"]
+        settings["controlPlaneEndpoint"] = scope.cluster?.spec["controlPlaneEndpoint"]
+        return settings
+    }
+
+    /// Returns the pool's taints. If the pool sets none, `nil` leaves the default of the distribution, which keeps
+    /// workloads off the control plane; a cluster without workers gets no taints instead.
+    private func taints(of pool: HostPool?) -> [JSONValue]? {
+        let hasWorkers = scope.pools.contains { $0.role == .worker && $0.replicas > 0 }
+        return pool?.taints ?? (hasWorkers ? nil : [])
+    }
+}

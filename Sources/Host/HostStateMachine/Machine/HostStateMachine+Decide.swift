@@ -1,0 +1,222 @@
+import CorbelAPI
+
+/// The effect of each step.
+extension HostStateMachine {
+    /// Returns what to do next; `nil` while there is nothing to do but wait.
+    mutating func decide() -> Effects? {
+        if let variables = neededBootVariables() {
+            return Effects(purpose: .bootVariables, operations: writing(variables))
+        }
+        if let variables = restoredTries() { return Effects(purpose: .tries, operations: writing(variables)) }
+        if !isConfigured, !isConfigurationPostponed {
+            if let state = configurationAtStart {
+                return Effects(purpose: .configuration, operations: [.applyConfiguration(state, at: .start)])
+            }
+            isConfigured = true
+        }
+        if let renewal = dueRenewal() { return Effects(purpose: .certificates, operations: [renewal]) }
+        // Each iteration that yields no effects either advances the task by a step or waits.
+        for _ in TaskProgress.Step.allCases {
+            guard let progress = record.current else { return nil }
+            if let effects = effects(of: progress) { return effects }
+            if record.current == progress { return nil }
+        }
+        return nil
+    }
+
+    private mutating func effects(of progress: TaskProgress) -> Effects? {
+        switch progress.step {
+        case .prepared:
+            guard progress.task.gate == .proceed else { return nil }
+            hasOnlyAsked = true
+            advance()
+            return nil
+        case .validating: return effectsOfValidation(progress)
+        case .returning: return effectsOfReturning(progress)
+        case .settling:
+            if health.isHealthy(for: configuration.settle) { advance() }
+            return nil
+        default: return Effects(purpose: .step, operations: operations(of: progress))
+        }
+    }
+
+    private mutating func operations(of progress: TaskProgress) -> [HostAction.Operation] {
+        switch progress.step {
+        case .downloading: download(progress)
+        case .writing: write(progress)
+        case .importing:
+            [
+                .prepareSlot(
+                    kubernetesVersion: progress.changesKubernetes ? progress.task.target?.kubernetesVersion : nil)
+            ]
+        case .snapshotting: snapshot(before: progress.task)
+        case .rebooting: reboot(into: progress.newSlot)
+        case .rebootingBack: leaving + [.reboot]
+        case .applying: apply(progress)
+        case .configuring:
+            // A reboot begins with the settings. If etcd cannot spare the host, nothing of it should be done.
+            (progress.isPlainReboot ? leaving : [])
+                + configure(progress.task.target ?? record.running, by: progress.task)
+        case .configuringBack: configure(progress.previous, by: progress.task)
+        case .restarting, .restartingBack: [.restartServices(progress.task.services)]
+        case .undoing: undo(progress)
+        case .prepared, .validating, .returning, .settling: []
+        }
+    }
+
+    private func download(_ progress: TaskProgress) -> [HostAction.Operation] {
+        guard let target = progress.task.target else { return [] }
+        return [.downloadImage(reference: target.osImage, digest: target.osDigest)]
+    }
+
+    /// Returns the snapshot to take before an upgrade. Each attempt at an upgrade is a separate task. Only the first
+    /// one sees etcd as it was before the upgrade; a later one, perhaps after weeks, also saves what the cluster has
+    /// stored since.
+    private func snapshot(before task: HostTask) -> [HostAction.Operation] {
+        [.snapshotEtcd("before-\(task.target?.revision ?? task.id)", before: task.id)]
+    }
+
+    private mutating func write(_ progress: TaskProgress) -> [HostAction.Operation] {
+        guard let world, let target = progress.task.target, let spare = world.spare else {
+            preconditionFailure("a slot is written only while there is a spare one")
+        }
+        self.world?.slots[spare.slot] = nil
+        // The download may have been corrupted since, so a retry starts with it.
+        let again = retry.attempts > 0 ? download(progress) : []
+        return again + close(spare, in: world)
+            + [.writeSlot(spare, digest: target.osDigest, version: target.osVersion)]
+    }
+
+    private mutating func close(_ spare: SpareSlot, in world: World) -> [HostAction.Operation] {
+        let closed = world.variables.closing(spare)
+        if closed == world.variables, !world.blocks.needsRepair { return [] }
+        guard world.hasFallenBack else { return writing(closed) }
+        // From here on, the booted slot is the only good one. No copy may still name the other as committed.
+        note(.committed(world.booted))
+        let commit = world.blocks.write(closed)
+        var blocks = world.blocks
+        blocks.apply(commit)
+        return [.commit(commit), .setBootVariables(blocks.write(closed))]
+    }
+
+    private func reboot(into newSlot: Slot?) -> [HostAction.Operation] {
+        guard let newSlot, let world else { return leaving + [.reboot] }
+        let armed = world.variables.trying(newSlot, tries: configuration.trialBoots)
+        return leaving + (world.variables == armed ? [] : writing(armed)) + [.reboot]
+    }
+
+    /// The check that precedes every reboot that the host initiates, and every change that restarts its etcd member.
+    /// A leader's permission may be minutes old, and a host that rolls back has none.
+    private var leaving: [HostAction.Operation] {
+        world?.hasEtcdMember == true && !isLeavingCluster ? [.confirmEtcdQuorum] : []
+    }
+
+    private func apply(_ progress: TaskProgress) -> [HostAction.Operation] {
+        let task = progress.task
+        switch (task.type, task.target) {
+        case (.bootstrap, let target?): return [.runSteps(.bootstrap(target))]
+        case (.upgradeKubernetes, let target?), (.reboot, let target?), (.repave, let target?):
+            guard let previous = progress.previous else { return [] }
+            let upgrade = HostProcedure.upgradeKubernetes(
+                from: previous, to: target, fromNewSlot: progress.isUpgradingFromNewSlot)
+            return leaving + [.runSteps(upgrade)]
+        case (.removeEtcdMember, _):
+            return [.removeEtcdMember(task.parameters["member"] ?? "", of: task.parameters["host"])]
+        case (.moveEtcdLeader, _): return [.moveEtcdLeader(to: task.parameters["to"])]
+        case (.snapshotEtcd, _):
+            return [.snapshotEtcd(task.parameters["snapshot"] ?? "", before: nil)]
+        case (.renewCertificates, _):
+            let within = task.parameters["withinSeconds"].flatMap { Int($0) }.map { Duration.seconds($0) }
+            return progress.previous.map { [.renewCertificates($0, within: within)] } ?? []
+        case (.reset, _): return task.forgetsSite ? [.resetHost, .forgetSite] : [.resetHost]
+        default: return []
+        }
+    }
+
+    private func configure(_ state: HostState?, by task: HostTask) -> [HostAction.Operation] {
+        // The other task types restart kubelet themselves, or must not restart anything.
+        let restartsKubelet = task.type == .repave || task.type == .upgradeKubernetes
+        return state.map { [.applyConfiguration($0, at: .task(restartsKubelet: restartsKubelet))] } ?? []
+    }
+
+    private func undo(_ progress: TaskProgress) -> [HostAction.Operation] {
+        if progress.task.type == .bootstrap { return [.resetHost] }
+        guard let previous = progress.previous, let target = progress.task.target else { return [] }
+        return leaving + [.runSteps(.undoUpgrade(from: target, to: previous))]
+    }
+
+    /// If the boot variables cannot be written, the host reboots nevertheless. The boot loader starts the new slot
+    /// until it has no tries left, or passes over it at once if it cannot write either.
+    private mutating func effectsOfReturning(_ progress: TaskProgress) -> Effects? {
+        guard let world, let newSlot = progress.newSlot, newSlot != world.variables.committed else {
+            advance()
+            return nil
+        }
+        let returned = world.variables.returning(from: newSlot, isFailed: progress.blamesImage)
+        let cannotWrite = world.variables != returned && retry.failures >= configuration.attempts
+        let write = world.variables == returned || cannotWrite ? [] : writing(returned)
+        if world.isOnTrial { return Effects(purpose: .step, operations: write + leaving + [.reboot]) }
+        if cannotWrite { record.current?.cannotBeUndone.append(retry.message) }
+        if write.isEmpty { advance() }
+        return write.isEmpty ? nil : Effects(purpose: .step, operations: write)
+    }
+
+    /// Returns the boot variables to write if they need repair, whatever the current task.
+    private func neededBootVariables() -> BootVariables? {
+        guard let world, !hasFailedBootVariables else { return nil }
+        let variables = world.variables
+        guard let progress = record.current else {
+            // The boot loader fell back from a trial that is missing from the journal.
+            let isLeftover = !world.isOnTrial && variables.first != variables.committed
+            if isLeftover { return variables.returning(from: variables.committed.other, isFailed: true) }
+            return world.blocks.needsRepair ? variables : nil
+        }
+        let isTrial = world.isOnTrial && progress.newSlot == world.booted && !progress.step.isRollingBack
+        // Power cuts may also end the next boots before an agent runs, as they may have ended the first ones.
+        let tries = min(configuration.trialBoots - 1, configuration.validationBoots - progress.boots)
+        if isTrial, variables[world.booted].triesLeft < tries {
+            return variables.trying(world.booted, tries: tries)
+        }
+        return world.blocks.needsRepair ? variables : nil
+    }
+
+    /// Returns the boot variables in which a good slot has its tries back; `nil` if it has them, or if this boot may
+    /// still be one of a crash loop.
+    private func restoredTries() -> BootVariables? {
+        guard let world, !world.isOnTrial, !hasFailedBootVariables, moment.uptime >= configuration.steady else {
+            return nil
+        }
+        let variables = world.variables.staying(in: world.booted)
+        return variables == world.variables ? nil : variables
+    }
+
+    func writing(_ variables: BootVariables) -> [HostAction.Operation] {
+        guard let world else { return [] }
+        return [.setBootVariables(world.blocks.write(variables))]
+    }
+
+    /// Whether a postponed rendering still waits. It waits until its time has come and no task is in progress, since
+    /// a task may provide what it lacks.
+    private var isConfigurationPostponed: Bool {
+        configurationPostponedUntil.map { moment.uptime < $0 || record.current != nil } ?? false
+    }
+
+    /// The state to render when the agent starts; `nil` if there is nothing to render, or if a step renders it.
+    private var configurationAtStart: HostState? {
+        guard let progress = record.current else { return running(record.running) }
+        switch progress.step {
+        // A new system starts with the target's settings, which the step applies.
+        case .applying where progress.newSlot == world?.booted: return nil
+        // The previous configuration would undo an upgrade that has begun.
+        case .applying where progress.isUpgradingFromNewSlot: return nil
+        case .downloading, .writing, .importing, .prepared, .snapshotting, .applying: return running(progress.previous)
+        case .restarting, .validating: return progress.isReconstructed ? nil : progress.task.target
+        case .restartingBack, .settling: return running(progress.previous)
+        case .rebooting, .configuring, .undoing, .configuringBack, .rebootingBack, .returning: return nil
+        }
+    }
+
+    private func running(_ state: HostState?) -> HostState? {
+        state.flatMap { $0.kubernetesVersion.isEmpty ? nil : $0 }
+    }
+}

@@ -1,0 +1,297 @@
+import CorbelAPI
+
+/// Handling the outcome of actions, and advancing the task.
+extension HostStateMachine {
+    mutating func finished(_ id: HostAction.ID, _ result: HostResult) {
+        guard let batch, let action = batch.actions.first(where: { $0.id == id }) else { return }
+        if batch.purpose == .step, !action.isJournal, record.current?.step != .snapshotting { hasOnlyAsked = false }
+        switch action.operation {
+        case .writeJournal:
+            journal.outbox.removeFirst()
+            journal.failures = 0
+            journal.appended += 1
+            if journal.needsCompaction { journal.mustRewrite = true }
+        case .rewriteJournal:
+            journal.outbox.removeFirst(batch.covered)
+            journal.appended = 0
+            journal.mustRewrite = false
+            journal.failures = 0
+        case .setBootVariables(let write), .commit(let write):
+            world?.blocks.apply(write)
+            world?.variables = write.variables
+        case .resetHost: world?.hasEtcdMember = false
+        default: break
+        }
+        if let check = result.certificates { certificates.take(check, at: moment.uptime) }
+        guard id == batch.lastID else { return }
+        self.batch = nil
+        percent = nil
+        succeeded(batch.purpose, result)
+    }
+
+    private mutating func succeeded(_ purpose: Purpose, _ result: HostResult) {
+        if ![.record, .certificates, .tries].contains(purpose) { retry = Retry() }
+        switch purpose {
+        case .record, .bootVariables, .tries: break
+        case .certificates: renewed()
+        case .configuration: (isConfigured, configurationPostponedUntil) = (true, nil)
+        case .commit: if let progress = record.current { complete(progress) }
+        case .step: if let progress = record.current { stepSucceeded(progress, result) }
+        }
+    }
+
+    private mutating func stepSucceeded(_ progress: TaskProgress, _ result: HostResult) {
+        switch progress.step {
+        case .rebooting, .rebootingBack: awaitShutdown()
+        case .returning: if world?.isOnTrial ?? false { awaitShutdown() }
+        case .writing:
+            if let slot = progress.newSlot, let target = progress.task.target {
+                world?.slots[slot] = SlotContent(version: target.osVersion, digest: target.osDigest)
+            }
+            advance()
+        case .snapshotting, .applying, .undoing:
+            record.current?.cannotBeUndone += result.cannotBeUndone
+            if let value = result.value { record.current?.result = value }
+            hasOnlyAsked = progress.step == .snapshotting
+            advance()
+        default: advance()
+        }
+    }
+
+    /// Requests the reboot again only if the machine is still up long after its pods should have ended.
+    private mutating func awaitShutdown() { retry.until = moment.uptime + configuration.shutdownTimeout }
+
+    mutating func failed(_ id: HostAction.ID, _ failure: HostFailure) {
+        guard let batch, let action = batch.actions.first(where: { $0.id == id }) else { return }
+        self.batch = nil
+        percent = nil
+        if action.isJournal { return journalFailed(batch, failure) }
+        // It may have happened nevertheless.
+        if case .setBootVariables(let write) = action.operation { world?.blocks.forget(write) }
+        if batch.purpose == .certificates {
+            return renewalFailed(failure.message, isHarmless: failure.kind == .unavailable)
+        }
+        if batch.purpose == .tries {
+            hasFailedBootVariables = true
+            return
+        }
+        retry.attempts += 1
+        retry.since = retry.since ?? moment.uptime
+        retry.message = failure.message
+        retry.isRefused = action.operation == .confirmEtcdQuorum
+        // Nothing has been done yet, so the step can wait for as long as etcd needs this host.
+        if retry.isRefused {
+            retry.refusals += 1
+            return backOff(attempt: retry.attempts)
+        }
+        let isExhausted = retry.failures >= configuration.attempts
+        switch batch.purpose {
+        case .step: stepFailed(failure, of: action)
+        case .commit where isExhausted:
+            rollBack(.host, "CommitFailed", "the slot could not be committed: \(failure.message)")
+        case .configuration where isExhausted:
+            retry = Retry()
+            if failure.kind == .unavailable || configurationPostponedUntil != nil { return postponeConfiguration() }
+            // If something does not work without these files, the host's health shows it.
+            (isConfigured, configurationPostponedUntil) = (true, nil)
+        case .bootVariables where isExhausted:
+            retry = Retry()
+            // A step that depends on them fails by itself. Nothing else has to wait.
+            hasFailedBootVariables = true
+        case .commit, .configuration, .record, .bootVariables, .certificates, .tries:
+            backOff(attempt: retry.attempts)
+        }
+    }
+
+    /// Schedules a rewrite of the journal from the record, since a failed append may have left half a line.
+    private mutating func journalFailed(_ batch: Batch, _ failure: HostFailure) {
+        journal.failures += 1
+        journal.mustRewrite = true
+        journal.outbox = []
+        lastReport = batch.reportBefore
+        retry.message = failure.message
+        backOff(attempt: journal.failures)
+    }
+
+    private mutating func stepFailed(_ failure: HostFailure, of action: HostAction) {
+        guard let progress = record.current else { return }
+        // A reset has nothing to fall back to, either.
+        let isUnlimited =
+            progress.task.type == .reset || progress.step.isUnlimited && !cannotArm(progress, failing: action)
+        let mayRetry =
+            retry.failures < attempts(at: progress.step, failingBy: failure.kind) || isUnlimited
+            || failure.kind == .unavailable && waitsForCluster(progress) && !isLeavingCluster
+        if mayRetry || failure.kind == .cancelled { return backOff(attempt: retry.attempts) }
+        record.current?.cannotBeUndone += failure.cannotBeUndone
+        giveUp(failure)
+    }
+
+    /// Whether the action that failed puts the new slot on trial. Without that, the host would reboot for nothing.
+    private func cannotArm(_ progress: TaskProgress, failing action: HostAction) -> Bool {
+        guard progress.step == .rebooting, case .setBootVariables = action.operation else { return false }
+        return true
+    }
+
+    /// Whether the step is retried even though the cluster does not answer.
+    ///
+    /// A joining host may already have a vote in etcd, and the other members may have no quorum without it. This cannot
+    /// be determined, so the host does not roll back. A host that is rolling back waits for as long as its cluster may
+    /// take to recover, and no longer: it may be waiting for a dead member, which is not removed before this task ends.
+    private func waitsForCluster(_ progress: TaskProgress) -> Bool {
+        guard progress.step == .configuringBack else { return progress.isJoining }
+        return moment.uptime - (retry.since ?? moment.uptime) < progress.task.validateLimit
+    }
+
+    /// Postpones rendering the running state to a later time when no task is in progress. Otherwise the host would
+    /// keep the files that a task left behind until its agent restarts, perhaps for weeks.
+    private mutating func postponeConfiguration() {
+        isConfigured = false
+        configurationPostponedUntil = moment.uptime + configuration.longestBackoff
+    }
+
+    private func attempts(at step: TaskProgress.Step, failingBy kind: HostFailure.Kind) -> Int {
+        switch (kind, step) {
+        // A slot has space of its own, so an image that does not fit now will not fit later.
+        case (.noSpace, .writing): 1
+        case (.noSpace, _): step.isBeforeGate ? configuration.downloadAttempts : configuration.spaceAttempts
+        // A site may be without its link for days, and a download disrupts nothing.
+        case (.network, .downloading), (.timeout, .downloading), (.unavailable, .downloading): .max
+        case (_, .downloading) where kind.isTransient: configuration.downloadAttempts
+        default: kind.isTransient ? configuration.attempts : 1
+        }
+    }
+
+    static let bootVariablesNotWritable = "BootVariablesNotWritable"
+
+    private mutating func giveUp(_ failure: HostFailure) {
+        guard let progress = record.current else { return }
+        retry = Retry()
+        if progress.step.isRollingBack {
+            // A host must not stay in a new slot without a task, since nothing would ever commit that slot or leave it.
+            if world?.isOnTrial == true {
+                record.current?.cannotBeUndone.append(failure.message)
+                return advance()
+            }
+            // Rendering the running state also repairs what the task has left behind, which no later task may do.
+            postponeConfiguration()
+            let message = "\(progress.message); the rollback failed too: \(failure.message)"
+            return finish(.failed, progress, cause: progress.cause, reason: failure.kind.rawValue, message: message)
+        }
+        if progress.step == .rebooting {
+            let message = "the boot variables cannot be written: \(failure.message)"
+            return rollBack(.host, Self.bootVariablesNotWritable, message)
+        }
+        // A failed download is the fault of the network or the registry, unless the host's disk is full.
+        let isFetching = progress.step == .downloading && failure.kind != .noSpace
+        rollBack(isFetching ? .cluster : failure.kind.cause, failure.kind.rawValue, failure.message)
+    }
+}
+
+extension HostStateMachine {
+    mutating func set(_ progress: TaskProgress) {
+        health.checkpointed = progress.clock?.elapsed ?? .zero
+        note(.progress(progress))
+    }
+
+    mutating func enter(_ step: TaskProgress.Step, _ progress: TaskProgress) {
+        var next = progress
+        next.step = step
+        next.since = moment.now
+        next.bootID = world?.bootID ?? ""
+        retry = Retry()
+        switch step {
+        // A host may wait for etcd before its reboot, for as long as it takes.
+        case .configuring where next.isPlainReboot: next.clock = nil
+        case .configuring, .validating:
+            next.clock = next.clock ?? ValidationClock(bootID: next.bootID, uptime: moment.uptime)
+        case .settling: next.clock = ValidationClock(bootID: next.bootID, uptime: moment.uptime)
+        default: next.clock = nil
+        }
+        if step == .validating || step == .settling { health = HealthTracker() }
+        set(next)
+    }
+
+    /// Advances to the next step of the sequence, or finishes the task.
+    mutating func advance() {
+        guard let progress = record.current, let world else { return }
+        let sequence = StepSequence(progress: progress, hasEtcdMember: world.hasEtcdMember)
+        if let next = sequence.next { return enter(next, progress) }
+        if !progress.step.isRollingBack { return complete(progress) }
+        finish(.reverted, progress, cause: progress.cause, reason: progress.reason, message: progress.message)
+    }
+
+    /// Starts the rollback of a task. A failure in a new slot that is the host's fault marks the image as failed.
+    mutating func rollBack(_ cause: HostTaskStatus.Cause, _ reason: String, _ message: String) {
+        guard var progress = record.current, let world else { return }
+        progress.cause = cause
+        progress.reason = reason
+        progress.message = message
+        let sequence = StepSequence(progress: progress, hasEtcdMember: world.hasEtcdMember)
+        guard let first = sequence.firstRollbackStep else {
+            return finish(.failed, progress, cause: cause, reason: reason, message: message)
+        }
+        let isImageAtFault = progress.blamesImage && progress.newSlot != nil && !progress.isUpgradingFromNewSlot
+        let failed = isImageAtFault ? progress.task.target?.osDigest : nil
+        if let failed { note(.failedImage(digest: failed)) }
+        enter(first, progress)
+        // Written twice, and not in a row: if the only entry were lost to a corrupted line, the host would start the
+        // image again.
+        if let failed { note(.failedImage(digest: failed)) }
+    }
+
+    mutating func complete(_ progress: TaskProgress) {
+        if record.committed != committed { note(.committed(committed)) }
+        if progress.newSlot != nil, let digest = progress.task.target?.osDigest { forgive(digest) }
+        if progress.task.type == .reset { return leave(progress) }
+        guard let target = progress.task.target else {
+            return finish(.done, progress, cause: nil, reason: "", message: "")
+        }
+        let running = JournalEntry.running(progress.isReconstructed ? nil : afterwards(target))
+        // From here on the journal says what the host runs, except after a reconstructed task.
+        mayRestoreRunningState = progress.isReconstructed
+        note(running)
+        finish(.done, progress, cause: nil, reason: "", message: "")
+        // Written twice: if the only entry were lost to a corrupted line, the host would take its previous state for
+        // the running one.
+        note(running)
+    }
+
+    mutating func forgive(_ digest: String) {
+        if record.failedImages.contains(digest) { note(.forgivenImage(digest: digest)) }
+    }
+
+    private mutating func leave(_ progress: TaskProgress) {
+        mayRestoreRunningState = false
+        certificates = CertificateTracker()
+        // From here on, the host accepts lower epochs, but not from the site that it has just left: a task that was too
+        // old until now does not begin.
+        if let task = spec?.task, FencingToken(of: task) < record.authority { spec = nil }
+        let left = JournalEntry.left(HostTaskStatus(id: progress.task.id, phase: .done, since: moment.now))
+        // Written twice: without it, the next cluster's tasks would look older than those of this one.
+        note(left)
+        note(left)
+    }
+
+    /// Returns the target, but with the operating system that is actually booted.
+    private func afterwards(_ target: HostState) -> HostState {
+        var state = target
+        guard let content = world?.slots[booted], content.digest != target.osDigest else { return state }
+        state.osVersion = content.version
+        state.osDigest = content.digest
+        state.osImage = record.running?.osImage ?? ""
+        return state
+    }
+
+    mutating func finish(
+        _ phase: HostTaskStatus.Phase, _ progress: TaskProgress, cause: HostTaskStatus.Cause?, reason: String,
+        message: String
+    ) {
+        let lost = progress.cannotBeUndone.joined(separator: "; ")
+        let tail = lost.isEmpty || phase == .done ? "" : "; cannot be undone: \(lost)"
+        note(
+            .finished(
+                HostTaskStatus(
+                    id: progress.task.id, phase: phase, cause: cause, reason: reason, message: message + tail,
+                    since: moment.now, result: progress.result)))
+    }
+}

@@ -1,0 +1,234 @@
+import CorbelAPI
+
+/// Recovering the state when the agent starts.
+///
+///     journal says     | booted        | boot variables       | then
+///     nothing          | committed     | quiet                | wait for tasks
+///     nothing          | committed     | tried the other slot | the loader fell back: that image has failed here
+///     nothing          | not committed | not failed           | a trial without a task: validate, commit or return
+///     nothing          | not committed | failed               | return
+///     anything         | not committed | good                 | the loader fell back from the committed slot: go on
+///     rebooting, trial | new slot      | good from before     | the copy that armed it is damaged: continue the trial
+///     before rebooting | old slot      |                      | repeat the step
+///     rebooting        | old slot      | not armed            | arm and reboot again
+///     up to rebooting  | old slot      | no tries left, failed| the loader fell back: settle there, cause Host
+///     rebooting        | old slot      | armed before the boot| the loader cannot write: settle there, cause Host
+///     up to rebooting  | new slot      | old is committed     | the trial begins
+///     trial            | new slot      | old is committed     | continue; a new boot counts
+///     trial            | new slot      | new is committed     | Done: the commit was the last action
+///     trial            | old slot      | new slot first       | the loader fell back: settle there, cause Host
+///     trial            | old slot      | old slot first       | the agent had decided to return: settle there
+///     rolling back     | new slot      |                      | return again
+///     rolling back     | old slot      |                      | settle
+extension HostStateMachine {
+    mutating func start(_ facts: HostFacts) {
+        readJournal(facts)
+        world = World(
+            booted: facts.booted, bootID: facts.bootID, slots: facts.slots, blocks: facts.bootBlocks,
+            variables: bootVariables(facts), hasEtcdMember: facts.hasEtcdMember)
+        batch = nil
+        retry = Retry()
+        health = HealthTracker()
+        certificates = CertificateTracker()
+        (isConfigured, configurationPostponedUntil, hasFailedBootVariables) = (false, nil, false)
+        (lastReport, scheduled, percent, cancelled) = (nil, nil, nil, nil)
+        recordFailedSlots()
+        reportAtStart = makeReport()
+        // A lost journal does not know what runs, but the plane does, so its value stays.
+        reportAtStart?.running = nil
+        if let progress = record.current { resume(progress) }
+        if record.current == nil { resumeWithoutTask() }
+    }
+
+    private mutating func readJournal(_ facts: HostFacts) {
+        let replay = HostJournal.replay(facts.journal ?? [])
+        record = replay.record
+        journal = JournalWriter()
+        journal.appended = replay.entries
+        journal.mustRewrite = replay.damage != nil || journal.needsCompaction
+        mayRestoreRunningState = replay.entries == 0 || (replay.damage != nil && replay.damage != .tornTail)
+    }
+
+    /// Returns the boot variables, with what the journal knows of them if a copy is damaged.
+    private func bootVariables(_ facts: HostFacts) -> BootVariables {
+        let booted = facts.booted
+        let variables = facts.bootBlocks.current ?? BootVariables(committed: record.lastGoodSlot ?? booted)
+        guard let progress = record.current, !progress.step.isBeforeGate, progress.newSlot == booted,
+            variables.committed != booted, variables[booted].isSuccessful
+        else { return variables }
+        // The task starts the system before this one again. Only the damaged copy says that its slot is on trial.
+        return variables.trying(booted, tries: 0)
+    }
+
+    /// Records the images of failed slots, which the boot variables know even when the journal is lost.
+    private mutating func recordFailedSlots() {
+        guard let world else { return }
+        for slot in Slot.allCases where world.variables[slot].isFailed && slot != world.variables.committed {
+            if let digest = world.slots[slot]?.digest { noteFailedImage(digest) }
+        }
+    }
+
+    private mutating func noteFailedImage(_ digest: String) {
+        if !record.failedImages.contains(digest) { note(.failedImage(digest: digest)) }
+    }
+
+    private mutating func resume(_ progress: TaskProgress) {
+        guard let world else { return }
+        // The boot loader has changed slots since the task was accepted. It has changed nothing yet, and begins anew.
+        let hasWrongSlot =
+            changesSlot(progress.task, in: world)
+            ? progress.newSlot != world.booted.other : world.hasFallenBack && progress.newSlot != nil
+        if hasWrongSlot, progress.step.isBeforeGate, !world.isOnTrial {
+            record.current = nil
+            return accept(progress.task)
+        }
+        guard let newSlot = progress.newSlot else {
+            if !world.isOnTrial { return resumeInPlace(progress) }
+            return abandonInterrupted(progress)
+        }
+        switch (world.booted == newSlot, world.isOnTrial) {
+        case (true, true): resumeTrial(progress)
+        case (true, false): resumeCommitted(progress)
+        case (false, false): resumeOnOldSlot(progress, newSlot)
+        case (false, true): abandonInterrupted(progress)
+        }
+    }
+
+    /// Ends a task whose record does not match the booted slot, as can happen after damage. The booted system is
+    /// judged by its health instead.
+    private mutating func abandonInterrupted(_ progress: TaskProgress) {
+        note(
+            .finished(
+                HostTaskStatus(
+                    id: progress.task.id, phase: .failed, cause: .host, reason: "Interrupted",
+                    message: "the host runs slot \(booted.rawValue), which this task did not boot",
+                    since: moment.now)))
+    }
+
+    private mutating func resumeInPlace(_ progress: TaskProgress) {
+        // A task's target is recorded as running when the task has finished, so only the entry about its end was lost.
+        if let reached = progress.task.target?.revision, record.running?.revision == reached,
+            progress.previous?.revision != reached
+        {
+            return complete(progress)
+        }
+        let isNewBoot = progress.bootID != world?.bootID
+        if isNewBoot, progress.step == .rebooting || progress.step == .rebootingBack { advance() }
+    }
+
+    private mutating func resumeTrial(_ progress: TaskProgress) {
+        var next = progress
+        switch progress.step {
+        case _ where progress.isBeforeTrial:
+            next.step = .rebooting
+            next.boots = 1
+            set(next)
+            // Not before: until the image has started, a retry that is interrupted remains one when it comes again.
+            if let digest = progress.task.target?.osDigest { forgive(digest) }
+            advance()
+        case .undoing where progress.task.type == .repave: enter(.returning, next)
+        case .configuringBack, .settling: enter(.returning, next)
+        default:
+            guard progress.bootID != world?.bootID, !progress.step.isRollingBack else { return }
+            next.boots += 1
+            next.bootID = world?.bootID ?? ""
+            set(next)
+        }
+    }
+
+    private mutating func resumeCommitted(_ progress: TaskProgress) {
+        // Before its gate, a task writes only the slot that is not committed. If that slot is now committed, the
+        // journal is out of date, and how the commit came about is unknown.
+        if progress.step.isBeforeGate || progress.step.isRollingBack { return abandonInterrupted(progress) }
+        complete(progress)
+    }
+
+    private mutating func resumeOnOldSlot(_ progress: TaskProgress, _ newSlot: Slot) {
+        guard let world else { return }
+        let variables = world.variables
+        if wasTried(newSlot, by: progress, world) {
+            var tried = progress
+            tried.step = .rebooting
+            set(tried)
+            return bootLoaderFellBack(tried)
+        }
+        switch progress.step {
+        case .downloading, .writing, .snapshotting: return
+        case .applying where progress.isUpgradingFromNewSlot: return
+        case .importing, .prepared:
+            if !holdsImage(progress) { enter(.downloading, progress) }
+        case .rebooting: resumeRebooting(progress, newSlot, world)
+        case .undoing, .returning, .settling, .configuringBack, .restartingBack, .rebootingBack: return
+        case .applying, .configuring, .restarting, .validating:
+            let agentDecided = variables.first != newSlot && !variables[newSlot].isFailed
+            if agentDecided {
+                rollBack(.cluster, "ClusterNotHealthy", "the cluster did not become healthy in time")
+            }
+            if !agentDecided { bootLoaderFellBack(progress) }
+        }
+    }
+
+    /// Whether the boot variables tell that the new slot was started in vain, although the journal lacks it: its last
+    /// lines may have been lost, or could not be written.
+    private func wasTried(_ slot: Slot, by progress: TaskProgress, _ world: World) -> Bool {
+        let flags = world.variables[slot]
+        return switch progress.step {
+        // The slot may have failed with what it held before.
+        case .downloading, .writing: world.variables.first == slot && flags.triesLeft == 0 && holdsImage(progress)
+        default: progress.isBeforeTrial && (flags.isFailed || world.variables.first == slot && flags.triesLeft == 0)
+        }
+    }
+
+    /// The reason of a host whose boot loader passes over a slot with tries left, since it cannot record them.
+    static let bootLoaderCannotWrite = "BootLoaderCannotWrite"
+
+    private mutating func resumeRebooting(_ progress: TaskProgress, _ newSlot: Slot, _ world: World) {
+        let isArmed = world.variables.first == newSlot
+        if progress.bootID == world.bootID { return }
+        if isArmed {
+            return rollBack(
+                .host, Self.bootLoaderCannotWrite,
+                "the boot loader started no new system, since it cannot write to its partition with this firmware")
+        }
+        // The slot is armed in this boot, whichever boot the step began in.
+        var next = progress
+        next.bootID = world.bootID
+        set(next)
+    }
+
+    private mutating func bootLoaderFellBack(_ progress: TaskProgress) {
+        rollBack(.host, "BootFailed", "the boot loader fell back from slot \(progress.newSlot?.rawValue ?? "")")
+    }
+
+    /// Whether the new slot contains the complete image of the task.
+    func holdsImage(_ progress: TaskProgress) -> Bool {
+        guard let slot = progress.newSlot, let content = world?.slots[slot] else { return false }
+        return content.isComplete && content.digest == progress.task.target?.osDigest
+    }
+
+    private mutating func resumeWithoutTask() {
+        guard let world else { return }
+        if world.isOnTrial { return adoptTrial(world) }
+        let other = world.booted.other
+        let wasTried = world.variables.first == other && !world.variables[other].isBootable
+        if wasTried, let digest = world.slots[other]?.digest { noteFailedImage(digest) }
+    }
+
+    /// Adopts a trial that is missing from the journal. It is judged like any other, but its tries are not restored
+    /// before the machine has stayed up, since the number of earlier boots is unknown.
+    private mutating func adoptTrial(_ world: World) {
+        let content = world.slots[world.booted]
+        let target = HostState(
+            revision: "", osVersion: content?.version ?? "", osImage: "", osDigest: content?.digest ?? "",
+            kubernetesVersion: "")
+        let task = HostTask(
+            id: "recovered-\(world.bootID)", type: .repave, target: target, epoch: record.authority.epoch,
+            leaseTransitions: record.authority.leaseTransitions, validateTimeout: configuration.defaultValidateTimeout,
+            validateLimit: configuration.defaultValidateLimit)
+        var progress = TaskProgress(
+            task: task, step: .validating, previous: record.running, newSlot: world.booted, bootID: world.bootID)
+        progress.boots = configuration.validationBoots
+        enter(.validating, progress)
+        if world.variables[world.booted].isFailed { rollBack(.host, "BootFailed", "the slot is marked as failed") }
+    }
+}

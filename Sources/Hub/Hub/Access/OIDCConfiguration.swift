@@ -1,0 +1,99 @@
+import APIServer
+import Console
+public import CorbelAPI
+
+/// How the hub recognises the users of an OpenID Connect provider. The options have the names, meanings and defaults
+/// of kube-apiserver's.
+public struct OIDCConfiguration: Sendable {
+    let issuer: String
+    let clientID: String
+    /// The address at which the provider returns browsers to the console; empty if users cannot sign in there with it.
+    let redirectURL: String
+    /// The scopes that the console requests, separated by spaces.
+    let scope: String
+    /// The secret of the client; empty if it has none.
+    public var clientSecret = ""
+    private let usernameClaim: String
+    private let usernamePrefix: String
+    private let groupsClaim: String
+    private let groupsPrefix: String
+    /// The claims that tokens must have, with their values.
+    private let requiredClaims: [String: String]
+
+    /// - Parameters:
+    ///   - usernamePrefix: `-` for none. If empty, the prefix is `ISSUER#`, or none for the claim `email`.
+    ///   - groupsClaim: If empty, the provider's users are in no groups.
+    ///   - requiredClaims: The claims that tokens must have, each as `CLAIM=VALUE`.
+    ///   - redirectURL: The console's address as the client is registered with it. If empty, the console offers no
+    ///     sign-in with the provider.
+    ///   - extraScopes: The scopes that the console requests in addition to `openid`.
+    /// - Throws: `invalid`, with the option that cannot be used.
+    public init(
+        issuerURL: String, clientID: String, usernameClaim: String = "sub", usernamePrefix: String = "",
+        groupsClaim: String = "", groupsPrefix: String = "", requiredClaims: [String] = [], redirectURL: String = "",
+        extraScopes: [String] = []
+    ) throws(StatusError) {
+        guard issuerURL.hasPrefix("https://"), !issuerURL.contains(where: { "?#".contains($0) }) else {
+            throw StatusError(
+                .invalid, "--oidc-issuer-url: \"\(issuerURL)\" must begin with https://, and contain neither ? nor #")
+        }
+        for (option, prefix) in [("username", usernamePrefix), ("groups", groupsPrefix)]
+        where ReservedNames.isReserved(prefix) {
+            throw StatusError(.invalid, "--oidc-\(option)-prefix: \"\(prefix)\" is reserved for the hub")
+        }
+        var required: [String: String] = [:]
+        for text in requiredClaims {
+            let parts = text.split(separator: "=", maxSplits: 1).map(String.init)
+            guard parts.count == 2 else {
+                throw StatusError(.invalid, "--oidc-required-claim: \"\(text)\" must be CLAIM=VALUE")
+            }
+            required[parts[0]] = parts[1]
+        }
+        self.requiredClaims = required
+        let path = redirectURL.dropFirst("https://".count).drop { !"/?#@".contains($0) }
+        let hasHost = redirectURL.hasPrefix("https://") && !redirectURL.hasPrefix("https:///")
+        guard redirectURL.isEmpty || hasHost && path == ConsoleHandler.callbackPath else {
+            throw StatusError(
+                .invalid,
+                "--oidc-redirect-url: \"\(redirectURL)\" must be https://HOST:PORT\(ConsoleHandler.callbackPath)")
+        }
+        self.redirectURL = redirectURL
+        scope = (["openid"] + extraScopes).joined(separator: " ")
+        issuer = issuerURL
+        self.clientID = clientID
+        self.usernameClaim = usernameClaim
+        self.groupsClaim = groupsClaim
+        self.groupsPrefix = groupsPrefix
+        switch usernamePrefix {
+        case "-": self.usernamePrefix = ""
+        case "": self.usernamePrefix = usernameClaim == "email" ? "" : issuerURL + "#"
+        default: self.usernamePrefix = usernamePrefix
+        }
+    }
+
+    /// Returns the user that the claims of a verified ID token describe. Groups with reserved names are left out.
+    ///
+    /// - Throws: `unauthorized` if a required claim is missing, or if the claims name no user, or one that the provider
+    ///   cannot vouch for.
+    func user(_ claims: JSONValue) throws(StatusError) -> UserInfo {
+        for (claim, value) in requiredClaims where claims[claim] != .string(value) {
+            throw StatusError(.unauthorized, "the claim \"\(claim)\" of the ID token must be \"\(value)\"")
+        }
+        guard let username = claims[usernameClaim]?.stringValue, !username.isEmpty else {
+            throw StatusError(
+                .unauthorized,
+                "the ID token does not name a user in its claim \"\(usernameClaim)\"; request a scope that includes it")
+        }
+        if usernameClaim == "email", let isVerified = claims["email_verified"], isVerified != true {
+            throw StatusError(.unauthorized, "the identity provider has not verified the email address \(username)")
+        }
+        let name = usernamePrefix + username
+        if let problem = ReservedNames.problem(user: name, groups: []) { throw StatusError(.unauthorized, problem) }
+        let claimed = groupsClaim.isEmpty ? nil : claims[groupsClaim]
+        let groups = claimed?.stringList ?? [claimed?.stringValue].compactMap(\.self)
+        return UserInfo(
+            bearer: name,
+            groups: groups.filter { !$0.isEmpty }.map { groupsPrefix + $0 }.filter { !ReservedNames.isReserved($0) },
+            tokenID: claims["jti"]?.stringValue)
+    }
+}

@@ -1,0 +1,28 @@
+import APIServer
+import Effects
+import HostRegistration
+import PKI
+
+/// The admission plugins of the hub, in order: first authorization, then validation, and last what
+/// the hub adds.
+enum HubAdmission {
+    static func plugins(
+        _ access: AccessControl, signer: Signer, _ hostBudget: HostWriteBudget, files: any FileReader,
+        time: any TimeSource
+    ) -> [any AdmissionPlugin] {
+        let client = access.reader
+        return [
+            access.admission, SiteAccessAdmission(authorizer: access.authorizer),
+            ProfileAdmission(),
+            ClusterAdmission(), TimeZoneAdmission(files: files), PoolAdmission(), NetworkAdmission(),
+            EndpointAdmission(client: client),
+            HostNameAdmission(), ClaimAdmission(client: client, time: time), ProjectAdmission(client: client),
+            ProfileUseAdmission(client: client),
+            RestoredAdmission(), ReportAdmission(),
+            RevisionAdmission(signer: signer), ClusterLabelAdmission(), NewClusterAdmission(),
+            ApprovalAdmission(), IntentApprovalAdmission(authorizer: access.authorizer),
+            OpenUpdateAdmission(client: client),
+            HostWriteAdmission(budget: hostBudget),
+        ]
+    }
+}

@@ -1,0 +1,160 @@
+public import CorbelAPI
+public import Effects
+import ResourceStore
+import Revisions
+
+/// Backs up the data directory of a hub while it serves: the store, the authority with its keys, and the images.
+/// The audit log is left out, and the administrator's kubeconfig is written again at every start.
+public struct HubBackup: Sendable {
+    let files: any FileStore
+    private let store: any StoreArchive
+    let report: @Sendable (String) -> Void
+
+    /// - Parameter report: A closure that receives a human-readable message for every step.
+    public init(files: any FileStore, store: any StoreArchive, report: @escaping @Sendable (String) -> Void) {
+        self.files = files
+        self.store = store
+        self.report = report
+    }
+
+    /// Creates a backup in a new or empty directory, and verifies it. Only its owner can read it, because it contains
+    /// the hub's keys.
+    ///
+    /// - Throws: `notFound` if no hub has served from the data directory, `conflict` if the target is not empty.
+    ///   After an error, a new directory is removed again.
+    public func make(
+        of dataDirectory: String, to target: String, withImages: Bool, version: String, at now: Timestamp
+    ) async throws -> BackupManifest {
+        guard try await files.entry(at: "\(dataDirectory)/\(BackupManifest.store)") != nil else {
+            throw StatusError(.notFound, "\(dataDirectory) contains no store: no hub has served from it")
+        }
+        let isNew = try await !files.exists(target)
+        if !isNew, try await !files.list(target).isEmpty {
+            throw StatusError(.conflict, "\(target) is not empty: specify a new directory for the backup")
+        }
+        do {
+            try await write(target, of: dataDirectory, withImages: withImages, version: version, at: now)
+            let manifest = try await verify(target)
+            await note(now, in: dataDirectory)
+            return manifest
+        } catch {
+            // The files may have filled a disk that the hub needs too. The first error says more than one from here.
+            if isNew { try? await files.remove(target) }
+            throw error
+        }
+    }
+
+    private func write(
+        _ target: String, of dataDirectory: String, withImages: Bool, version: String, at now: Timestamp
+    ) async throws {
+        try await files.makeDirectory(target, mode: 0o700)
+        let (file, archived) = try await copyStore(of: dataDirectory, to: target)
+        var copied = [file]
+        // Copy the images after the store: the images that its revisions refer to were there first.
+        for directory in BackupManifest.directories where directory != "images" || withImages {
+            copied += try await copy(directory, of: dataDirectory, to: target)
+        }
+        copied.append(
+            try await FileCopier(files: files).copy("\(dataDirectory)/VERSION", to: "\(target)/VERSION", as: "VERSION"))
+        let manifest = BackupManifest(corbel: version, time: now, store: archived, files: copied)
+        try await files.writeDurably(
+            "\(target)/\(BackupManifest.name)", manifest.json.encoded + [UInt8(ascii: "\n")], mode: 0o600)
+    }
+
+    /// Records the time of the backup for the metrics of the hub. The hub may run as another user than the
+    /// backup, so every user with access to the directory may read the file.
+    private func note(_ moment: Timestamp, in dataDirectory: String) async {
+        let path = "\(dataDirectory)/\(DataDirectory.lastBackupName)"
+        do {
+            try await files.writeDurably(path, Array("\(moment.rfc3339)\n".utf8), mode: 0o644)
+        } catch {
+            report(
+                "the backup is complete, but \(path) cannot be written, so the hub's metrics do not show the "
+                    + "backup: \(error)")
+        }
+    }
+
+    private func copyStore(
+        of dataDirectory: String, to target: String
+    ) async throws -> (BackupManifest.File, ArchivedStore) {
+        let path = "\(target)/\(BackupManifest.store)"
+        // Writing to an existing file does not change its mode.
+        try await files.writeDurably(path, [], mode: 0o600)
+        try await store.copyStore(of: dataDirectory, to: path)
+        try await files.synchronize(path)
+        let file = try await FileCopier(files: files).describe(path, as: BackupManifest.store)
+        let archived = try await store.check(path)
+        report("the store: \(archived.objects) objects, \(ByteCount.text(file.bytes))")
+        return (file, archived)
+    }
+
+    private func copy(
+        _ directory: String, of dataDirectory: String, to target: String
+    ) async throws -> [BackupManifest.File] {
+        guard try await files.exists("\(dataDirectory)/\(directory)") else { return [] }
+        // Files that begin with a dot are still being written.
+        let names = try await files.list("\(dataDirectory)/\(directory)")
+            .filter { $0.kind == .file && !$0.name.hasPrefix(".") }.map(\.name)
+        try await files.makeDirectory("\(target)/\(directory)", mode: 0o700)
+        var copied: [BackupManifest.File] = []
+        for name in names {
+            let path = "\(directory)/\(name)"
+            copied.append(
+                try await FileCopier(files: files).copy("\(dataDirectory)/\(path)", to: "\(target)/\(path)", as: path))
+        }
+        report("\(directory): \(names.count) files, \(ByteCount.text(copied.reduce(0) { $0 + $1.bytes }))")
+        return copied
+    }
+
+    /// Verifies a backup by its digests and by reading its store.
+    ///
+    /// - Throws: `notFound` or `invalid`, naming the file and what is wrong with it.
+    public func verify(_ backup: String) async throws -> BackupManifest {
+        let manifest = try await manifest(of: backup)
+        for file in manifest.files {
+            guard try await files.exists("\(backup)/\(file.path)") else {
+                throw StatusError(.invalid, "\(backup)/\(file.path) is missing: the backup is damaged")
+            }
+            let found = try await FileCopier(files: files).describe("\(backup)/\(file.path)", as: file.path)
+            guard found == file else {
+                throw StatusError(
+                    .invalid,
+                    "\(backup)/\(file.path) is not what was backed up: \(found.bytes) bytes with SHA-256 "
+                        + "\(found.sha256) instead of \(file.bytes) bytes with SHA-256 \(file.sha256)")
+            }
+        }
+        let found = try await store.check("\(backup)/\(BackupManifest.store)")
+        guard found.revision.rawValue == manifest.revision, found.objects == manifest.objects else {
+            throw StatusError(
+                .invalid,
+                "\(backup)/\(BackupManifest.store) does not contain the state that \(BackupManifest.name) describes")
+        }
+        return manifest
+    }
+
+    func manifest(of backup: String) async throws -> BackupManifest {
+        let path = "\(backup)/\(BackupManifest.name)"
+        guard try await files.exists(path) else {
+            throw StatusError(.notFound, "\(path) is missing: \(backup) is not a backup, or an incomplete one")
+        }
+        do {
+            return try BackupManifest(json: JSONValue(parsing: try await files.read(path, limit: 64 << 20)))
+        } catch let error as StatusError {
+            throw StatusError(.invalid, "\(path): \(error.message)")
+        } catch let error as JSONError {
+            throw StatusError(.invalid, "\(path) is not a JSON document: \(error)")
+        }
+    }
+}
+
+extension DataDirectory {
+    static let lastBackupName = "last-backup"
+
+    /// Returns the time of the last successful backup of this directory; `nil` if there was none.
+    func lastBackup() async throws -> Timestamp? {
+        let file = "\(path)/\(Self.lastBackupName)"
+        guard try await files.exists(file) else { return nil }
+        let text = String(decoding: try await files.read(file, limit: 64), as: UTF8.self)
+        return Timestamp(rfc3339: text.filter { !$0.isWhitespace })
+    }
+}

@@ -1,0 +1,25 @@
+import APIServer
+import Effects
+import HostRegistration
+
+/// Background work that exactly one hub does for each store: marking silent hosts unreachable, garbage collection,
+/// signing approved certificate requests and revisions, and expiring old history, events, certificate requests and
+/// requests to hosts.
+struct Housekeeping: Sendable {
+    let monitor: HeartbeatMonitor
+    let collector: GarbageCollector
+    let compactor: HistoryCompactor
+    let events: EventCleaner
+    let signingRequests: SigningRequestCleaner
+    let hostRequests: HostRequestCleaner
+    let clientCertificates: ClientCertificateSigner
+    let revisions: RevisionSigner
+
+    /// Runs until it is cancelled.
+    func run() async throws {
+        try await runTogether([
+            { try await monitor.lead() }, collector.run, compactor.run, events.run, signingRequests.run,
+            hostRequests.run, clientCertificates.run, revisions.run,
+        ])
+    }
+}

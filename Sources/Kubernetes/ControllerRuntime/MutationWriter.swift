@@ -1,0 +1,54 @@
+import APIMachinery
+public import ControlLoop
+public import CorbelAPI
+public import ResourceClient
+
+/// Carries out single mutations with a client.
+public struct MutationWriter: Sendable {
+    private let client: any ResourceClient
+    private let manager: String
+
+    /// - Parameter manager: The owner of the fields that are written.
+    public init(client: any ResourceClient, manager: String) {
+        self.client = client
+        self.manager = manager
+    }
+
+    /// Carries out an intent and returns the stored object, if the intent stores one. Events are ignored.
+    @discardableResult
+    public func write(_ intent: Mutation) async throws -> Unstructured? {
+        let options = WriteOptions(fieldManager: manager)
+        switch intent {
+        case .create(let object): return try await client.create(object, options)
+        case .update(let object): return try await client.update(object, subresource: nil, options)
+        case .updateStatus(let object): return try await client.update(object, subresource: .status, options)
+        case .delete(let key, let uid, let resourceVersion):
+            try await client.delete(key, DeleteOptions(of: uid, at: resourceVersion))
+        case .remove(let key): try await remove(key)
+        case .evict(let pod, let uid): try await client.evict(pod, DeleteOptions(of: uid))
+        case .applyManifest(let object, let manager):
+            return try await client.apply(object, by: manager, force: true)
+        case .event: break
+        }
+        return nil
+    }
+
+    private func remove(_ key: ObjectKey) async throws {
+        do {
+            try await client.delete(key, DeleteOptions(of: nil))
+        } catch let error as StatusError where error.reason == .notFound {
+            return
+        }
+        guard try await client.exists(key) else { return }
+        throw StatusError(.conflict, "\(key) is being deleted, but still has finalizers")
+    }
+}
+
+extension DeleteOptions {
+    fileprivate init(of uid: String?, at resourceVersion: String? = nil) {
+        self.init()
+        preconditions.uid = uid
+        preconditions.resourceVersion = resourceVersion
+        propagationPolicy = .background
+    }
+}

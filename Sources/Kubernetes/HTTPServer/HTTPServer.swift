@@ -1,0 +1,194 @@
+public import APIServer
+import CorbelAPI
+import EffectsLinux
+import Hummingbird
+import HummingbirdCore
+public import Logging
+import NIOCore
+import NIOSSL
+public import ServiceLifecycle
+
+#if canImport(Glibc)
+    import Glibc
+#endif
+
+/// Identifies the client of a request.
+public protocol Authenticator: Sendable {
+    /// Returns the user that a client certificate (DER, verified against the trusted authorities) or a bearer token
+    /// belongs to, or `UserInfo.anonymous` if there is neither.
+    ///
+    /// - Throws: `unauthorized` if credentials are wrong, as opposed to missing.
+    func authenticate(certificate: [UInt8]?, bearerToken: String?) async throws -> UserInfo
+}
+
+/// The single TLS port for HTTP/2 and HTTP/1.1. Client certificates are optional, and verified if presented.
+public struct HTTPServer: Service {
+    public struct Configuration: Sendable {
+        public var host: String
+        /// The port to listen on. 0 lets the system choose; `onListening` reports its choice.
+        public var port: Int
+        /// The server's certificate and its private key, PEM.
+        public var certificate: [UInt8]
+        public var privateKey: [UInt8]
+        /// The authorities whose client certificates are accepted, PEM.
+        public var clientAuthorities: [[UInt8]]
+        /// The maximum length of a request body.
+        public var bodyLimit: Int
+        /// The number of bytes that the requests of all connections may take up together, and the same again
+        /// for their responses.
+        var requestBytes = 256 << 20
+        /// The maximum number of open connections. `packaging/corbel.service` allows twice as many open files.
+        var connectionLimit = 30_000
+
+        public init(
+            host: String, port: Int, certificate: [UInt8], privateKey: [UInt8], clientAuthorities: [[UInt8]],
+            bodyLimit: Int = 3 << 20
+        ) {
+            self.host = host
+            self.port = port
+            self.certificate = certificate
+            self.privateKey = privateKey
+            self.clientAuthorities = clientAuthorities
+            self.bodyLimit = bodyLimit
+        }
+
+        /// HTTP/1.1 without TLS, for health checks on a loopback address. Every client is anonymous.
+        public static func plaintext(host: String, port: Int) -> Configuration {
+            Configuration(host: host, port: port, certificate: [], privateKey: [], clientAuthorities: [])
+        }
+
+        var isPlaintext: Bool { certificate.isEmpty }
+    }
+
+    /// How long requests and watches may continue after shutdown begins, and how long closing their connections may
+    /// take after that.
+    static let shutdownGracePeriod = Duration.milliseconds(500)
+
+    private let configuration: Configuration
+    /// `nil` without TLS.
+    private let certificate: ServingCertificate?
+    private let responder: FrontResponder
+    private let budget: RequestBudget
+    private let responses: RequestBudget
+    private let logger: Logger
+    private let onListening: @Sendable (Int) async -> Void
+
+    /// - Parameter onListening: Called with the port once connections are accepted.
+    /// - Throws: An error if the certificate or the key cannot be read, or if they do not belong together.
+    public init(
+        _ configuration: Configuration, handler: any RequestHandler, authenticator: any Authenticator, logger: Logger,
+        onListening: @escaping @Sendable (Int) async -> Void = { _ in }
+    ) throws {
+        self.configuration = configuration
+        certificate = configuration.isPlaintext ? nil : try ServingCertificate(configuration.tls)
+        budget = RequestBudget(bytes: configuration.requestBytes, longestBody: configuration.bodyLimit)
+        responses = RequestBudget(bytes: configuration.requestBytes, longestBody: configuration.bodyLimit)
+        self.logger = logger
+        self.onListening = onListening
+        responder = FrontResponder(handler: handler, authenticator: authenticator)
+    }
+
+    /// Presents another certificate, PEM, to new connections. Existing connections keep theirs.
+    ///
+    /// - Throws: An error as in the initializer. The present certificate then stays in use.
+    public func show(certificate: [UInt8], privateKey: [UInt8]) throws {
+        var renewed = configuration
+        renewed.certificate = certificate
+        renewed.privateKey = privateKey
+        try self.certificate?.replace(by: renewed.tls)
+    }
+
+    /// Serves until it is cancelled, then shuts its connections down gracefully.
+    public func run() async throws {
+        let application = Application(
+            responder: HTTP1Responder(
+                responder: responder, bodyLimit: configuration.bodyLimit, budget: budget, responses: responses,
+                isPlaintext: configuration.isPlaintext),
+            server: server,
+            configuration: ApplicationConfiguration(
+                address: .hostname(configuration.host, port: configuration.port), serverName: "corbel",
+                reuseAddress: true,
+                availableConnectionsDelegate: ConnectionLimit(configuration.connectionLimit, logger: logger)),
+            onServerRunning: { channel in await onListening(channel.localAddress?.port ?? 0) },
+            logger: transportLogger)
+        var settings = ServiceGroupConfiguration(services: [application], logger: transportLogger)
+        settings.maximumGracefulShutdownDuration = Self.shutdownGracePeriod
+        let group = ServiceGroup(configuration: settings)
+        do {
+            try await GracefulShutdown.run {
+                try await group.run()
+            } end: {
+                await group.triggerGracefulShutdown()
+            }
+        } catch let error as IOError {
+            throw listenFailure(errno: error.errnoCode) ?? error
+        } catch let error as SocketAddressError.UnknownHost {
+            throw StatusError(
+                .invalid,
+                "cannot listen on \(address): \"\(configuration.host)\" is neither an address nor a known name "
+                    + "(\(error))")
+        }
+    }
+
+    private var server: HTTPServerBuilder {
+        guard let certificate else { return HTTPServerBuilder { PlaintextChannel(http1: $0) } }
+        return HTTPServerBuilder { [responder, configuration, budget, responses, logger] http1 in
+            FrontChannel(
+                certificate: certificate, responder: responder, bodyLimit: configuration.bodyLimit, budget: budget,
+                responses: responses,
+                connections: ClientConnections(limit: configuration.connectionLimit, logger: logger), http1: http1)
+        }
+    }
+
+    private var address: String {
+        let host = configuration.host
+        return "\(host.contains(":") ? "[\(host)]" : host):\(configuration.port)"
+    }
+
+    /// Returns an error that explains why the address is not available; `nil` for an error of another kind.
+    private func listenFailure(errno code: CInt) -> (any Error)? {
+        switch code {
+        case EADDRINUSE:
+            StatusError(
+                .conflict, "cannot listen on \(address): another program is using it; choose another port with --listen"
+            )
+        case EADDRNOTAVAIL:
+            StatusError(
+                .invalid,
+                "cannot listen on \(address): \(configuration.host) is not an address of this machine; use 0.0.0.0 "
+                    + "to listen on all of its addresses")
+        case EACCES:
+            StatusError(
+                .invalid,
+                "cannot listen on \(address): this user may not use the port \(configuration.port); choose a port "
+                    + "from 1024")
+        default: nil
+        }
+    }
+
+    /// The transport logs every connection that ends early as an error. Those are the clients' business, so they are
+    /// logged only at debug level.
+    private var transportLogger: Logger {
+        var logger = logger
+        if logger.logLevel > .debug { logger.logLevel = .critical }
+        return logger
+    }
+}
+
+extension HTTPServer.Configuration {
+    fileprivate var tls: TLSConfiguration {
+        get throws {
+            let chain = try NIOSSLCertificate.fromPEMBytes(certificate).map(NIOSSLCertificateSource.certificate)
+            let key = try NIOSSLPrivateKey(bytes: privateKey, format: .pem)
+            var tls = TLSConfiguration.makeServerConfiguration(certificateChain: chain, privateKey: .privateKey(key))
+            tls.minimumTLSVersion = .tlsv12
+            // A client does not read from an idle connection that it keeps, so it does not answer the shutdown of TLS.
+            tls.shutdownTimeout = TimeAmount(HTTPServer.shutdownGracePeriod)
+            tls.applicationProtocols = ["h2", "http/1.1"]
+            tls.certificateVerification = .optionalVerification
+            let authorities = try clientAuthorities.flatMap { try NIOSSLCertificate.fromPEMBytes($0) }
+            tls.trustRoots = .certificates(authorities)
+            return tls
+        }
+    }
+}

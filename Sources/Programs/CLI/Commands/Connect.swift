@@ -1,0 +1,107 @@
+import ArgumentParser
+import Networking
+import CorbelAPI
+import Effects
+import EffectsLinux
+import KubeClient
+import YAML
+
+/// `corbel connect`.
+struct Connect: TerminalCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Connect to the API server of a site through the hub.",
+        discussion: """
+            Use this if your machine cannot reach the site. The connection begins at a port on 127.0.0.1, and the \
+            site's hosts dial out to the hub for it. TLS runs between your client and the site's API server, so the \
+            hub cannot read it. The kubeconfig is issued as by `corbel kubeconfig`.
+
+            With a command after `--`, the connection lasts as long as the command, which finds the kubeconfig in \
+            $KUBECONFIG. Without one, the kubeconfig is printed, and Ctrl-C ends the connection.
+
+              corbel connect site -- kubectl get pods -A
+              corbel connect site -- bash
+              corbel connect site --out site.kubeconfig
+            """)
+
+    /// How often the hub learns that connections are still wanted. It forgets after ten minutes.
+    private static let interval = Duration.seconds(300)
+
+    @OptionGroup var options: GlobalOptions
+    @OptionGroup var access: SiteAccessOptions
+
+    @Argument(parsing: .postTerminator, help: "The command to run, after `--`.")
+    var command: [String] = []
+
+    var endsByInterrupt: Bool { command.isEmpty }
+
+    func validate() throws {
+        guard command.isEmpty || access.out == nil else {
+            throw ValidationError("--out: cannot be combined with a command, which finds the kubeconfig by itself")
+        }
+    }
+
+    func run(in context: CommandContext) async throws -> Int32 {
+        try await context.connected(options) { connection in
+            let cluster = try await access.edgeCluster(connection)
+            let open: @Sendable () async throws -> ByteConnection = {
+                try await connection.client.connect(.user, to: cluster.key, id: context.random.uuid())
+            }
+            context.progress.status("… asking the hosts of \(cluster.name) for a connection, for up to a minute")
+            _ = try await open()
+            let issued = try await access.kubeconfig(for: cluster, connection, context)
+            return try await SocketRelay.accept {
+                do {
+                    return try await open()
+                } catch let error where !Task.isCancelled {
+                    // The client only sees that it is disconnected.
+                    context.progress.event("cannot connect: \(CommandFailure(diagnosing: error).message)")
+                    throw error
+                }
+            } during: { port in
+                var local = issued
+                local.file.server = "https://127.0.0.1:\(port)"
+                return try await use(local, context, keepingReady: open)
+            }
+        }
+    }
+
+    private func use(
+        _ issued: IssuedKubeconfig, _ context: CommandContext,
+        keepingReady open: @escaping @Sendable () async throws -> ByteConnection
+    ) async throws -> Int32 {
+        try await firstResult(of: [
+            { try await command.isEmpty ? show(issued, context) : runCommand(with: issued.file, context) },
+            { try await keepReady(open, context.time) },
+        ])
+    }
+
+    /// Opens and closes a connection from time to time, so that the hosts hold others ready. Ends only by cancellation.
+    private func keepReady(_ open: () async throws -> ByteConnection, _ time: any TimeSource) async throws -> Int32 {
+        while true {
+            try await time.sleep(for: Self.interval)
+            _ = try? await open()
+        }
+    }
+
+    /// Shows the kubeconfig, and waits for Ctrl-C.
+    private func show(_ issued: IssuedKubeconfig, _ context: CommandContext) async throws -> Int32 {
+        try await access.show(issued, options.output, context)
+        context.progress.event("connected; press Ctrl-C to end the connection")
+        await Signal().wait()
+        return 0
+    }
+
+    private func runCommand(with file: Kubeconfig, _ context: CommandContext) async throws -> Int32 {
+        let path = "\(context.environment["TMPDIR"] ?? "/tmp")/corbel-\(context.random.uuid()).kubeconfig"
+        try await context.files.writeDurably(path, Array(file.json.yamlText.utf8), mode: 0o600)
+        context.progress.end()
+        do {
+            let code = try await ForegroundProgram.run(command, setting: ["KUBECONFIG": path])
+            try await context.files.remove(path)
+            return code
+        } catch {
+            try await context.files.remove(path)
+            throw error
+        }
+    }
+}

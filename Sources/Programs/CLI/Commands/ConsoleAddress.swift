@@ -1,0 +1,34 @@
+import ArgumentParser
+import CorbelAPI
+import Effects
+
+/// `corbel console`.
+struct ConsoleAddress: TerminalCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "console", abstract: "Print an address that opens the console in a browser, signed in.",
+        discussion: """
+            Run this on the hub's machine, for the administrator or another user. The part after the # signs the \
+            user in; browsers do not send it with the request. The hub's certificate was issued by its own \
+            authority, which browsers do not know: import DIR/pki/ca.pem, or compare the certificate when the browser \
+            asks.
+
+              corbel console --data-dir /var/lib/corbel --ttl 8h
+              corbel console --data-dir /var/lib/corbel --user ada --group team
+            """)
+
+    @OptionGroup var bearer: BearerOptions
+
+    @Option(name: [.short, .long], help: "The output format.")
+    var output = OutputFormat.table
+
+    func run(in context: CommandContext) async throws -> Int32 {
+        let token = try await bearer.token(in: context)
+        let path = context.absolute(bearer.dataDirectory) + "/admin.kubeconfig"
+        let text = String(decoding: try await context.files.read(path, limit: 1 << 20), as: UTF8.self)
+        let server = try KubeconfigFile(parsing: text, from: path).context(nil).server
+        let address = "\(server)/console/session#\(token.text)"
+        let json: JSONValue = ["address": .string(address), "expires": .string(token.expires.rfc3339)]
+        context.terminal.writeResult(output.render(json, text: address + "\n"))
+        return 0
+    }
+}

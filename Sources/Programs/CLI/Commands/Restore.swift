@@ -1,0 +1,68 @@
+import ArgumentParser
+import Hub
+import CorbelAPI
+import Effects
+import EffectsLinux
+
+/// `corbel restore`: restores a hub from its backup.
+struct Restore: TerminalCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Restore a backup to a data directory that has no store.",
+        discussion: """
+            The backup is verified first. If the restore is interrupted, run it again: no hub can serve from the \
+            directory until a restore is complete.
+
+              corbel restore --from /backup/2026-03-01 --data-dir /var/lib/corbel \\
+                --revoke host-7
+              corbel serve --data-dir /var/lib/corbel --listen 0.0.0.0:7443 \\
+                --tls-san hub.example.com
+
+            Hosts that were revoked after the backup are no longer revoked: name them with --revoke.
+
+            Sites keep running as they are. The hub changes nothing in a cluster until its site has reported what \
+            it runs. To see what the hub is waiting for, run `corbel explain edgecluster NAME`.
+            """)
+
+    @Option(
+        name: .customLong("from"), help: ArgumentHelp("The directory of the backup.", valueName: "directory"),
+        completion: .directory)
+    var backup: String
+
+    @Option(
+        name: .customLong("data-dir"), help: "The data directory that the hub will serve from.",
+        completion: .directory)
+    var dataDirectory: String
+
+    @Option(
+        name: .customLong("revoke"),
+        help: "A host that was revoked after the backup, as NAME or NAMESPACE/NAME. May be repeated.")
+    var revoked: [String] = []
+
+    @Option(name: [.short, .long], help: "The output format.")
+    var output = OutputFormat.table
+
+    func run(in context: CommandContext) async throws -> Int32 {
+        let target = context.absolute(dataDirectory)
+        let restore = HubRestore(
+            files: context.files, store: SQLiteStoreArchive(), time: context.time, random: context.random,
+            version: CorbelVersion.current
+        ) { [progress = context.progress] in progress.event($0) }
+        try await context.files.makeDirectory(target, mode: 0o700)
+        let manifest = try await FileLock(directory: target).hold {
+            try await restore.restore(from: context.absolute(backup), to: target, revoking: revoked.map(Self.host))
+        }
+        let json: JSONValue = ["dataDirectory": .string(target), "backup": manifest.json]
+        let text = """
+            \(target) contains \(manifest.summary); start the hub with its usual options:
+                corbel serve --data-dir \(target)
+
+            """
+        context.terminal.writeResult(output.render(json, text: text))
+        return 0
+    }
+
+    private static func host(_ text: String) -> ObjectKey {
+        let parts = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
+        return EdgeHost.key(namespace: parts.count == 2 ? parts[0] : "default", name: parts.last ?? "")
+    }
+}

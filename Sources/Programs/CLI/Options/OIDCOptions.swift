@@ -1,0 +1,127 @@
+import ArgumentParser
+import Hub
+import CorbelAPI
+import Effects
+import Networking
+import Logging
+
+/// The options for an OpenID Connect provider, with the names, meanings and defaults of kube-apiserver's.
+struct OIDCOptions: ParsableArguments {
+    @Option(
+        name: .customLong("oidc-issuer-url"),
+        help: ArgumentHelp("An OpenID Connect provider whose users may sign in with its ID tokens.", valueName: "url"))
+    var issuerURL = ""
+
+    @Option(
+        name: .customLong("oidc-client-id"),
+        help: ArgumentHelp("The client that the ID tokens must be issued to.", valueName: "id"))
+    var clientID = ""
+
+    @Option(
+        name: .customLong("oidc-username-claim"),
+        help: ArgumentHelp("The claim that contains the name of the user.", valueName: "claim"))
+    var usernameClaim = "sub"
+
+    @Option(
+        name: .customLong("oidc-username-prefix"),
+        help: ArgumentHelp(
+            """
+            A prefix for the names of users, or - for none. (default: none for the claim email, otherwise the issuer's \
+            URL and #)
+            """, valueName: "prefix"))
+    var usernamePrefix = ""
+
+    @Option(
+        name: .customLong("oidc-groups-claim"),
+        help: ArgumentHelp("The claim that contains the user's groups: a string or a list.", valueName: "claim"))
+    var groupsClaim = ""
+
+    @Option(
+        name: .customLong("oidc-groups-prefix"),
+        help: ArgumentHelp("A prefix for the names of groups.", valueName: "prefix"))
+    var groupsPrefix = ""
+
+    @Option(
+        name: .customLong("oidc-required-claim"),
+        help: ArgumentHelp(
+            "A claim that ID tokens must have, and its value. May be repeated.", valueName: "claim=value"))
+    var requiredClaims: [String] = []
+
+    @Option(
+        name: .customLong("oidc-ca-file"),
+        help: ArgumentHelp(
+            "A PEM file with the certificate authorities of the provider. (default: those of the system)",
+            valueName: "file"),
+        completion: .file())
+    var authorityFile: String?
+
+    @Option(
+        name: .customLong("oidc-redirect-url"),
+        help: ArgumentHelp(
+            """
+            The address at which the provider returns users to the console, as registered for the client: \
+            https://HOST:PORT/console/session/oidc/callback. (default: the console accepts only tokens)
+            """, valueName: "url"))
+    var redirectURL = ""
+
+    @Option(
+        name: .customLong("oidc-client-secret-file"),
+        help: ArgumentHelp("A file with the secret of the client, if it has one, for the console.", valueName: "file"),
+        completion: .file())
+    var clientSecretFile: String?
+
+    @Option(
+        name: .customLong("oidc-extra-scope"),
+        help: ArgumentHelp(
+            "A scope that the console requests in addition to openid, such as email. May be repeated.",
+            valueName: "scope"))
+    var extraScopes: [String] = []
+
+    func validate() throws {
+        guard issuerURL.isEmpty == clientID.isEmpty else {
+            throw ValidationError("--oidc-issuer-url and --oidc-client-id: each requires the other")
+        }
+        guard redirectURL.isEmpty || !issuerURL.isEmpty else {
+            throw ValidationError("--oidc-redirect-url: requires --oidc-issuer-url")
+        }
+        guard !redirectURL.isEmpty || clientSecretFile == nil && extraScopes.isEmpty else {
+            throw ValidationError("--oidc-client-secret-file and --oidc-extra-scope: require --oidc-redirect-url")
+        }
+        do { _ = try configuration } catch { throw ValidationError(error.message) }
+    }
+
+    /// Returns the provider; `nil` if none is configured.
+    func provider(in context: CommandContext, logger: Logger) async throws -> OIDCProvider? {
+        guard var configuration = try configuration else { return nil }
+        if let clientSecretFile {
+            let secret = try await context.files.read(context.absolute(clientSecretFile), limit: 1 << 16)
+            configuration.clientSecret = String(decoding: secret, as: UTF8.self).trimmingLineEnd
+            guard !configuration.clientSecret.isEmpty else {
+                throw StatusError(.invalid, "--oidc-client-secret-file: \(clientSecretFile) is empty")
+            }
+        }
+        return OIDCProvider(configuration, httpClient: try await httpClient(in: context), time: context.time, logger: logger)
+    }
+
+    private var configuration: OIDCConfiguration? {
+        get throws(StatusError) {
+            if issuerURL.isEmpty { return nil }
+            return try OIDCConfiguration(
+                issuerURL: issuerURL, clientID: clientID, usernameClaim: usernameClaim, usernamePrefix: usernamePrefix,
+                groupsClaim: groupsClaim, groupsPrefix: groupsPrefix, requiredClaims: requiredClaims,
+                redirectURL: redirectURL, extraScopes: extraScopes)
+        }
+    }
+
+    private func httpClient(in context: CommandContext) async throws -> TLSHTTPClient {
+        guard let authorityFile else { return try TLSHTTPClient(ClientIdentity()) }
+        let authorities = try await context.files.read(context.absolute(authorityFile), limit: 1 << 20)
+        // Without any authority, the client would trust those of the system.
+        guard !authorities.isEmpty else { throw StatusError(.invalid, "--oidc-ca-file: \(authorityFile) is empty") }
+        do {
+            return try TLSHTTPClient(ClientIdentity(authorities: authorities))
+        } catch let error as StatusError {
+            throw StatusError(.invalid, "--oidc-ca-file: \(error.message)")
+        }
+    }
+}

@@ -1,9 +1,0 @@
-import ArgumentParser
-import CorbelAPI
-
-extension CompletionKind {
-    /// The plurals of Corbel's own kinds, which a shell can offer without a server.
-    static var kinds: CompletionKind {
-        .list(ResourceRegistry.centre.definitions.filter { $0.group == APIGroup.corbel }.map(\.plural))
-    }
-}

@@ -1,0 +1,229 @@
+import ControlLoop
+import CorbelAPI
+import ClusterControllers
+import Testing
+
+@Suite struct CertificateRenewalTests {
+    private static let day = Duration.seconds(86_400)
+
+    /// Returns a cluster in which the certificates of some hosts expire after the given number of days.
+    private func world(_ days: [String: Int], _ change: (inout EdgeCluster) -> Void = { _ in }) -> TestWorld {
+        var world = TestWorld.running(["a", "b", "c"], workers: ["w"])
+        world.edit(change)
+        // The site must have the changed spec before it learns about the certificates.
+        world.run(rounds: 2)
+        for (host, days) in days.sorted(by: { $0.key < $1.key }) {
+            let end = world.now + Self.day * days
+            world.site.change(HostMachine.self, "edge-\(host)") {
+                $0.certificates = HostCertificates(expires: end, name: "apiserver")
+            }
+        }
+        return world
+    }
+
+    private func renewing(_ world: TestWorld) -> [String] {
+        world.site.snapshot.list(HostMachine.self).filter {
+            $0.task?.type == .renewCertificates
+                && !($0.taskStatus?.id == $0.task?.id && $0.taskStatus?.phase.isFinal == true)
+        }.map(\.hostName)
+    }
+
+    private func requested(_ world: TestWorld) -> [String] {
+        world.site.snapshot.list(HostMachine.self).filter { $0.annotation(Annotation.certificateRenewal) != nil }
+            .map(\.hostName)
+    }
+
+    private func condition(_ world: TestWorld) -> Condition? {
+        world.site.get(EdgeControlPlane.self, "edge-control-plane")?.condition("CertificatesValid")
+    }
+
+    @Test("Hosts renew certificates thirty days before they expire, one at a time and the earliest first")
+    func oneByOne() {
+        var world = world(["a": 20, "b": 10, "c": 31, "w": 5])
+        var order: [String] = []
+        world.run(rounds: 30) { world in
+            let now = renewing(world)
+            #expect(now.count <= 1)
+            if let host = now.first, order.last != host { order.append(host) }
+            return false
+        }
+        #expect(order == ["b", "a"])
+        #expect(requested(world) == ["a", "b"], "c has a month left, and w is a worker")
+        #expect(condition(world)?.reason == "Valid")
+        #expect(world.site.get(Machine.self, "edge-c")?.json["status", "certificatesExpiryDate"] != nil)
+        #expect(world.clusterAtSite.certificates?.host == "w")
+        #expect(world.clusterAtSite.healthLevel == "Green")
+        #expect(world.pendingWrites(of: world.site) == [])
+        world.now = world.now + Self.day * 2
+        world.run(rounds: 10)
+        #expect(requested(world) == ["a", "b", "c"])
+    }
+
+    @Test("Certificates that are due again right after their renewal are renewed with backoff")
+    func shortLived() {
+        var world = world(["a": 20, "b": 100, "c": 100])
+        var requested: Set<String> = []
+        for _ in 0..<40 {
+            let end = world.now + Self.day * 20
+            world.site.change(HostMachine.self, "edge-a") {
+                $0.certificates = HostCertificates(expires: end, name: "apiserver")
+            }
+            world.run(rounds: 3)
+            requested.formUnion(
+                [world.site.get(HostMachine.self, "edge-a")?.annotation(Annotation.certificateRenewal)]
+                    .compactMap(\.self))
+            world.now = world.now + .seconds(30)
+        }
+        #expect((3...8).contains(requested.count), "\(requested.sorted())")
+    }
+
+    @Test("A cluster with renewal on request leaves certificates alone and reports that")
+    func onRequest() {
+        var world = world(["a": 20, "b": 100, "c": 100]) {
+            $0.json["spec", "certificates"] = ["renewal": "OnRequest"]
+        }
+        world.run(rounds: 10)
+        #expect(requested(world) == [])
+        #expect(condition(world)?.reason == "RenewalNotRequested")
+        #expect(world.clusterAtSite.healthLevel == "Yellow")
+        let now = world.now
+        world.edit { $0.json["spec", "certificates", "renewAfter"] = .string(now.rfc3339) }
+        world.run(rounds: 30)
+        #expect(requested(world) == ["a", "b", "c"], "a request covers every host")
+        #expect(condition(world)?.reason == "Valid")
+        let log = world.site.log.count
+        world.run(rounds: 30)
+        #expect(world.site.log.count == log, "a request is carried out only once")
+    }
+
+    @Test("A renewal requested for later waits until then")
+    func later() {
+        var world = world(["a": 300, "b": 300, "c": 300])
+        let then = world.now + .seconds(200)
+        world.edit { $0.json["spec", "certificates"] = ["renewAfter": .string(then.rfc3339)] }
+        world.run(rounds: 30) { $0.now >= then }
+        #expect(requested(world) == [])
+        world.run(rounds: 30)
+        #expect(requested(world) == ["a", "b", "c"])
+    }
+
+    @Test("A failed renewal is retried with backoff and does not hold up other hosts")
+    func fails() {
+        var world = world(["a": 2, "b": 5, "c": 6])
+        world.agents.failingRenewals = ["a"]
+        world.run(rounds: 20)
+        #expect(condition(world)?.reason == "RenewalFailed")
+        #expect(condition(world)?.message.contains("attempt 2") == true)
+        #expect(world.waitReasons.contains("CertificateRenewalFailed"))
+        #expect(requested(world) == ["a", "b", "c"])
+        #expect(world.clusterAtSite.certificates?.host == "a")
+        world.site.change(HostMachine.self, "edge-a") { $0.task = nil }
+        world.run(rounds: 1)
+        #expect(condition(world)?.message.contains("clock") == false, "the reason went with the task")
+        world.agents.failingRenewals = []
+        world.run(rounds: 60)
+        #expect(condition(world)?.reason == "Valid")
+        #expect(!world.waitReasons.contains("CertificateRenewalFailed"))
+    }
+
+    @Test("A host that is down delays the renewals of others until their certificates are about to expire")
+    func whileOneIsDown() {
+        var world = world(["a": 20, "b": 20, "c": 300])
+        world.agents.dead = ["c"]
+        let now = world.now
+        world.site.change(Node.self, "c") { $0.set(Condition("Ready", .unknown, reason: "Silent"), now: now) }
+        world.run(rounds: 100)
+        #expect(requested(world) == [])
+        #expect(world.waitReasons.contains("NodeNotReady"))
+        world.now = world.now + Self.day * 15
+        world.run(rounds: 20)
+        #expect(requested(world) == ["a", "b"])
+    }
+
+    @Test("A host that loses its power as it is to renew its certificates holds up the others for five minutes")
+    func lostMeanwhile() {
+        var world = world(["a": 2, "b": 3, "c": 4])
+        world.powerOff("a")
+        world.run(rounds: 50)
+        #expect(requested(world) == ["a"])
+        world.run(rounds: 50)
+        #expect(requested(world) == ["a", "b", "c"])
+    }
+
+    @Test("Maintenance delays the renewal of a host's own certificates until they are about to expire")
+    func inMaintenance() {
+        var world = world(["b": 20, "c": 300])
+        world.maintain("a")
+        world.run(rounds: 3)
+        let end = world.now + Self.day * 20
+        world.site.change(HostMachine.self, "edge-a") {
+            $0.certificates = HostCertificates(expires: end, name: "apiserver")
+        }
+        world.run(rounds: 20)
+        #expect(requested(world) == ["b"])
+        #expect(world.waitReasons.contains("HostInMaintenance"))
+        world.now = world.now + Self.day * 14
+        world.run(rounds: 20)
+        #expect(requested(world) == ["a", "b"])
+    }
+
+    @Test("An update delays renewals, but does not let certificates expire")
+    func duringAnUpdate() {
+        var world = world(["a": 20, "b": 20, "c": 20])
+        world.setVariable("os", "2.0.0")
+        // The hosts are busy before their certificates are checked.
+        world.run(rounds: 3)
+        world.approve()
+        world.agents.dead = ["w"]
+        world.run(rounds: 60)
+        let phases = world.site.snapshot.list(ClusterUpdate.self).map(\.phase)
+        #expect(phases == [.progressing], "w keeps it from completing")
+        world.now = world.now + Self.day * 14
+        world.run(rounds: 30)
+        #expect(requested(world) == ["a", "b", "c"])
+        world.agents.dead = []
+        world.run(rounds: 60)
+        #expect(world.update?.phase == .completed)
+    }
+
+    @Test("An expired certificate is reported with its host and the reason why it was not renewed")
+    func expired() {
+        var world = world(["a": 100, "b": 100, "c": 100])
+        let now = world.now
+        world.agents.dead = ["b"]
+        world.site.change(HostMachine.self, "edge-b") {
+            $0.certificates = HostCertificates(expires: now - .seconds(1), name: "etcd/peer", message: "no room")
+        }
+        world.run(rounds: 5)
+        #expect(condition(world)?.reason == "Expired")
+        #expect(condition(world)?.message.contains("etcd/peer of b") == true)
+        #expect(condition(world)?.message.contains("no room") == true)
+    }
+
+    @Test("A worker gets new join credentials once its kubelet's certificate has expired")
+    func worker() throws {
+        var world = world(["w": 300])
+        world.run(rounds: 3)
+        world.site.change(Secret.self, "edge-join") { $0.json["data", "worker"] = "bmV3" }
+        world.run(rounds: 3)
+        let name = ObjectName.bootstrapSecret("edge-w")
+        #expect(world.site.get(Secret.self, name)?.json["data", "join"] != "bmV3")
+        let now = world.now
+        world.site.change(HostMachine.self, "edge-w") {
+            $0.certificates = HostCertificates(expires: now - .seconds(1), name: "kubelet")
+        }
+        world.run(rounds: 3)
+        #expect(world.site.get(Secret.self, name)?.json["data", "join"] == "bmV3")
+    }
+
+    @Test("A host that has booted the system that it is to join with gets new join credentials until it has joined")
+    func joining() {
+        var world = world([:])
+        world.agents.dead = ["w"]
+        world.site.change(HostMachine.self, "edge-w") { $0.taskStatus?.phase = .applying }
+        world.site.change(Secret.self, "edge-join") { $0.json["data", "worker"] = "bmV3" }
+        world.run(rounds: 3)
+        let secret = world.site.get(Secret.self, ObjectName.bootstrapSecret("edge-w"))
+        #expect(secret?.json["data", "join"] == "bmV3")
+    }
+}

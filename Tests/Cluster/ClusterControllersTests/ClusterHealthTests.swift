@@ -1,0 +1,101 @@
+import CorbelAPI
+import Testing
+
+@Suite struct ClusterHealthTests {
+    private func level(_ change: (inout TestWorld) -> Void) -> (level: String, reasons: [String]) {
+        var world = TestWorld.running()
+        change(&world)
+        world.step()
+        let health = world.clusterAtSite.json["status", "health"]
+        return (
+            health?["level"]?.stringValue ?? "",
+            (health?["reasons"]?.arrayValue ?? []).compactMap { $0["reason"]?.stringValue }
+        )
+    }
+
+    @Test(
+        "Resource thresholds determine the health level of the cluster",
+        arguments: [
+            ("cpu", 89, "Green"), ("cpu", 90, "Yellow"), ("memory", 95, "Yellow"), ("disk", 80, "Yellow"),
+            ("disk", 90, "Red"),
+        ])
+    func resources(name: String, percent: Int, expected: String) {
+        let health = level { world in
+            world.site.change(HostMachine.self, "edge-b") {
+                $0.json["status", "resources"] = [name: JSONValue(percent)]
+            }
+        }
+        #expect(health.level == expected)
+        #expect(health.reasons == (expected == "Green" ? [] : ["ResourceThreshold"]))
+    }
+
+    @Test("One unhealthy etcd member of three is yellow, and two are red")
+    func etcd() {
+        func health(_ hosts: [String]) -> String {
+            level { world in
+                for host in hosts {
+                    world.site.change(HostMachine.self, "edge-\(host)") { $0.json["status", "etcd", "healthy"] = false }
+                }
+            }.level
+        }
+        #expect(health(["b"]) == "Yellow")
+        #expect(health(["b", "c"]) == "Red")
+    }
+
+    @Test(
+        "A pod that keeps crashing or cannot start is reported, and one that is starting is not",
+        arguments: [
+            ("CrashLoopBackOff", ["CrashLoopBackOff"]), ("ErrImagePull", ["ImagePullBackOff"]),
+            ("ImagePullBackOff", ["ImagePullBackOff"]), ("CreateContainerConfigError", ["CreateContainerError"]),
+            ("ContainerCreating", []),
+        ])
+    func stuck(waiting: String, reasons: [String]) {
+        for containers in ["containerStatuses", "initContainerStatuses"] {
+            let health = level { world in
+                var pod = Pod(namespace: "web", name: "p")
+                pod.json["status", containers] = [["name": "c", "state": ["waiting": ["reason": .string(waiting)]]]]
+                world.site.put(pod)
+            }
+            #expect(health.level == (reasons.isEmpty ? "Green" : "Yellow"))
+            #expect(health.reasons == reasons)
+        }
+    }
+
+    @Test("A system pod that is not ready is reported, even if none of its containers says why")
+    func systemPod() {
+        var pod = Pod.failingKubeProxy(on: "a")
+        pod.json["status", "containerStatuses"] = []
+        #expect(level { $0.site.put(pod) }.reasons == ["SystemPodNotReady"])
+        pod.becomeReady()
+        #expect(level { $0.site.put(pod) }.level == "Green")
+    }
+
+    @Test("A host that has fallen back to its previous system after an update is reported")
+    func fellBack() {
+        let health = level { world in
+            world.site.change(HostMachine.self, "edge-b") { $0.running?.osDigest = "the one before" }
+        }
+        #expect(health.level == "Yellow" && health.reasons == ["SystemFellBack"])
+    }
+
+    @Test("An unreachable site has unknown health at the hub, and its former health once it is reachable again")
+    func unreachable() {
+        var world = TestWorld.running()
+        world.linkIsUp = false
+        for host in ["a", "b", "c"] {
+            world.hub.change(EdgeHost.self, host) {
+                $0.set(Condition("Reachable", .isFalse, reason: "Silent"), now: Timestamp(seconds: 1_800_000_000))
+            }
+        }
+        world.step()
+        #expect(world.edgeCluster.healthLevel == "Unknown")
+        #expect(world.edgeCluster.condition("Ready")?.status == .unknown)
+        for host in ["a", "b", "c"] {
+            world.hub.change(EdgeHost.self, host) {
+                $0.set(Condition("Reachable", .isTrue, reason: "Heard"), now: Timestamp(seconds: 1_800_000_001))
+            }
+        }
+        world.step()
+        #expect(world.edgeCluster.healthLevel == "Green" && world.edgeCluster.isTrue("Ready"))
+    }
+}

@@ -1,0 +1,106 @@
+import ControlLoop
+import CorbelAPI
+import Testing
+
+@testable import ClusterControllers
+
+/// The conditions of an EdgeCluster, as seen by tools that read nothing else.
+@Suite struct ConditionTests {
+    /// Returns the status that kstatus computes for an object of a kind that it does not know.
+    private func kstatus(_ cluster: EdgeCluster) -> String {
+        if cluster.observedGeneration < cluster.generation || cluster.isTrue("Reconciling") { return "InProgress" }
+        if cluster.isTrue("Stalled") { return "Failed" }
+        return cluster.isTrue("Ready") ? "Current" : "InProgress"
+    }
+
+    private func reason(_ type: String, _ world: TestWorld) -> String? { world.edgeCluster.condition(type)?.reason }
+
+    @Test("A cluster is in progress while it is created or updated, and not while a change awaits approval")
+    func progress() {
+        var world = TestWorld(controlPlane: ["a"])
+        world.step()
+        #expect(kstatus(world.edgeCluster) == "InProgress")
+        #expect(world.edgeCluster.condition("Ready")?.status == .isFalse)
+        world = .running()
+        #expect(kstatus(world.edgeCluster) == "Current" && world.edgeCluster.isTrue("UpToDate"))
+        world.setVariable("os", "2.0.0")
+        world.run(rounds: 3)
+        #expect(kstatus(world.edgeCluster) == "Current" && reason("UpToDate", world) == "PendingApproval")
+        world.approve()
+        world.step()
+        #expect(kstatus(world.edgeCluster) == "InProgress" && world.edgeCluster.isTrue("Ready"))
+        world.run(rounds: 120) { kstatus($0.edgeCluster) == "Current" }
+        #expect(kstatus(world.edgeCluster) == "Current" && world.edgeCluster.isTrue("UpToDate"))
+        #expect(world.update?.isTrue("Completed") == true)
+        #expect(world.edgeCluster.conditions.allSatisfy { $0.type != "Reconciling" && $0.type != "Stalled" })
+    }
+
+    @Test("A cluster is in progress until its spec has been resolved to a revision")
+    func resolving() {
+        var world = TestWorld.running()
+        world.setVariable("web", "two")
+        let reconciler = EdgeClusterReconciler(resolver: TestResolver()) { _ throws(YAMLSyntaxError) in .null }
+        let mutations = reconciler.reconcile(world.edgeCluster.key, in: world.hub.snapshot, now: world.now).mutations
+        let reported = mutations.compactMap { intent in
+            if case .updateStatus(let object) = intent { EdgeCluster(object) } else { nil }
+        }
+        #expect(reported.map(\.observedGeneration) == [world.edgeCluster.generation])
+        #expect(reported.map(kstatus) == ["InProgress"])
+    }
+
+    @Test("A refused intent and a halted update stall a cluster, which stays ready")
+    func stalled() {
+        var world = TestWorld.running()
+        world.setVariable("problem", "unknown macro")
+        world.run(rounds: 3)
+        #expect(kstatus(world.edgeCluster) == "Failed" && reason("Stalled", world) == "UnknownMacro")
+        #expect(world.edgeCluster.isTrue("Ready"))
+
+        world = .running()
+        world.agents.faults = ["b": .reverts(.host)]
+        world.approveUpdate(of: "os", to: "2.0.0")
+        world.run { $0.update?.phase == .halted }
+        world.run(rounds: 2)
+        #expect(kstatus(world.edgeCluster) == "Failed" && reason("Stalled", world) == "UpdateHalted")
+        #expect(world.edgeCluster.condition("Stalled")?.message.contains("b rolled back") == true)
+        #expect(reason("UpToDate", world) == "Halted")
+
+        // Some hosts may run a revision that is no longer desired.
+        world.edit { $0.json["spec", "variables", "os"] = nil }
+        world.run(rounds: 3)
+        #expect(world.edgeCluster.runsDesiredRevision && reason("UpToDate", world) == "PendingApproval")
+    }
+
+    @Test("An aborted update is reported as such until it is requested again")
+    func aborted() throws {
+        var world = TestWorld.running()
+        world.setVariable("os", "2.0.0")
+        world.run(rounds: 3)
+        let first = try #require(world.update)
+        world.hub.change(ClusterUpdate.self, first.name) { $0.json["spec", "aborted"] = true }
+        world.run(rounds: 5)
+        #expect(reason("UpToDate", world) == "Aborted")
+
+        world.edit { $0.json["spec", "variables", "os"] = nil }
+        world.run(rounds: 3)
+        world.setVariable("os", "2.0.0")
+        world.run(rounds: 3)
+        #expect(reason("UpToDate", world) == "PendingApproval")
+        // Before the next update exists.
+        let aborted = try #require(
+            world.hub.snapshot.list(ClusterUpdate.self).first { $0.name == first.name })
+        let reported = ClusterConditions(of: world.edgeCluster, updates: [aborted]).written(now: world.now)
+        #expect(reported.condition("UpToDate")?.reason == "UpdateMissing")
+    }
+
+    @Test("A cluster is not up to date until an added host has joined")
+    func joining() {
+        var world = TestWorld.running()
+        world.addWorker()
+        world.step()
+        #expect(reason("UpToDate", world) == "HostJoining")
+        world.run(rounds: 40)
+        #expect(world.edgeCluster.isTrue("UpToDate") && world.edgeCluster.json["status", "readyHosts"] == 4)
+        #expect(world.pendingWrites(of: world.hub) == [])
+    }
+}

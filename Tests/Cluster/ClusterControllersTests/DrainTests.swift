@@ -1,0 +1,277 @@
+import ControlLoop
+import CorbelAPI
+import ClusterControllers
+import Testing
+
+/// How an update cordons and drains hosts.
+@Suite struct DrainTests {
+    @Test("A host that rolled back is uncordoned before its node is ready, since nothing follows a finished update")
+    func uncordonsBeforeReady() {
+        var world = TestWorld.running()
+        world.agents.faults["b"] = .reverts(.host)
+        world.approveUpdate(of: "os", to: "2.0.0")
+        world.run { $0.update?.phase == .halted }
+        let name = world.update?.name ?? ""
+        world.site.change(Node.self, "b") { node in
+            node.set(Condition("Ready", .unknown, reason: "NodeStatusUnknown"), now: world.now)
+            node.isUnschedulable = true
+            node.annotations[Annotation.cordonedBy] = name
+        }
+        world.hub.change(ClusterUpdate.self, name) { $0.json["spec", "aborted"] = true }
+        world.run { $0.update?.phase == .aborted }
+        #expect(world.update?.phase == .aborted)
+        #expect(world.site.snapshot.list(Node.self).allSatisfy { !$0.isUnschedulable })
+    }
+
+    @Test("An update lifts a cordon that an earlier update left behind, and none that an operator has set")
+    func liftsLeftoverCordon() {
+        var world = TestWorld.running()
+        world.approveUpdate(of: "os", to: "2.0.0")
+        world.run(rounds: 120) { $0.update?.phase == .completed }
+        let name = world.update?.name ?? ""
+        world.site.change(Node.self, "b") { node in
+            node.isUnschedulable = true
+            node.annotations[Annotation.cordonedBy] = name
+        }
+        world.site.change(Node.self, "c") { $0.isUnschedulable = true }
+        world.approveUpdate(of: "os", to: "3.0.0")
+        world.run(rounds: 120) { $0.hub.snapshot.list(ClusterUpdate.self).allSatisfy { $0.phase == .completed } }
+        let cordoned = world.site.snapshot.list(Node.self).filter(\.isUnschedulable).map(\.name)
+        #expect(cordoned == ["c"])
+    }
+
+    @Test("Pods are listed again once a node is cordoned, since their watch may lag behind that of the nodes")
+    func listsPodsAgain() throws {
+        var world = TestWorld.running()
+        world.approveUpdate(of: "os", to: "2.0.0")
+        world.run { $0.site.get(HostMachine.self, "edge-b")?.taskStatus?.phase == .prepared }
+        let update = try #require(world.update)
+        let outcome = ClusterUpdateReconciler(term: LeadershipTerm(transitions: 1))
+            .reconcile(update.key, in: world.site.snapshot, now: world.now)
+        #expect(outcome.mutations.contains { $0.target == Node.key(name: "b") }, "\(outcome.mutations)")
+        #expect(outcome.relists == [Pod.groupKind])
+    }
+
+    @Test("A pod that a budget protects is reported with the budget, and the rollout halts at the drain timeout")
+    func respectsBudgets() {
+        var world = TestWorld.running()
+        world.edit { $0.json["spec", "update"] = ["drainTimeout": "60s"] }
+        world.run("free", on: "b")
+        world.run("held", on: "b")
+        world.hold("held")
+        world.approveUpdate(of: "os", to: "2.0.0")
+        world.run { $0.waitReasons.contains("EvictionRefused") }
+        let waits = world.update?.json["status", "waits"]?.arrayValue ?? []
+        let refusal = waits.first { $0["reason"]?.stringValue == "EvictionRefused" }?["message"]?.stringValue ?? ""
+        #expect(refusal.contains("web/held") && refusal.contains("PodDisruptionBudget web/held"))
+        #expect(world.site.log.contains("evict Pod free"))
+        #expect(!world.site.log.contains("evict Pod held"))
+        world.run { $0.update?.phase == .halted }
+        #expect(world.update?.condition("Halted")?.reason == "DrainTimeout")
+        world.run(rounds: 3)
+        #expect(world.site.snapshot.list(Node.self).allSatisfy { !$0.isUnschedulable })
+    }
+
+    @Test("The drain of a node that a user has cordoned has a time limit too, and leaves the user's cordon")
+    func drainsCordonedNodes() {
+        var world = TestWorld.running()
+        world.edit { $0.json["spec", "update"] = ["drainTimeout": "60s"] }
+        world.site.change(Node.self, "b") { $0.isUnschedulable = true }
+        world.run("held", on: "b")
+        world.hold("held")
+        world.approveUpdate(of: "os", to: "2.0.0")
+        world.run { $0.hostPhases["b"] == "Draining" }
+        world.run { $0.update?.phase == .halted }
+        #expect(world.update?.condition("Halted")?.reason == "DrainTimeout", "\(world.waitReasons)")
+        world.run(rounds: 3)
+        let node = world.site.get(Node.self, "b")
+        #expect(node?.isUnschedulable == true && node?.annotation(Annotation.cordonedBy) == nil)
+    }
+
+    @Test("A drain times out although another host comes and goes, for which the drained one has to serve again")
+    func timesOutDespiteInterruptions() {
+        var world = TestWorld.draining(timeout: "60s")
+        for _ in 0..<4 {
+            // Half of the time limit.
+            world.run(rounds: 6)
+            world.powerOff("c")
+            world.run(rounds: 2)
+            world.powerOn("c")
+        }
+        #expect(world.update?.phase == .halted, "\(world.waitReasons)")
+        #expect(world.update?.condition("Halted")?.reason == "DrainTimeout")
+    }
+
+    @Test("A drained host serves again while another member is sick, which does not count towards its next drain")
+    func waitsAfterDrain() {
+        var world = TestWorld.draining(timeout: "60s")
+        world.site.change(HostMachine.self, "edge-c") { $0.json["status", "etcd", "healthy"] = false }
+        world.hold("held", disruptionsAllowed: 1)
+        // Twice the time limit.
+        world.run(rounds: 24)
+        #expect(world.site.get(Node.self, "b")?.isUnschedulable == false)
+        #expect(world.waitReasons.contains("QuorumAtRisk"), "\(world.waitReasons)")
+        world.run("held", on: "b")
+        world.hold("held")
+        world.site.change(HostMachine.self, "edge-c") { $0.json["status", "etcd", "healthy"] = true }
+        world.run { $0.waitReasons.contains("EvictionRefused") }
+        world.run(rounds: 3)
+        #expect(world.update?.phase == .progressing, "\(world.waitReasons)")
+    }
+
+    @Test("A drain does not time out at once if the clock of the next leader is ahead")
+    func drainsUnderFastClock() {
+        var world = TestWorld.draining(timeout: "60s")
+        world.now = world.now + .seconds(3600)
+        world.changeLeader(transitions: 2)
+        world.run(rounds: 3)
+        #expect(world.update?.phase == .progressing, "\(world.waitReasons)")
+        world.run(rounds: 20)
+        #expect(world.update?.condition("Halted")?.reason == "DrainTimeout", "\(world.waitReasons)")
+    }
+
+    @Test("Without a drain timeout, the rollout waits for as long as a budget protects a pod")
+    func drainsWithoutLimit() {
+        var world = TestWorld.draining(timeout: "0s")
+        // Longer than the default limit.
+        world.now = world.now + .seconds(3600)
+        world.run(rounds: 3)
+        #expect(world.update?.phase == .progressing)
+        #expect(world.waitReasons.contains("EvictionRefused"))
+    }
+
+    @Test(
+        "An unhealthy pod is evicted despite its budget where the eviction API allows it",
+        arguments: [
+            ("Pending", false, 0, nil, true), ("Running", false, 1, nil, true), ("Running", false, 0, nil, false),
+            ("Running", false, 0, "AlwaysAllow", true), ("Running", true, 1, "AlwaysAllow", false),
+        ] as [(String, Bool, Int, String?, Bool)])
+    func evictsBrokenPods(phase: String, isReady: Bool, healthy: Int, policy: String?, isEvicted: Bool) {
+        var world = TestWorld.running()
+        world.run("held", on: "b", phase: phase, isReady: isReady)
+        world.hold("held", healthy: healthy, policy: policy)
+        world.approveUpdate(of: "os", to: "2.0.0")
+        world.run { $0.waitReasons.contains("EvictionRefused") || $0.site.log.contains("evict Pod held") }
+        #expect(world.site.log.contains("evict Pod held") == isEvicted)
+        #expect(world.waitReasons.contains("EvictionRefused") != isEvicted)
+    }
+
+    @Test("A pod that has to wait for the eviction of another one is not said to be held by its budget")
+    func evictsOneAfterTheOther() throws {
+        var world = TestWorld.draining()
+        var other = Pod(namespace: "web", name: "other")
+        other.labels = ["app": "held"]
+        other.nodeName = "b"
+        other.json["status", "phase"] = "Running"
+        other.set(Condition("Ready", .isTrue, reason: "Test"), now: world.now)
+        world.site.put(other)
+        world.hold("held", disruptionsAllowed: 1, healthy: 2)
+        let update = try #require(world.update)
+        let outcome = ClusterUpdateReconciler(term: LeadershipTerm(transitions: 1))
+            .reconcile(update.key, in: world.site.snapshot, now: world.now)
+        let evicted = outcome.mutations.filter { if case .evict = $0 { true } else { false } }
+        #expect(evicted.count == 1)
+        #expect(outcome.waits.count { $0.reason == "PodEvicting" } == 2, "\(outcome.waits)")
+        #expect(!outcome.waits.contains { $0.reason == "EvictionRefused" })
+    }
+
+    @Test("A pod that tolerates the cordon is evicted only once, although its successor comes to the same node")
+    func leavesReturningPods() {
+        var world = TestWorld.running()
+        let key = Pod.key(namespace: "web", name: "operator")
+        world.run("held", on: "b")
+        world.hold("held")
+        world.approveUpdate(of: "os", to: "2.0.0")
+        for _ in 0..<20 {
+            if world.site.snapshot[key] == nil {
+                var pod = Pod(namespace: "web", name: "operator")
+                pod.nodeName = "b"
+                pod.json["spec", "tolerations"] = [["operator": "Exists"]]
+                pod.json["status", "phase"] = "Running"
+                world.site.put(pod, now: world.now)
+            }
+            world.step()
+        }
+        #expect(world.site.log.count { $0 == "evict Pod operator" } == 1)
+        world.hold("held", disruptionsAllowed: 1)
+        world.run { $0.hostPhases["b"] == "Done" }
+        #expect(world.hostPhases["b"] == "Done", "\(world.waitReasons)")
+        #expect(world.site.snapshot[key] != nil)
+    }
+
+    @Test("A probe holds up the next host, but not the one whose drain has made it fail")
+    func probes() throws {
+        func volume(_ robustness: String) -> Unstructured {
+            Unstructured(json: [
+                "apiVersion": "longhorn.io/v1beta2", "kind": "Volume",
+                "metadata": ["namespace": "storage", "name": "data"], "status": ["robustness": .string(robustness)],
+            ])
+        }
+        var world = TestWorld.running()
+        let running = try #require(world.clusterAtSite.currentRevision)
+        world.site.put(volume("healthy"))
+        world.site.change(ClusterRevision.self, running) { revision in
+            var layers = revision.layers
+            layers[0].readyToProceed = [
+                ReadinessProbe(json: [
+                    "name": "resynced", "path": "status.robustness", "equals": "healthy",
+                    "object": [
+                        "apiVersion": "longhorn.io/v1beta2", "kind": "Volume", "namespace": "storage", "name": "data",
+                    ],
+                ])
+            ]
+            revision.json["spec", "layers"] = .array(layers.map(\.json))
+        }
+        world.run("held", on: "b")
+        world.hold("held")
+        world.approveUpdate(of: "os", to: "2.0.0")
+        world.run { $0.waitReasons.contains("EvictionRefused") }
+        world.site.put(volume("degraded"))
+        world.hold("held", disruptionsAllowed: 1)
+        world.run { $0.hostPhases["b"] == "Done" }
+        world.run(rounds: 10)
+        #expect(world.hostPhases == ["a": "Prepared", "b": "Done", "c": "Prepared"], "\(world.waitReasons)")
+        #expect(world.waitReasons.contains("ProbeDisagrees"))
+        world.site.put(volume("healthy"))
+        world.run(rounds: 120) { $0.update?.phase == .completed }
+        #expect(world.update?.phase == .completed, "\(world.waitReasons)")
+    }
+
+    @Test("A host that is being drained continues when etcd's leadership moves in the meantime", arguments: ["b", "c"])
+    func survivesElectionsOfEtcd(next: String) {
+        var world = TestWorld.draining()
+        elect(next, in: &world)
+        world.hold("held", disruptionsAllowed: 1)
+        world.run(rounds: 160) { $0.update?.phase == .completed }
+        #expect(world.update?.phase == .completed, "\(world.waitReasons)")
+    }
+
+    /// Makes a member the leader of etcd.
+    private func elect(_ leader: String, in world: inout TestWorld) {
+        for host in ["a", "b", "c"] {
+            world.site.change(HostMachine.self, "edge-\(host)") {
+                $0.json["status", "etcd", "leader"] = JSONValue(host == leader)
+            }
+        }
+    }
+
+    @Test(
+        "A host that hands over etcd's leadership in the middle of its drain is uncordoned if the update lets go of it",
+        arguments: ["aborted", "paused", "maintenance"])
+    func letsGoDuringElection(reason: String) {
+        var world = TestWorld.draining()
+        elect("b", in: &world)
+        let name = world.update?.name ?? ""
+        if reason == "maintenance" {
+            world.maintain("b")
+        } else {
+            world.hub.change(ClusterUpdate.self, name) { $0.json["spec", reason] = true }
+        }
+        // The site learns of it only after it has told the host to hand over.
+        world.step()
+        #expect(world.site.get(HostMachine.self, "edge-b")?.task?.type == .moveEtcdLeader)
+        #expect(world.site.get(Node.self, "b")?.isUnschedulable == true)
+        world.run(rounds: 5)
+        #expect(world.site.get(Node.self, "b")?.isUnschedulable == false, "\(world.waitReasons)")
+    }
+}

@@ -1,0 +1,95 @@
+import ControlLoop
+import CorbelAPI
+import Testing
+
+@testable import ClusterControllers
+
+/// When an object of a layer counts as ready. The expected results match `kubectl rollout status`, except for pods
+/// without an available host.
+@Suite struct LayerReadinessTests {
+    private func obstacle(
+        _ kind: String, _ spec: JSONValue, _ status: JSONValue, in snapshot: Snapshot = Snapshot()
+    ) -> String? {
+        let object = Unstructured(json: [
+            "apiVersion": "apps/v1", "kind": .string(kind),
+            "metadata": ["namespace": "web", "name": "web", "uid": "u", "generation": 2], "spec": spec,
+            "status": status,
+        ])
+        return LayerReadiness.obstacle(of: object, in: snapshot)
+    }
+
+    /// The desired, existing, updated and available pods; the `Available` condition; and the expected obstacle.
+    private static let deployments: [(Int, Int, Int, Int, Bool, String?)] = [
+        (1, 1, 1, 1, true, nil),
+        (1, 2, 1, 1, true, "1 of its pods still run the old version"),
+        (3, 3, 2, 3, true, "2 of 3 pods run the new version"),
+        (3, 3, 3, 2, true, nil),
+        (3, 3, 3, 2, false, "2 of 3 pods are available"),
+        (1, 1, 1, 0, true, "0 of 1 pods are available"),
+        (0, 0, 0, 0, true, nil),
+    ]
+
+    @Test(
+        "A Deployment is ready when enough of its new pods are available and no old pod is left",
+        arguments: deployments)
+    func deployment(desired: Int, existing: Int, updated: Int, available: Int, isEnough: Bool, expected: String?) {
+        let status: JSONValue = [
+            "observedGeneration": 2, "replicas": JSONValue(existing), "updatedReplicas": JSONValue(updated),
+            "availableReplicas": JSONValue(available),
+            "conditions": [["type": "Available", "status": .string(isEnough ? "True" : "False")]],
+        ]
+        #expect(obstacle("Deployment", ["replicas": JSONValue(desired)], status) == expected)
+    }
+
+    @Test("The status of an older generation does not count")
+    func stale() {
+        let status: JSONValue = ["observedGeneration": 1, "updatedReplicas": 1, "availableReplicas": 1]
+        #expect(obstacle("Deployment", ["replicas": 1], status) == "its controller has not seen the change yet")
+    }
+
+    @Test(
+        "A StatefulSet needs new pods only where its strategy replaces them",
+        arguments: [
+            (["type": "RollingUpdate"], 1, "1 of 3 pods run the new version"), (["type": "OnDelete"], 0, nil),
+            (["type": "RollingUpdate", "rollingUpdate": ["partition": 2]], 1, nil),
+            (["type": "RollingUpdate", "rollingUpdate": ["partition": 1]], 1, "1 of 2 pods run the new version"),
+        ] as [(JSONValue, Int, String?)])
+    func statefulSet(strategy: JSONValue, updated: Int, expected: String?) {
+        let status: JSONValue = ["observedGeneration": 2, "readyReplicas": 3, "updatedReplicas": JSONValue(updated)]
+        #expect(obstacle("StatefulSet", ["replicas": 3, "updateStrategy": strategy], status) == expected)
+    }
+
+    /// Returns the obstacle of a DaemonSet on two hosts, of which only one is Ready. `updated` of its pods are of
+    /// the new version.
+    private func daemonSet(
+        updated: Int, ready: Int, lostPodIsEnding: Bool = false, other: Condition.Status = .unknown
+    ) -> String? {
+        var objects: [Unstructured] = []
+        for (name, status) in [("a", .isTrue), ("b", other)] as [(String, Condition.Status)] {
+            var (node, pod) = (Node(name: name), Pod(namespace: "web", name: "web-\(name)"))
+            node.set(Condition("Ready", status, reason: "Test"), now: Timestamp(seconds: 0))
+            pod.set(Condition("Ready", .init(status == .isTrue), reason: "Test"), now: Timestamp(seconds: 0))
+            pod.nodeName = name
+            pod.json["metadata", "ownerReferences"] = [
+                ["apiVersion": "apps/v1", "kind": "DaemonSet", "name": "web", "uid": "u", "controller": true]
+            ]
+            if name == "b", lostPodIsEnding { pod.json["metadata", "deletionTimestamp"] = "2026-01-01T00:00:00Z" }
+            objects += [Unstructured(node), Unstructured(pod)]
+        }
+        let status: JSONValue = [
+            "observedGeneration": 2, "desiredNumberScheduled": 2, "updatedNumberScheduled": JSONValue(updated),
+            "numberReady": JSONValue(ready),
+        ]
+        return obstacle("DaemonSet", [:], status, in: Snapshot(objects))
+    }
+
+    @Test("A host that is off does not hold up a DaemonSet, but one that is not Ready does, and so does an old pod")
+    func lostHost() {
+        #expect(daemonSet(updated: 2, ready: 1) == nil)
+        #expect(daemonSet(updated: 2, ready: 0) == "0 of 2 pods are ready")
+        #expect(daemonSet(updated: 2, ready: 1, other: .isFalse) == "1 of 2 pods are ready")
+        #expect(daemonSet(updated: 1, ready: 1, lostPodIsEnding: true) == nil)
+        // The pod on the host that is off is the new one.
+        #expect(daemonSet(updated: 1, ready: 1) == "1 of 2 pods run the new version")
+    }
+}

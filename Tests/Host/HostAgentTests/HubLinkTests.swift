@@ -1,0 +1,129 @@
+import CorbelAPI
+import Effects
+import Logging
+import PKI
+import TestSupport
+import Synchronization
+import Testing
+
+@testable import HostAgent
+
+@Suite("Link to the hub", .timeLimit(.minutes(1)))
+struct HubLinkTests {
+    @Test("Connections to the hub use its proxy, and those to the site's servers do not")
+    func proxy() async throws {
+        let files = TestHost.registeredFiles.merging(["/etc/kubernetes/pki/ca.crt": "authority"]) { $1 }
+        let host = try TestHost(files: files)
+        let proxies = Mutex<[SocketEndpoint?]>([])
+        var effects = host.effects
+        effects.httpClient = { [httpClient = host.httpClient] identity in
+            proxies.withLock { $0.append(identity.proxy) }
+            return httpClient
+        }
+        let proxy = SocketEndpoint(host: "proxy.example", port: 3128)
+        var configuration = host.configuration
+        configuration.proxy = proxy
+        let hub = HubLink(configuration, effects: effects, logger: host.logger)
+        _ = try await hub.register()
+        #expect(proxies.withLock { $0 } == [proxy])
+        let balancer = SocketEndpoint(host: "127.0.0.1", port: configuration.balancerPort)
+        let site = SiteAccess(effects: effects, directory: host.directory, hub: hub, balancer: balancer)
+        #expect(try await site.host() != nil)
+        #expect(proxies.withLock { $0 } == [proxy, nil])
+    }
+
+    /// Issues a certificate for the host that is valid for a day.
+    private static func certificate(from start: Timestamp) throws -> String {
+        let random = CountedRandom()
+        let authority = try CertificateAuthority.selfSigned(commonName: "hub", now: start, random: random)
+        let profile = CertificateProfile.client("host-1", organizations: [])
+        return try authority.issue(profile, now: start, validity: .seconds(86_400), random: random).certificate.text
+    }
+
+    /// Creates a registered host whose certificate is due for renewal, and its link.
+    private func hostWithOldCertificate(
+        _ answers: @escaping @Sendable (HTTPRequest) -> HTTPResponse
+    ) async throws -> (TestHost, HubLink) {
+        var files = TestHost.registeredFiles
+        files["/var/lib/corbel/identity/host.pem"] = try Self.certificate(from: ManualClock.start)
+        let host = try TestHost(files: files, answers: answers)
+        let link = host.hub
+        _ = try await link.register()
+        host.time.jump(by: .seconds(80_000))
+        return (host, link)
+    }
+
+    @Test("A host that cannot renew its certificate because of its disk still sends heartbeats")
+    func failingDisk() async throws {
+        let (host, link) = try await hostWithOldCertificate { _ in HTTPResponse([:]) }
+        host.files.damage("/var/lib/corbel/identity/host.key", at: 0)
+        // Cancelled at the end of the test.
+        async let _ = link.keepAlive()
+        #expect(await host.time.waitForSleepers(1))
+        #expect(host.httpClient.calls.map(\.url) == ["https://hub.example:7443/registration/v1alpha1/heartbeat"])
+    }
+
+    @Test("A host with a full disk renews its certificate once, and saves it as soon as there is room")
+    func fullDisk() async throws {
+        let renewed = try Self.certificate(from: ManualClock.start + .seconds(80_000))
+        let answer: JSONValue = [
+            "namespace": "default", "name": "host-1", "certificate": .string(renewed), "authority": "hosts",
+        ]
+        let (host, link) = try await hostWithOldCertificate { _ in HTTPResponse(answer) }
+        host.files.isFull = true
+        // Cancelled at the end of the test.
+        async let _ = link.keepAlive()
+        #expect(await host.time.waitForSleepers(1))
+        host.files.isFull = false
+        await host.time.advance(by: .seconds(30))
+        #expect(host.files.texts["/var/lib/corbel/identity/host.pem"] == renewed)
+        #expect(host.httpClient.calls.map { $0.url.split(separator: "/").last } == ["renew", "heartbeat", "heartbeat"])
+    }
+
+    @Test("A host whose certificate is damaged registers again without one")
+    func damagedCertificate() async throws {
+        let files = TestHost.registeredFiles.merging(["/var/lib/corbel/identity/host.pem": "-----BEGIN"]) { $1 }
+        let host = try TestHost(files: files) { _ in
+            HTTPResponse(StatusError(.unauthorized, "a certificate is required").json, status: 401)
+        }
+        let link = host.hub
+        _ = try await link.register()
+        // Cancelled at the end of the test.
+        async let _ = link.keepAlive()
+        await host.time.advance(by: .seconds(30))
+        let call = try #require(host.httpClient.calls.first { $0.url.hasSuffix("/hosts") })
+        #expect(try JSONValue(parsing: call.body)["certificate"] == nil)
+    }
+
+    @Test("A host whose registration a proxy answers tries again")
+    func proxyAnswers() async throws {
+        let host = try TestHost(files: ["/etc/corbel/hub-ca.pem": "authority"]) { _ in
+            HTTPResponse(status: 502, body: Array("<html>Bad Gateway</html>".utf8))
+        }
+        let link = host.hub
+        // Cancelled at the end of the test.
+        async let _ = link.register()
+        #expect(await host.time.waitForSleepers(1))
+    }
+
+    @Test(
+        "A failed registration reports the host's time only if a certificate was rejected",
+        arguments: [
+            (.untrustedServer, true), (.expiredCertificate, true), (.refused, false),
+        ] as [(StatusError.ConnectionFailure, Bool)])
+    func reportsTime(failure: StatusError.ConnectionFailure, isReported: Bool) async throws {
+        let host = try TestHost(files: ["/etc/corbel/hub-ca.pem": "authority"]) { _ in
+            var error = StatusError(.serviceUnavailable, "the hub cannot be reached")
+            error.connectionFailure = failure
+            throw error
+        }
+        let log = RecordedLog()
+        let link = HubLink(host.configuration, effects: host.effects, logger: Logger(label: "test") { _ in log })
+        // Cancelled at the end of the test.
+        async let _ = link.register()
+        await host.time.waitForSleeper()
+        let message = try #require(log.messages.first)
+        #expect(message.hasPrefix("registration: the hub cannot be reached"))
+        #expect(message.contains("\(ManualClock.start)") == isReported)
+    }
+}

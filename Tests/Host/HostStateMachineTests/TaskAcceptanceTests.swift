@@ -1,0 +1,176 @@
+import CorbelAPI
+import Testing
+
+@testable import HostStateMachine
+
+@Suite("Tasks that a host accepts, refuses or replaces")
+struct TaskAcceptanceTests {
+    @Test("A prepared task waits until its gate opens")
+    func gate() {
+        var task = CrashWorld.task()
+        task.gate = .prepare
+        var world = CrashWorld(.good, task: task)
+        world.boot()
+        world.run(rounds: 50)
+        #expect(world.status?.phase == .prepared && world.status?.reason == "WaitingForGate")
+        #expect(!world.performed.contains("reboot"))
+        world.spec.task?.gate = .proceed
+        world.boot()
+        world.run()
+        #expect(world.status?.phase == .done)
+        #expect(world.performed.filter { $0.hasPrefix("writeSlot") }.count == 1)
+    }
+
+    @Test("A task from an older authority is refused and cannot open a gate")
+    func authority() {
+        var world = CrashWorld(.good, task: CrashWorld.task(.reloadConfiguration, id: "t0"))
+        world.spec.task?.epoch = 5
+        #expect(run(&world)?.phase == .done)
+        world.spec.task = CrashWorld.task(id: "old")
+        #expect(run(&world)?.reason == "StaleAuthority")
+        var prepared = CrashWorld.task(id: "new")
+        (prepared.epoch, prepared.gate) = (5, .prepare)
+        world.spec.task = prepared
+        world.boot()
+        world.run(rounds: 20)
+        world.spec.task?.gate = .proceed
+        world.spec.task?.epoch = 4
+        world.boot()
+        world.run(rounds: 50)
+        #expect(world.status?.phase == .prepared)
+    }
+
+    @Test("A host that has left its cluster accepts lower epochs and known task names from the next one")
+    func nextCluster() {
+        var first = CrashWorld.task(.bootstrap, id: "bootstrap-r2-1")
+        first.epoch = 5
+        var world = CrashWorld(.good, task: first)
+        world.journal = []
+        #expect(run(&world)?.phase == .done)
+        var reset = CrashWorld.task(.reset, id: "reset-1")
+        (reset.target, reset.epoch) = (nil, 5)
+        // The host does not boot in between, and the plane still reports what ran before.
+        world.assign(HostSpec(task: reset, reportedRunning: CrashWorld.new))
+        #expect(world.status?.phase == .done && world.plan.record.running == nil)
+        #expect(world.reports.last?.running?.kubernetesVersion.isEmpty ?? true)
+        world.assign(HostSpec(task: CrashWorld.task(.bootstrap, id: "bootstrap-r2-1")))
+        #expect(world.status?.phase == .done)
+        #expect(world.performed.filter { $0 == "bootstrap" }.count == 2)
+    }
+
+    @Test("A task that is too old to interrupt a reset does not begin after it either")
+    func formerSite() {
+        var reset = CrashWorld.task(.reset, id: "reset-1")
+        (reset.target, reset.epoch) = (nil, 3)
+        var world = CrashWorld(.good, task: reset)
+        world.boot()
+        world.assign(HostSpec(task: CrashWorld.task(.bootstrap, id: "bootstrap-r2-1")))
+        #expect(world.performed.contains("resetHost") && !world.performed.contains("bootstrap"))
+        #expect(world.status?.id == "reset-1" && world.status?.phase == .done)
+    }
+
+    @Test("A reset that fails is tried again for as long as it takes")
+    func failingReset() {
+        var reset = CrashWorld.task(.reset, id: "reset-1")
+        reset.target = nil
+        var world = CrashWorld(.good, task: reset)
+        world.failing["resetHost"] = .init(failure: HostFailure(.io, "the device is busy"), times: 20)
+        world.boot()
+        world.run(rounds: 3000)
+        #expect(world.status?.phase == .done && world.failing["resetHost"]?.times == 0)
+    }
+
+    @Test(
+        "A host is not reset for a cluster that it does not serve, and goes on taking tasks of its own",
+        arguments: [true, false])
+    func foreignReset(isForeign: Bool) {
+        var reset = CrashWorld.task(.reset, id: "reset-1")
+        (reset.target, reset.epoch) = (nil, 103)
+        let own = ObjectName.cluster(ofRevision: CrashWorld.old.revision)
+        reset.parameters = ["cluster": isForeign ? "other" : own]
+        var world = CrashWorld(.good, task: reset)
+        world.boot()
+        world.run()
+        #expect(world.performed.contains("resetHost") != isForeign)
+        guard isForeign else { return }
+        #expect(world.status?.phase == .refused && world.status?.reason == HostTaskStatus.servesAnotherCluster)
+        world.assign(HostSpec(task: CrashWorld.task()))
+        #expect(world.status?.phase == .done, "the epoch of the other cluster does not count")
+    }
+
+    @Test("A finished task is not repeated, and a new task replaces one that waits for its gate")
+    func identity() {
+        var task = CrashWorld.task(id: "first")
+        task.gate = .prepare
+        var world = CrashWorld(.good, task: task)
+        world.boot()
+        world.run(rounds: 20)
+        world.spec.task = CrashWorld.task(.reloadConfiguration, id: "second")
+        #expect(run(&world)?.id == "second")
+        #expect(world.plan.record.finished.first?.reason == "Superseded")
+        let count = world.performed.count
+        world.boot()
+        world.run(rounds: 20)
+        #expect(world.performed.count == count + 1, "only the rendering at the agent's start")
+    }
+
+    @Test("A prepared task that was replaced resumes without another download")
+    func resumption() {
+        var task = CrashWorld.task(id: "update")
+        task.gate = .prepare
+        var world = CrashWorld(.good, task: task)
+        world.boot()
+        world.run(rounds: 20)
+        world.spec.task = CrashWorld.task(.moveEtcdLeader, id: "move")
+        #expect(run(&world)?.phase == .done)
+        world.spec.task = task
+        world.boot()
+        world.run(rounds: 20)
+        #expect(world.status?.id == "update" && world.status?.phase == .prepared)
+        world.spec.task?.gate = .proceed
+        #expect(run(&world)?.phase == .done)
+        #expect(world.performed.filter { $0 == "downloadImage" }.count == 1)
+    }
+
+    @Test("A task of an unknown type is refused unless it has already finished, and the next task still runs")
+    func unknownType() {
+        func unknownTask(_ id: String) -> HostSpec {
+            var machine = HostMachine(namespace: "site", name: "edge-a")
+            machine.spec = ["task": ["id": .string(id), "type": "Levitate", "gate": "Prepare"]]
+            return HostSpec(machine)
+        }
+        var world = CrashWorld(.good)
+        world.spec = unknownTask("update-r2-1")
+        let refused = run(&world, rounds: 5)
+        #expect(refused?.id == "update-r2-1" && refused?.phase == .refused && refused?.reason == "UnknownTask")
+        #expect(refused?.message.contains("Levitate") == true)
+        world.spec = HostSpec(task: CrashWorld.task(.reloadConfiguration, id: "update-r2-2"))
+        #expect(run(&world)?.phase == .done)
+        world.spec = unknownTask("update-r2-2")
+        #expect(run(&world, rounds: 5)?.phase == .done)
+    }
+
+    @Test("Replacing a task before its gate cancels its running action, and the new task waits for that")
+    func cancellation() throws {
+        var plan = HostStateMachine()
+        func moment(_ seconds: Int) -> HostMoment { HostMoment(uptime: .seconds(seconds), now: Timestamp(seconds: 0)) }
+        let facts = HostFacts(
+            booted: .a, bootID: "1", slots: HostSlots(a: SlotContent(version: "1", digest: CrashWorld.oldDigest)),
+            bootBlocks: .initial(committed: .a), journal: nil, hasEtcdMember: false)
+        _ = plan.handle(.started(facts), at: moment(1))
+        var actions = plan.handle(.specChanged(HostSpec(task: CrashWorld.task(id: "one"))), at: moment(2))
+        let download = try #require(actions.first { $0.operation.word == "downloadImage" })
+        for action in actions where action.operation.word == "writeJournal" {
+            _ = plan.handle(.finished(action.id, HostResult()), at: moment(3))
+        }
+        let half = plan.handle(.progressed(download.id, percent: 50), at: moment(4))
+        guard case .report(let report) = half.first?.operation else { throw HostFailure(.invalid, "no report") }
+        #expect(report.task?.progress == 50 && report.task?.phase == .downloading)
+
+        actions = plan.handle(.specChanged(HostSpec(task: CrashWorld.task(.reset, id: "two"))), at: moment(5))
+        #expect(actions.map(\.operation) == [.cancel(download.id)])
+        #expect(plan.handle(.tick, at: moment(6)).isEmpty, "the action is cancelled only once")
+        actions = plan.handle(.failed(download.id, HostFailure(.cancelled, "cancelled")), at: moment(7))
+        #expect(plan.status?.id == "two" && actions.contains { $0.operation == .resetHost })
+    }
+}

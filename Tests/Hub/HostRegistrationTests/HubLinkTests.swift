@@ -1,0 +1,258 @@
+import APIServer
+import CorbelAPI
+import Effects
+import EffectsLinux
+import HostRegistration
+import Logging
+import PKI
+import ResourceClient
+import TestSupport
+import Testing
+
+@testable import HostAgent
+
+/// The agent's side of registration, against the hub's.
+@Suite("A host's link to its hub", .timeLimit(.minutes(1)))
+struct HubLinkTests {
+    var hub: Hub
+    let hostClock = ManualClock()
+
+    init() async throws { hub = try await Hub() }
+
+    @Test(
+        "A host reconnects after either clock has jumped, however far, even if its token has expired",
+        arguments: [-40, -1, 1, 40], [true, false])
+    func clockJumps(days: Int, isAtHub: Bool) async throws {
+        try await linked { heartbeat in
+            let clock = isAtHub ? hub.clock : hostClock
+            let jump = Duration.seconds(days * 86_400)
+            clock.jump(by: jump)
+            for _ in 0..<3 { try await heartbeat() }
+            #expect(await isReachable())
+            clock.jump(by: .zero - jump)
+            for _ in 0..<3 { try await heartbeat() }
+            #expect(await isReachable())
+        }
+        #expect(try await hub.client.list(EdgeHost.self).map(\.name) == ["h1"])
+    }
+
+    @Test("A host stays reachable while the hub issues no new certificate")
+    func renewalFails() async throws {
+        try await linked(refusing: ["renew"]) { heartbeat in
+            // In the last third of the certificate's thirty days.
+            hostClock.jump(by: .seconds(25 * 86_400))
+            try await heartbeat()
+            #expect(await isReachable())
+        }
+    }
+
+    @Test("A revoked host cannot reconnect")
+    func revoked() async throws {
+        try await linked { heartbeat in
+            try await hub.change("h1", in: "other") { $0.json["spec", "revoked"] = true }
+            hub.clock.jump(by: .seconds(40 * 86_400))
+            for _ in 0..<3 { try await heartbeat() }
+            #expect(await !isReachable())
+        }
+    }
+
+    @Test("A host registers again if the hub has lost its EdgeHost, and is reachable again once approved")
+    func forgotten() async throws {
+        try await linked { heartbeat in
+            try await hub.client.delete(EdgeHost.key(namespace: "other", name: "h1"))
+            for _ in 0..<3 { try await heartbeat() }
+            var host = try await hub.host("h1", in: "other")
+            #expect(await !isReachable())
+            #expect(host.state == .unapproved)
+            host.isApproved = true
+            _ = try await hub.client.update(host, by: "test")
+            for _ in 0..<3 { try await heartbeat() }
+            #expect(await isReachable())
+        }
+    }
+
+    @Test("A host that registered with an older hub learns the key of revisions when it renews its certificate")
+    func learnsRevisionKey() async throws {
+        try await ScratchDirectory.with { directory in
+            let store = HostIdentityStore(directory: directory, files: LinuxFiles())
+            try await linked(in: directory, refusing: []) { heartbeat in
+                #expect(try await store.revisionKey() == hub.signer.verifier)
+                try await store.files.remove(store.revisionKeyPath)
+                // In the last third of the certificate's thirty days.
+                hostClock.jump(by: .seconds(25 * 86_400))
+                try await heartbeat()
+                #expect(try await store.revisionKey() == hub.signer.verifier)
+            }
+        }
+    }
+
+    @Test("A host never replaces the key of revisions that it knows, and still gets its certificates")
+    func keepsRevisionKey() async throws {
+        try await ScratchDirectory.with { directory in
+            let store = HostIdentityStore(directory: directory, files: LinuxFiles())
+            _ = try await store.key(logger: Logger(label: "test"))
+            let known = try Signer().verifier
+            try await store.save(revisionKey: known)
+            try await linked(in: directory, refusing: []) { heartbeat in
+                let first = try await store.registration()
+                hostClock.jump(by: .seconds(25 * 86_400))
+                try await heartbeat()
+                #expect(try await store.registration() != first)
+            }
+            // As after a restart.
+            let link = try link(in: directory)
+            _ = try await link.register()
+            #expect(await link.revisionKey == known)
+        }
+    }
+
+    @Test("A host whose key of revisions is damaged accepts no revisions, and still gets its certificates")
+    func damagedRevisionKey() async throws {
+        try await ScratchDirectory.with { directory in
+            let store = HostIdentityStore(directory: directory, files: LinuxFiles())
+            try await linked(in: directory, refusing: []) { heartbeat in
+                let first = try await store.registration()
+                try await store.files.writeDurably(store.revisionKeyPath, Array("damaged".utf8), mode: 0o644)
+                hostClock.jump(by: .seconds(25 * 86_400))
+                try await heartbeat()
+                #expect(try await store.registration() != first)
+            }
+            // As after a restart.
+            let link = try link(in: directory)
+            _ = try await link.register()
+            let key = try #require(await link.revisionKey)
+            #expect(try key != hub.signer.verifier)
+        }
+    }
+
+    @Test(
+        "A host whose registration or certificate is damaged continues without the hub, which replaces it later",
+        arguments: [
+            ("registration.json", ""), ("registration.json", #"{"namespace": "oth"#), ("host.pem", ""),
+            ("host.pem", "-----BEGIN CERTIFICATE-----\nMIIB"),
+        ])
+    func damagedIdentity(file: String, content: String) async throws {
+        try await ScratchDirectory.with { directory in
+            try await linked(in: directory, refusing: []) { _ in }
+            let store = HostIdentityStore(directory: directory, files: LinuxFiles())
+            try await store.files.writeDurably("\(directory)/identity/\(file)", Array(content.utf8), mode: 0o600)
+            let known = try await link(in: directory, refusing: ["hosts", "renew"]).register()
+            #expect(known.namespace == "other" && known.name == "h1")
+            #expect(store.damagedFiles(of: known) == ["\(directory)/identity/\(file)"])
+            try await linked(in: directory, refusing: []) { heartbeat in
+                for _ in 0..<3 { try await heartbeat() }
+                #expect(await isReachable())
+                let restored = try #require(try await store.registration())
+                #expect(store.damagedFiles(of: restored) == [])
+            }
+        }
+    }
+
+    @Test("A host registers with a hub whose key of revisions is of an unknown kind")
+    mutating func unknownKindOfRevisionKey() async throws {
+        hub.handler = RegistrationHandler(
+            client: hub.client, authority: hub.authority, time: hub.clock, random: hub.random,
+            monitor: hub.monitor, budget: HostWriteBudget(time: hub.clock), revisionKey: PEM(text: "new"),
+            connections: hub.connections)
+        try await linked { _ in }
+    }
+
+    @Test("A host receives a user's request with its heartbeat, and the user gets the answer")
+    func request() async throws {
+        try await ScratchDirectory.with { directory in
+            try await linked(in: directory, refusing: []) { _ in }
+            let key = try await hub.host("h1", in: "other").key
+            let asked = HostRequest.logs(of: .seconds(60), id: "1", expires: hub.clock.now + .seconds(600))
+            _ = try await hub.client.amend(key, by: "test") { _ in asked.patch }
+            let link = try link(in: directory)
+            _ = try await link.register()
+            // Cancelled at the end of the test.
+            async let _ = link.keepAlive()
+            await hostClock.waitForSleeper()
+            let received = await link.requests?["logs"]
+            #expect(received?["id"] == "1" && received?["sinceSeconds"] == 60)
+            try await link.answer("a line", to: "1")
+            #expect(try await hub.host("h1", in: "other").request(.logs)?.answer == "")
+        }
+    }
+
+    private static let interval = Duration.seconds(30)
+
+    /// Whether the last heartbeat has arrived. The hub's time passes between two heartbeats.
+    private func isReachable() async -> Bool {
+        await hub.monitor.age(of: HostIdentity(namespace: "other", name: "h1")) == .zero
+    }
+
+    /// Runs `body` with a registered host that sends one heartbeat for each call of `heartbeat`.
+    private func linked(
+        refusing paths: Set<String> = [], _ body: (_ heartbeat: () async throws -> Void) async throws -> Void
+    ) async throws {
+        try await ScratchDirectory.with { try await linked(in: $0, refusing: paths, body) }
+    }
+
+    private func linked(
+        in directory: String, refusing paths: Set<String>,
+        _ body: (_ heartbeat: () async throws -> Void) async throws -> Void
+    ) async throws {
+        let files = LinuxFiles()
+        let token = try await hub.token(in: "other")
+        try await files.writeDurably(directory + "/token", Array(token.utf8), mode: 0o600)
+        try await files.writeDurably(directory + "/ca.pem", hub.authority.certificate.bytes, mode: 0o600)
+        let link = try link(in: directory, refusing: paths)
+        _ = try await link.register()
+        #expect(try await !files.exists(directory + "/token"), "a stolen host has no token")
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask { try await link.keepAlive() }
+            await hostClock.waitForSleeper()
+            try await body {
+                hub.clock.pass(Self.interval)
+                await hostClock.advance(by: Self.interval)
+            }
+            group.cancelAll()
+        }
+    }
+
+    private func link(in directory: String, refusing paths: Set<String> = []) throws -> HubLink {
+        HubLink(
+            try configuration(directory), files: LinuxFiles(), time: hostClock, realTime: hostClock,
+            httpClient: { [hub] in HandlerHTTPClient(hub: hub, identity: $0, refuses: paths) },
+            logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+    }
+
+    private func configuration(_ directory: String) throws -> AgentConfiguration {
+        try AgentConfiguration(json: [
+            "name": "h1", "address": "192.0.2.1", "dataDirectory": .string(directory),
+            "hub": ["url": "https://hub", "authorityFile": .string(directory + "/ca.pem")],
+            "tokenFile": .string(directory + "/token"),
+        ])
+    }
+}
+
+/// Passes calls to a hub's handler, and checks certificates by the hub's clock, as its transport does.
+private struct HandlerHTTPClient: HTTPClient {
+    let hub: Hub
+    let identity: ClientIdentity
+    let refuses: Set<String>
+
+    func send(_ call: HTTPRequest, limit: Int) async throws -> HTTPResponse {
+        let path = String(call.url.dropFirst("https://hub/registration/v1alpha1/".count))
+        if refuses.contains(path) { throw StatusError(.serviceUnavailable, "not today") }
+        let answer = await hub.post(path, bytes: call.body, as: try user(), method: call.method)
+        return HTTPResponse(status: answer.status, body: answer.json.encoded)
+    }
+
+    func open(_ call: HTTPRequest) async throws -> HTTPStream {
+        throw StatusError(.notFound, "nothing is streamed here")
+    }
+
+    private func user() throws -> UserInfo {
+        if identity.certificate.isEmpty { return .anonymous }
+        let info = try CertificateInfo(pem: PEM(bytes: identity.certificate))
+        if let rejection = info.rejection(
+            by: hub.authority.info, for: .clientAuthentication, at: hub.clock.now)
+        {
+            throw StatusError(.unauthorized, "\(rejection)")
+        }
+        return UserInfo(name: info.subject.commonName, groups: info.subject.organizations)
+    }
+}

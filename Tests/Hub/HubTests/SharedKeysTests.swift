@@ -1,0 +1,68 @@
+import CorbelAPI
+import EffectsLinux
+import ResourceStore
+import TestSupport
+import Testing
+
+@testable import Hub
+
+@Suite("The keys of hubs that share a store")
+struct SharedKeysTests {
+    private let store = MemoryStore()
+    private let files = MemoryFiles()
+
+    private func membership(of directory: String) -> SharedStore {
+        SharedStore("etcd://test", dataDirectory: directory, files: files, time: SystemClock(), random: SystemRandom())
+    }
+
+    private func join(from directory: String) async throws -> HubRecord.Found {
+        try await membership(of: directory).join(store)
+    }
+
+    @Test("A store from an older version gets the host authority once, for all of its hubs")
+    func hostAuthority() async throws {
+        var old = try await join(from: "/old")
+        old.record.keys = HubKeys(files: old.record.keys.files.filter { !$0.key.hasPrefix("hosts.") })
+        _ = try await store.put(HubRecord.key, old.record.json.encoded, expecting: .revision(old.revision))
+        let joined = try await join(from: "/one")
+        #expect(joined.record.keys.isComplete)
+        #expect(joined.record.keys.authority == old.record.keys.authority)
+        // Another hub, and the first one when it starts again.
+        for directory in ["/two", "/one"] { #expect(try await join(from: directory) == joined) }
+        #expect(files.texts["/one/pki/hosts.key"] != nil)
+        #expect(files.texts["/one/pki/hosts.key"] == files.texts["/two/pki/hosts.key"])
+    }
+
+    @Test(
+        "A hub exits when another adds a key, and then rejoins with the keys of both", .timeLimit(.minutes(1)))
+    func addedKey() async throws {
+        let joined = try await join(from: "/one")
+        // The record of a newer version, with an additional key and without one that this version needs.
+        var newer = joined.record
+        newer.keys = HubKeys(
+            files: newer.keys.files.filter { !$0.key.hasPrefix("tokens.") }.merging(["later.key": [1]]) { $1 })
+        _ = try await store.put(HubRecord.key, newer.json.encoded, expecting: .revision(joined.revision))
+        let error = await #expect(throws: StatusError.self) {
+            try await membership(of: "/one").waitUntilLeft(store, joinedBy: joined)
+        }
+        #expect(error?.reason == .conflict)
+        let again = try await join(from: "/one")
+        #expect(again.record.keys.isComplete && again.record.keys.files["later.key"] == [1])
+        #expect(try await join(from: "/two") == again)
+    }
+
+    @Test("A hub that has lost its key for revisions cannot migrate, and would get no other")
+    func lostRevisionKey() async throws {
+        _ = try await join(from: "/old")
+        try await files.writeDurably("/old/pki/server.pem", [], mode: 0o644)
+        try await files.remove("/old/pki/revisions.key")
+        let target = MemoryStore()
+        let migration = StoreMigration(files: files, time: SystemClock(), random: SystemRandom()) { _ in }
+        let error = await #expect(throws: StatusError.self) {
+            try await migration.run(
+                from: .init("sqlite:/old", store, dataDirectory: "/old"), to: .init("etcd://new", target), ahead: 0)
+        }
+        #expect(error?.message.contains("revisions.key is missing") == true)
+        #expect(try await target.count("/") == 0)
+    }
+}

@@ -1,0 +1,97 @@
+import APIServer
+import Hub
+import CorbelAPI
+import Effects
+import EffectsLinux
+import PKI
+import Testing
+
+@Suite("Server port", .timeLimit(.minutes(3)))
+struct TransportTests {
+    @Test(
+        "Both versions of HTTP are available to clients with a certificate",
+        arguments: [("--http1.1", "1.1"), ("--http2", "2")])
+    func versions(option: String, version: String) async throws {
+        try await RunningHub.with { hub in
+            let answer = try await hub.curl("/api/v1/namespaces/default", [option])
+            #expect(answer.head == "200 \(version)")
+            #expect(answer.body.contains("\"kind\":\"Namespace\""))
+            #expect(try await hub.curl("/readyz", [option], isAnonymous: true).body == "ok")
+        }
+    }
+
+    @Test("Anonymous clients and invalid bearer tokens are refused")
+    func anonymous() async throws {
+        try await RunningHub.with { hub in
+            for path in ["/api", "/api/v1/namespaces", "/openapi/v3", "/apis/corbel.dev/v1alpha1/edgehosts"] {
+                let answer = try await hub.curl(path, isAnonymous: true)
+                #expect(answer.head.hasPrefix("403"), "\(path)")
+            }
+            let token = try await hub.curl("/api", ["-H", "Authorization: Bearer x"], isAnonymous: true)
+            #expect(token.head.hasPrefix("401"))
+            #expect(try await hub.curl("/version", isAnonymous: true).head.hasPrefix("200"))
+        }
+    }
+
+    @Test(
+        "A body that is too long gets 413, and one that is not JSON gets 400",
+        arguments: ["--http1.1", "--http2"])
+    func bodies(option: String) async throws {
+        try await RunningHub.with { hub in
+            try await hub.write("long", String(repeating: " ", count: 4 << 20))
+            let path = "/api/v1/namespaces/default/configmaps"
+            let json = ["-H", "Content-Type: application/json", "-H", "Expect:"]
+            let long = try await hub.curl(path, [option, "--data-binary", "@long"] + json)
+            #expect(long.head.hasPrefix("413"), "\(long)")
+            #expect(long.body.contains("RequestEntityTooLarge"))
+            let broken = try await hub.curl(path, [option, "-d", "{\"kind\":"] + json)
+            #expect(broken.head.hasPrefix("400") && broken.body.contains("BadRequest"), "\(broken)")
+            #expect(try await hub.curl("/api/v1/%zz", [option]).head.hasPrefix("400"))
+            #expect(try await hub.curl("/api/v1/namespaces/default", [option]).head.hasPrefix("200"))
+        }
+    }
+
+    @Test(
+        "Images are served from any offset, and with their length",
+        arguments: ["--http1.1", "--http2"])
+    func images(option: String) async throws {
+        try await RunningHub.with { hub in
+            // Longer than the part that is in memory at a time.
+            let text = (0..<60_000).map { "line \($0)\n" }.joined()
+            let digest = SHA256Digest.hexadecimal(of: Array(text.utf8))
+            try await LinuxFiles().makeDirectory(hub.directory + "/data/images", mode: 0o755)
+            try await hub.write("data/images/\(digest)", text)
+            let path = "/images/v1/sha256:\(digest)"
+            let whole = try await hub.curl(path, [option])
+            #expect(whole.head.hasPrefix("200") && whole.body == text)
+            let rest = try await hub.curl("\(path)?offset=\(text.utf8.count - 11)", [option])
+            #expect(rest.body == "line 59999\n")
+            for end in [text.utf8.count, text.utf8.count + 1] {
+                let nothing = try await hub.curl("\(path)?offset=\(end)", [option])
+                #expect(nothing.head.hasPrefix("200") && nothing.body.isEmpty)
+            }
+            let head = try await hub.curl(path, [option, "--head"])
+            #expect(head.head.hasPrefix("200"))
+            #expect(head.body.lowercased().contains("content-length: \(text.utf8.count)\r\n"), "\(head.body)")
+            for offset in ["-1", "x"] {
+                #expect(try await hub.curl("\(path)?offset=\(offset)", [option]).head.hasPrefix("400"))
+            }
+            #expect(try await hub.curl("/images/v1/sha256:\(String(digest.reversed()))").head.hasPrefix("404"))
+            #expect(try await hub.curl("/images/v1/..%2fpki", [option]).head.hasPrefix("400"))
+            #expect(try await hub.curl(path, [option], isAnonymous: true).head.hasPrefix("401"))
+        }
+    }
+
+    @Test("A second server on the same port fails with an error")
+    func portInUse() async throws {
+        try await RunningHub.with { hub in
+            let port = try #require(hub.url.split(separator: ":").last.flatMap { Int($0) })
+            do {
+                try await RunningHub.serve(from: hub.directory + "/second", port: port) { _ in }
+                Issue.record("two servers share a port")
+            } catch let error as StatusError {
+                #expect(error.message.contains("127.0.0.1:\(port): another program is using it"))
+            }
+        }
+    }
+}

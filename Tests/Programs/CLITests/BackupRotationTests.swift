@@ -1,0 +1,96 @@
+import Effects
+import EffectsLinux
+import TestSupport
+import Testing
+
+@testable import CLI
+
+@Suite("Backups that replace older ones", .timeLimit(.minutes(1)))
+struct BackupRotationTests {
+    private let files = LinuxFiles()
+    private let clock = ManualClock()
+
+    /// Creates the data directory of a hub with an empty store.
+    private func makeHub(_ directory: String) async throws {
+        try await files.makeDirectory(directory + "/pki", mode: 0o700)
+        try await SQLiteStoreArchive().resetHistory(storeOf: directory) { _ in }
+        try await files.writeDurably(directory + "/VERSION", Array("1\n".utf8), mode: 0o600)
+        try await files.writeDurably(directory + "/pki/ca.pem", Array(directory.utf8), mode: 0o600)
+    }
+
+    private func backUp(
+        _ hub: String, to target: String, keeping count: Int? = nil, in directory: String
+    ) async throws -> CommandLineRun {
+        let rotation = count.map { ["--keep", String($0)] } ?? []
+        let words = ["backup", "--data-dir", hub, "--to", target] + rotation
+        return try await CommandLineRun(words, in: directory, time: clock)
+    }
+
+    private func pass(days: Int) { clock.jump(by: .seconds(86_400 * days)) }
+
+    private func backups(in directory: String) async throws -> [String] {
+        try await files.list(directory + "/backup").map(\.name)
+    }
+
+    @Test("The latest backups of a hub stay, and everything that is not one of them")
+    func rotation() async throws {
+        try await ScratchDirectory.with { directory in
+            for hub in ["ours", "other"] { try await makeHub("\(directory)/\(hub)") }
+            let incomplete = "corbel-2026-01-01T00-00-00Z"
+            try await files.makeDirectory("\(directory)/backup/\(incomplete)", mode: 0o700)
+            let others = [
+                try await backUp("other", to: "backup", keeping: 1, in: directory),
+                try await backUp("ours", to: "backup/before-upgrade", in: directory),
+            ]
+            for run in others { #expect(run.code == 0, "\(run.progress)") }
+            let rest = ["before-upgrade", incomplete, "corbel-2027-01-15T08-00-00Z"]
+            #expect(try await backups(in: directory) == rest)
+
+            for _ in 0..<3 {
+                pass(days: 1)
+                let run = try await backUp("ours", to: "backup", keeping: 2, in: directory)
+                #expect(run.code == 0 && run.progress.contains("\(incomplete) stays"), "\(run.progress)")
+            }
+            let latest = ["corbel-2027-01-17T08-00-00Z", "corbel-2027-01-18T08-00-00Z"]
+            #expect(try await backups(in: directory) == rest + latest)
+
+            // A clock that was set back makes the new backup look like the oldest.
+            pass(days: -10)
+            _ = try await backUp("ours", to: "backup", keeping: 1, in: directory)
+            let early = "corbel-2027-01-08T08-00-00Z"
+            #expect(try await backups(in: directory) == (rest + [early]).sorted())
+            let verified = try await CommandLineRun(["backup", "verify", "backup/\(early)"], in: directory)
+            #expect(verified.code == 0, "\(verified.progress)")
+        }
+    }
+
+    @Test("A backup from a clock that was ahead makes room before later ones")
+    func clockAhead() async throws {
+        try await ScratchDirectory.with { directory in
+            try await makeHub(directory + "/ours")
+            for days in [100, -99, 1] {
+                pass(days: days)
+                let run = try await backUp("ours", to: "backup", keeping: 2, in: directory)
+                #expect(run.code == 0, "\(run.progress)")
+            }
+            let latest = ["corbel-2027-01-16T08-00-00Z", "corbel-2027-01-17T08-00-00Z"]
+            #expect(try await backups(in: directory) == latest)
+        }
+    }
+
+    @Test("A backup that fails removes what it has copied, and no older backup")
+    func failure() async throws {
+        try await ScratchDirectory.with { directory in
+            try await makeHub(directory + "/ours")
+            _ = try await backUp("ours", to: "backup", keeping: 1, in: directory)
+            let before = try await backups(in: directory)
+            #expect(before.count == 1)
+            // The images are copied last, from what should be a directory.
+            try await files.writeDurably(directory + "/ours/images", [], mode: 0o600)
+            pass(days: 1)
+            let run = try await backUp("ours", to: "backup", keeping: 1, in: directory)
+            #expect(run.code == 1 && run.progress.contains("ours/images"), "\(run.progress)")
+            #expect(try await backups(in: directory) == before)
+        }
+    }
+}

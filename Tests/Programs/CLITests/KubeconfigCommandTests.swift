@@ -1,0 +1,296 @@
+import Networking
+import CorbelAPI
+import Effects
+import EffectsLinux
+import Foundation
+import KubeClient
+import PKI
+import ResourceClient
+import Synchronization
+import Testing
+
+@testable import CLI
+
+@Suite("corbel kubeconfig and connect with a hub and a site that answers", .timeLimit(.minutes(5)))
+struct KubeconfigCommandTests {
+    private static let authority: CertificateAuthority? = try? .selfSigned(
+        commonName: "kubernetes", now: SystemClock().now, random: SystemRandom())
+
+    /// How a site handles a request.
+    private enum Site: Sendable {
+        case signs, signsForAnotherKey, refuses, staysSilent
+    }
+
+    /// Runs `body` with a hub that has the cluster `site`, whose site answers requests.
+    private func withSite(
+        _ site: Site, status: JSONValue = ["endpoints": ["192.0.2.1:6443", "192.0.2.2:6443"]],
+        _ body: @escaping @Sendable (TestHub, CertificateAuthority) async throws -> Void
+    ) async throws {
+        let authority = try #require(Self.authority)
+        try await TestHub.run { hub in
+            let applied = try await hub.corbel("apply", "--no-wait", "-f", "-", input: Samples.cluster)
+            try #require(applied.code == 0, "\(applied)")
+            let found = try await hub.client.find(EdgeCluster.self, namespace: "default", name: "site")
+            var cluster = try #require(found)
+            cluster.json["status", "site"] = status
+            cluster.json["status", "site", "authority"] = .string(authority.certificate.text)
+            _ = try await hub.client.updateStatus(cluster, by: "test")
+            let isDone = Flag()
+            // The site ends by itself, since a server does not tolerate the cancellation of a request in progress.
+            async let answers: Void = answer(as: site, authority, hub, until: isDone)
+            do {
+                try await body(hub, authority)
+                isDone.raise()
+            } catch {
+                isDone.raise()
+                throw error
+            }
+            try await answers
+        }
+    }
+
+    private func answer(
+        as site: Site, _ authority: CertificateAuthority, _ hub: TestHub, until isDone: Flag
+    ) async throws {
+        while !isDone.isRaised {
+            for request in try await hub.client.list(CertificateSigningRequest.self) where !request.isFinished {
+                var answered = request
+                let csr = try SigningRequest(pem: PEM(bytes: request.request))
+                let profile = CertificateProfile(csr.claimedSubject, [.clientAuthentication])
+                let (now, random) = (SystemClock().now, SystemRandom())
+                switch site {
+                case .staysSilent: break
+                case .refuses:
+                    answered.set(Condition("Failed", .isTrue, reason: "SiteRefuses", message: "not today"), now: now)
+                case .signs:
+                    answered.certificate = try authority.sign(
+                        csr, as: profile, now: now, validity: request.expiration ?? .zero, random: random
+                    ).bytes
+                case .signsForAnotherKey:
+                    answered.certificate = try authority.issue(
+                        profile, now: now, validity: .seconds(600), random: random
+                    ).certificate.bytes
+                }
+                guard answered != request else { continue }
+                do {
+                    _ = try await hub.client.updateStatus(answered, by: "test")
+                } catch let error as StatusError where [.notFound, .conflict].contains(error.reason) {
+                    // The command has given up in the meantime.
+                    continue
+                }
+            }
+            try await SystemClock().sleep(for: .milliseconds(50))
+        }
+    }
+
+    @Test("The calling user gets a kubeconfig with a key that the hub never sees")
+    func issues() async throws {
+        try await withSite(.signs) { hub, authority in
+            let run = try await hub.corbel("kubeconfig", "site", "--ttl", "1h", "-o", "json")
+            #expect(run.code == 0, "\(run)")
+            #expect(try run.json["server"] == "https://192.0.2.1:6443")
+            let text = try #require(try run.json["kubeconfig"]?.stringValue)
+            let context = try KubeconfigFile(parsing: text, from: "kubeconfig").context(nil)
+            #expect(context.server == "https://192.0.2.1:6443" && context.userName == "site-admin")
+            #expect(context.authority == .data(authority.certificate.bytes))
+            guard case .data(let certificate) = context.certificate, case .data(let key) = context.privateKey else {
+                Issue.record("\(text)")
+                return
+            }
+            let info = try CertificateInfo(pem: PEM(bytes: certificate))
+            #expect(
+                info.subject
+                    == CertificateSubject(commonName: "corbel:admin", organizations: ["kubeadm:cluster-admins"]))
+            #expect(try info.publicKeyDigest == PrivateKey(pem: PEM(bytes: key)).publicKeyDigest)
+            #expect(info.validity.notAfter - SystemClock().now <= .seconds(3600))
+            #expect(try await hub.client.list(CertificateSigningRequest.self).isEmpty)
+        }
+    }
+
+    @Test("With a token, the certificate is for the user that the hub knows, not for the kubeconfig's name")
+    func tokenUser() async throws {
+        try await withSite(.signs) { hub, _ in
+            let issued = try await hub.corbel("token", "--data-dir", hub.directory, "-o", "json")
+            let user: JSONValue = ["token": try #require(try issued.json["token"])]
+            try await hub.write("company.kubeconfig", Samples.kubeconfig(server: hub.url, user: user))
+            let run = try await hub.corbel("kubeconfig", "site", "--kubeconfig", "company.kubeconfig")
+            #expect(run.code == 0 && run.progress.contains("the certificate for corbel:admin expires"), "\(run)")
+        }
+    }
+
+    @Test("Beside a role in the project, a user needs the ClusterRole site-access, and is told so")
+    func permissions() async throws {
+        try await withSite(.signs) { hub, _ in
+            let issued = try await hub.corbel("token", "--data-dir", hub.directory, "--user", "ada", "-o", "json")
+            let user: JSONValue = ["token": try #require(try issued.json["token"])]
+            try await hub.write("ada.kubeconfig", Samples.kubeconfig(server: hub.url, user: user))
+            /// Grants ada a role, and waits until she can read objects of a kind.
+            func grant(_ role: String, by binding: String, toRead kind: String) async throws {
+                let text = """
+                    apiVersion: rbac.authorization.k8s.io/v1
+                    kind: \(binding)
+                    metadata: {name: ada}
+                    roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: \(role)}
+                    subjects: [{apiGroup: rbac.authorization.k8s.io, kind: User, name: ada}]
+
+                    """
+                let granted = try await hub.corbel("apply", "-f", "-", input: text)
+                try #require(granted.code == 0, "\(granted)")
+                var reads = 0
+                while reads < 1000, try await hub.corbel("get", kind, "--kubeconfig", "ada.kubeconfig").code != 0 {
+                    reads += 1
+                }
+            }
+            try await grant("edit", by: "RoleBinding", toRead: "edgeclusters")
+            let refused = try await hub.corbel("kubeconfig", "site", "--kubeconfig", "ada.kubeconfig")
+            #expect(refused.code == 1 && refused.progress.contains("the ClusterRole site-access"), "\(refused)")
+            try await grant("site-access", by: "ClusterRoleBinding", toRead: "certificatesigningrequests")
+            let run = try await hub.corbel("kubeconfig", "site", "--kubeconfig", "ada.kubeconfig")
+            #expect(run.code == 0 && run.progress.contains("the certificate for ada expires"), "\(run)")
+            #expect(!run.progress.contains("could not be deleted"), "\(run)")
+        }
+    }
+
+    @Test("The options determine the role and the file, which only its owner can read")
+    func options() async throws {
+        let status: JSONValue = ["endpoints": ["192.0.2.1:6443"]]
+        try await withSite(.signs, status: status) { hub, _ in
+            let run = try await hub.corbel("kubeconfig", "site", "--role", "view", "--out", "site.kubeconfig")
+            #expect(run.code == 0 && run.results.isEmpty && run.progress.contains("expires at"), "\(run)")
+            let path = "\(hub.directory)/site.kubeconfig"
+            let text = String(decoding: try await LinuxFiles().read(path, limit: 1 << 20), as: UTF8.self)
+            let context = try KubeconfigFile(parsing: text, from: "kubeconfig").context(nil)
+            #expect(context.userName == "site-view")
+            guard case .data(let certificate) = context.certificate else {
+                Issue.record("\(text)")
+                return
+            }
+            let info = try CertificateInfo(pem: PEM(bytes: certificate))
+            #expect(info.subject.organizations == ["corbel:viewers"])
+            let mode = try FileManager.default.attributesOfItem(atPath: path)[.posixPermissions] as? Int
+            #expect(mode == 0o600)
+        }
+    }
+
+    @Test("A refusal by the site is reported, and no request is left behind")
+    func refusals() async throws {
+        try await withSite(.refuses) { hub, _ in
+            let run = try await hub.corbel("kubeconfig", "site")
+            #expect(run.code == 1 && run.progress.contains("did not issue a certificate: not today"), "\(run)")
+            #expect(try await hub.client.list(CertificateSigningRequest.self).isEmpty)
+        }
+    }
+
+    @Test("A certificate for another key is refused")
+    func otherKey() async throws {
+        try await withSite(.signsForAnotherKey) { hub, _ in
+            let run = try await hub.corbel("kubeconfig", "site")
+            #expect(run.code == 1 && run.results.isEmpty && run.progress.contains("for another key"), "\(run)")
+        }
+    }
+
+    @Test("The command gives up if the site does not answer")
+    func silence() async throws {
+        try await withSite(.staysSilent) { hub, _ in
+            let run = try await hub.corbel("kubeconfig", "site", "--timeout", "1s")
+            #expect(run.code == 1 && run.progress.contains("has not answered within 1s"), "\(run)")
+            #expect(try await hub.client.list(CertificateSigningRequest.self).isEmpty)
+        }
+    }
+
+    @Test("A command reaches a site's API server over connections that the site's host dials out for")
+    func connects() async throws {
+        try await withSite(.signs) { hub, _ in
+            var host = EdgeHost(namespace: "default", name: "host-1")
+            host.isApproved = true
+            host.consumerCluster = "site"
+            host = try await hub.client.create(host, by: "test")
+            let found = try await hub.client.find(EdgeCluster.self, namespace: "default", name: "site")
+            var cluster = try #require(found)
+            cluster.controlPlaneMembers = [host.name]
+            _ = try await hub.client.updateStatus(cluster, by: "test")
+            let (key, agent) = (cluster.key, hub.agent(of: host))
+            let answer = "\(hub.directory)/answer"
+            // The hub's own port stands in for the site's API server.
+            let script = """
+                server=$(grep -o 'https://127.0.0.1:[0-9]*' "$KUBECONFIG") &&
+                curl -sS --cacert '\(hub.directory)/pki/ca.pem' -o '\(answer)' "$server/version" && exit 3
+                """
+            try await withThrowingTaskGroup(of: Void.self) { group in
+                group.addTask { try await serve(key, as: agent, from: hub.url) }
+                let run = try await hub.corbel("connect", "site", "--", "sh", "-c", script)
+                #expect(run.code == 3 && run.progress.isEmpty, "only the command writes anything: \(run)")
+                group.cancelAll()
+            }
+            let version = try JSONValue(parsing: try await LinuxFiles().read(answer, limit: 1 << 20))
+            #expect(version["gitVersion"] != nil)
+        }
+    }
+
+    /// Connects one user after the other to a server, as an agent does, until it is cancelled.
+    private func serve(_ cluster: ObjectKey, as agent: KubeClient, from url: String) async throws {
+        let server = try SocketEndpoint(String(url.dropFirst("https://".count)))
+        while true {
+            do {
+                let connection = try await agent.connect(.host, to: cluster, id: SystemRandom().uuid())
+                try await TCPBalancer(time: SystemClock()).forward(connection, to: server)
+            } catch let error as StatusError where error.reason == .conflict {
+                // No user wants a connection yet.
+                try await SystemClock().sleep(for: .milliseconds(50))
+            }
+        }
+    }
+
+    @Test(
+        "Arguments are checked before anything is sent",
+        arguments: [
+            (["--ttl", "5m"], "not between 10m and 1d"), (["--ttl", "2d"], "not between 10m and 1d"),
+            (["--role", "god"], "admin"),
+        ])
+    func arguments(words: [String], message: String) async throws {
+        let run = try await CommandLineRun(["kubeconfig", "site"] + words, in: "/nowhere")
+        #expect(run.code == 1 && run.progress.contains(message), "\(run)")
+    }
+
+    @Test("The server of a site is its endpoint, or the first address that the site reports")
+    func access() throws {
+        func cluster(_ endpoint: JSONValue?, _ site: JSONValue) -> EdgeCluster {
+            var cluster = Samples.runningCluster(["site": site])
+            cluster.json["spec", "network", "controlPlaneEndpoint"] = endpoint
+            return cluster
+        }
+        let site: JSONValue = ["authority": "PEM", "endpoints": ["192.0.2.1:6443"]]
+        #expect(try SiteAccess(of: cluster(nil, site)).server == "https://192.0.2.1:6443")
+        #expect(
+            try SiteAccess(of: cluster(["host": "api.example", "port": 443], site)).server == "https://api.example:443")
+        #expect(try SiteAccess(of: cluster(["host": "2001:db8::1"], site)).server == "https://[2001:db8::1]:6443")
+        for unknown: JSONValue in [[:], ["authority": "PEM"], ["endpoints": ["192.0.2.1:6443"]]] {
+            let error = #expect(throws: CommandFailure.self) { try SiteAccess(of: cluster(nil, unknown)) }
+            #expect(error?.message.contains("has no known API server yet") == true)
+        }
+    }
+
+    @Test(
+        "A site whose endpoint is not an address is refused",
+        arguments: [
+            "192.0.2.1:6443\nusers:\n- name: x\n  user: {exec: {command: sh}}", "192.0.2.1:6443\n", "192.0.2.1",
+            "a b:1",
+            "u@192.0.2.1:1", "192.0.2.1:1/#", "\u{1B}[2J:1", "-a:1", "2001:db8::1:6443", "",
+        ])
+    func noAddress(endpoint: String) throws {
+        let cluster = Samples.runningCluster(["site": ["authority": "PEM", "endpoints": [.string(endpoint)]]])
+        let error = #expect(throws: CommandFailure.self) { try SiteAccess(of: cluster) }
+        #expect(error?.message.contains("cannot be reached") == true)
+        var named = Samples.runningCluster(["site": ["authority": "PEM", "endpoints": ["192.0.2.1:6443"]]])
+        named.json["spec", "network", "controlPlaneEndpoint"] = ["host": "a\nb"]
+        #expect(throws: CommandFailure.self) { try SiteAccess(of: named) }
+    }
+}
+
+/// A flag that one task raises once, and that others can see.
+private final class Flag: Sendable {
+    private let state = Mutex(false)
+
+    var isRaised: Bool { state.withLock { $0 } }
+    func raise() { state.withLock { $0 = true } }
+}

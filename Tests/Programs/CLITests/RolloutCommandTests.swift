@@ -1,0 +1,364 @@
+import APIMachinery
+import CorbelAPI
+import KubeClient
+import ResourceClient
+import TestSupport
+import Testing
+
+@testable import CLI
+
+@Suite("corbel approve, rollout, token, host, check and version against a hub", .timeLimit(.minutes(5)))
+struct RolloutCommandTests {
+    private func withUpdate(
+        _ update: ClusterUpdate, _ body: @escaping @Sendable (TestHub, ClusterUpdate) async throws -> Void
+    ) async throws {
+        try await TestHub.run { hub in
+            let applied = try await hub.corbel("apply", "--no-wait", "-f", "-", input: Samples.cluster)
+            try #require(applied.code == 0, "\(applied)")
+            try await body(hub, try await hub.client.create(update, by: "test"))
+        }
+    }
+
+    /// Writes an update's status as a reconciler would.
+    private func report(_ status: JSONValue, on update: ClusterUpdate, _ hub: TestHub) async throws {
+        let present = try await hub.client.find(ClusterUpdate.self, namespace: "default", name: update.name)
+        var changed = try #require(present)
+        changed.json["status"] = status
+        _ = try await hub.client.updateStatus(changed, by: "test")
+    }
+
+    @Test("Approve approves exactly the update of the cluster, and records the user")
+    func approve() async throws {
+        try await withUpdate(Samples.update()) { hub, update in
+            let run = try await hub.corbel("approve", "site", "--no-wait", "-o", "json")
+            #expect(run.code == 0, "\(run)")
+            #expect(try run.json["approved"] == true)
+            let found = try await hub.client.find(ClusterUpdate.self, namespace: "default", name: update.name)
+            #expect(found?.isApproved == true)
+            #expect(found?.json["spec", "approval", "by"] == "corbel:admin")
+        }
+    }
+
+    @Test("On a terminal, approve shows the update and asks, and approves it only if the answer is yes")
+    func asks() async throws {
+        try await withUpdate(Samples.update()) { hub, update in
+            func approve(_ words: [String], answer: String) async throws -> (CommandLineRun, Bool) {
+                let run = try await CommandLineRun(
+                    ["approve", "site", "--no-wait"] + words, in: hub.directory, input: answer, canAsk: true)
+                let found = try await hub.client.find(ClusterUpdate.self, namespace: "default", name: update.name)
+                return (run, found?.isApproved == true)
+            }
+            for answer in ["\n", "no\n", ""] {
+                let (run, isApproved) = try await approve([], answer: answer)
+                #expect(run.code == 1 && !isApproved, "\(run)")
+                #expect(run.progress.contains("\(update.name): Reboot"), "\(run)")
+                #expect(run.progress.contains("Approve this update of site? [y/N] "), "\(run)")
+            }
+            let (run, isApproved) = try await approve([], answer: "Y\n")
+            #expect(run.code == 0 && isApproved, "\(run)")
+            let (again, _) = try await approve([], answer: "")
+            #expect(
+                again.code == 0 && !again.progress.contains("[y/N]"), "an approved update needs no question: \(again)")
+        }
+        try await withUpdate(Samples.update()) { hub, _ in
+            let run = try await CommandLineRun(
+                ["approve", "site", "--yes", "--no-wait"], in: hub.directory, canAsk: true)
+            #expect(run.code == 0 && !run.progress.contains("[y/N]"), "\(run)")
+        }
+    }
+
+    @Test("Downtime needs an approval of its own")
+    func downtime() async throws {
+        try await withUpdate(Samples.update(plan: ["downtime": "the API server is down"])) { hub, _ in
+            let refused = try await hub.corbel("approve", "site")
+            #expect(refused.code == 1 && refused.progress.contains("the API server is down"), "\(refused)")
+            #expect(try await hub.corbel("approve", "site", "--downtime", "--no-wait").code == 0)
+        }
+    }
+
+    static let halted: JSONValue = [
+        "phase": "Halted",
+        "waits": [["reason": "Halted", "message": "host-2 rolled back", "unblockedBy": "an operator retries it"]],
+        "conditions": [
+            [
+                "type": "Halted", "status": "True", "reason": "HostReverted", "message": "host-2 rolled back",
+                "lastTransitionTime": "2026-01-01T00:00:00Z",
+            ]
+        ],
+    ]
+
+    @Test(
+        "Rollout status follows an update to its end",
+        arguments: [
+            (["phase": "Completed"], 0, "Completed"),
+            (halted, 1, "has halted: host-2 rolled back\nhint: an operator retries it"),
+            (["phase": "Superseded"], 1, "was superseded"),
+        ] as [(JSONValue, Int32, String)])
+    func status(status: JSONValue, code: Int32, part: String) async throws {
+        try await withUpdate(Samples.update()) { hub, update in
+            #expect(try await hub.corbel("rollout", "status", "site").results.contains("PendingApproval"))
+            _ = try await hub.corbel("approve", "site", "--no-wait")
+            async let run = hub.corbel("rollout", "status", "site", "-w")
+            try await report(status, on: update, hub)
+            let ended = try await run
+            #expect(ended.code == code && (ended.results + ended.progress).contains(part), "\(ended)")
+        }
+    }
+
+    @Test("A watch lasts until the update ends, however many days that takes, unless it has a timeout")
+    func longWatch() async throws {
+        try await withUpdate(Samples.update()) { hub, update in
+            let (clock, watch) = (ManualClock(), ["rollout", "status", "site", "--watch"])
+            async let limited = CommandLineRun(watch + ["--timeout", "2h"], in: hub.directory, time: clock)
+            #expect(await clock.waitForSleepers(1))
+            clock.pass(.seconds(7200))
+            let late = try await limited
+            #expect(late.code == 1 && late.progress.contains("timed out after 2h"), "\(late)")
+            async let unlimited = CommandLineRun(watch, in: hub.directory, time: clock)
+            #expect(await clock.waitForSleepers(1))
+            clock.pass(.seconds(3 * 86_400))
+            try await report(["phase": "Completed"], on: update, hub)
+            let ended = try await unlimited
+            #expect(ended.code == 0 && ended.results.contains("Completed"), "\(ended)")
+        }
+    }
+
+    @Test("An update that waits for a maintenance window ends the command, which says once when that opens")
+    func closedWindow() async throws {
+        try await withUpdate(Samples.update()) { hub, update in
+            _ = try await hub.corbel("approve", "site", "--no-wait")
+            let text = "the next one opens on Sun 2026-11-29 at 02:00 (Europe/Berlin)"
+            let condition: JSONValue = [
+                "type": "Approved", "status": "True", "reason": "OutsideWindow", "message": .string(text),
+                "lastTransitionTime": "2026-01-01T00:00:00Z",
+            ]
+            let wait: JSONValue = ["reason": "OutsideWindow", "message": .string(text), "unblockedBy": "it opens"]
+            try await report(["conditions": [condition], "waits": [wait]], on: update, hub)
+            let run = try await hub.corbel("rollout", "status", "site")
+            #expect(run.code == 0 && run.results.contains(text) && !run.progress.contains(text), "\(run)")
+        }
+    }
+
+    @Test("A host that an update does not touch does not count, even before the update starts")
+    func counts() {
+        let hosts: [JSONValue] = [("a", "Reboot"), ("b", "NoOp")].map { name, impact in
+            ["name": .string(name), "pool": "workers", "role": "worker", "impact": .string(impact)]
+        }
+        let report = RolloutReport(
+            update: Samples.update(plan: ["hosts": .array(hosts)]), now: Timestamp(seconds: 0))
+        #expect(report.json["totalHosts"] == 1 && report.json["updatedHosts"] == 0)
+    }
+
+    @Test("Pause, resume and abort each write their own request")
+    func requests() async throws {
+        try await withUpdate(Samples.update()) { hub, update in
+            func spec() async throws -> JSONValue? {
+                try await hub.client.find(ClusterUpdate.self, namespace: "default", name: update.name)?.spec
+            }
+            #expect(try await hub.corbel("rollout", "pause", "site", "--no-wait").code == 0)
+            #expect(try await spec()?["paused"] == true)
+            #expect(try await hub.corbel("rollout", "resume", "site", "--no-wait").code == 0)
+            #expect(try await spec()?["paused"] == false)
+            try await report(["phase": "Halted", "attempt": 2], on: update, hub)
+            #expect(try await hub.corbel("rollout", "resume", "site", "--no-wait").code == 0)
+            let retried = try await hub.client.find(ClusterUpdate.self, namespace: "default", name: update.name)
+            #expect(retried?.annotations["corbel.dev/retry"] == "3")
+            #expect(try await hub.corbel("rollout", "abort", "site", "--no-wait").code == 0)
+            #expect(try await spec()?["aborted"] == true)
+            try await report(["phase": "Aborted"], on: update, hub)
+            let late = try await hub.corbel("rollout", "pause", "site")
+            #expect(late.code == 1 && late.progress.contains("can no longer be changed"), "\(late)")
+            let resumed = try await hub.corbel("rollout", "resume", "site", "--no-wait")
+            #expect(resumed.code == 1 && resumed.progress.contains("was aborted\nhint: run `corbel plan site"))
+            let approved = try await hub.corbel("approve", "site")
+            #expect(approved.code == 1 && approved.progress.hasPrefix("error: "), "nothing to show: \(approved)")
+        }
+    }
+
+    @Test("A resumed update is shown as resuming until its site reports again", arguments: ["Halted", "Paused"])
+    func resuming(phase: String) async throws {
+        try await withUpdate(Samples.update()) { hub, update in
+            _ = try await hub.corbel("rollout", "pause", "site", "--no-wait")
+            let wait: JSONValue = ["reason": .string(phase), "message": "it has stopped"]
+            try await report(["phase": .string(phase), "attempt": 1, "waits": [wait]], on: update, hub)
+            let before = try await hub.corbel("rollout", "status", "site", "--no-wait")
+            #expect(before.results.contains(" of site: \(phase)\n"), "\(before)")
+            let resumed = try await hub.corbel("rollout", "resume", "site", "--no-wait")
+            #expect(resumed.results.contains(" of site: Resuming\n"), "\(resumed)")
+        }
+    }
+
+    @Test("A decision about an update of an unreachable site comes with the remark that it takes effect later")
+    func silentSite() async throws {
+        try await withUpdate(Samples.update()) { hub, _ in
+            let heard = try await hub.corbel("approve", "site", "--no-wait")
+            #expect(heard.code == 0 && !heard.progress.contains("the site of site"), "\(heard)")
+            let silent: JSONValue = ["level": "Unknown", "reasons": [["reason": "SiteUnreachable"]]]
+            _ = try await hub.client.patch(
+                EdgeCluster.key(namespace: "default", name: "site"), .merge,
+                ["status": ["plane": "Site", "health": silent]], subresource: .status,
+                WriteOptions(fieldManager: "test"))
+            let paused = try await hub.corbel("rollout", "pause", "site", "--no-wait")
+            #expect(paused.code == 0 && paused.progress.contains("the site of site is unreachable"), "\(paused)")
+        }
+    }
+
+    @Test("The cluster's name stands for the update that has halted or runs, even if a newer one awaits approval")
+    func newerUpdate() async throws {
+        try await withUpdate(Samples.update()) { hub, running in
+            var newer = Samples.update()
+            newer.name = "site-1-3-0123456789"
+            newer.toRevision = newer.name
+            _ = try await hub.client.create(newer, by: "test")
+            try await report(Self.halted, on: running, hub)
+            let status = try await hub.corbel("rollout", "status", "site")
+            #expect(status.code == 1 && status.progress.contains("host-2 rolled back"), "\(status)")
+            #expect(try await hub.corbel("rollout", "resume", "site", "--no-wait").code == 0)
+            try await report(["phase": "Progressing", "attempt": 2], on: running, hub)
+            #expect(try await hub.corbel("rollout", "pause", "site", "--no-wait").code == 0)
+            #expect(try await hub.corbel("rollout", "abort", "site", "--no-wait").code == 0)
+            let updates = try await hub.client.list(ClusterUpdate.self, namespace: "default")
+            #expect(updates.map(\.name) == [running.name, newer.name])
+            #expect(updates.map { $0.annotation("corbel.dev/retry") } == ["2", nil])
+            #expect(updates.map(\.isPaused) == [true, false] && updates.map(\.isAborted) == [true, false])
+        }
+    }
+
+    @Test("Revert leads back to the previous revision, and is refused if the profiles have changed since")
+    func revert() async throws {
+        try await TestHub.run { hub in
+            let all = Samples.profile() + "---\n" + Samples.cluster
+            _ = try await hub.corbel("apply", "--no-wait", "-f", "-", input: all)
+            let survey = try await PlanSurvey(hub.client, namespaces: ["default"], applied: [])
+            let cluster = try #require(survey.clusters.first)
+            let first = try await hub.client.create(try await survey.basis(of: cluster).plan().revision, by: "test")
+            var update = Samples.update()
+            update.fromRevision = first.name
+            update = try await hub.client.create(update, by: "test")
+            let untouched = try await hub.corbel("rollout", "revert", "site")
+            #expect(untouched.code == 1 && untouched.progress.contains("nothing to revert"), "\(untouched)")
+            try await report(["phase": "Halted", "startedAt": "2026-01-01T00:00:00Z"], on: update, hub)
+            let back = try await hub.corbel("rollout", "revert", "site", "--yes", "--no-wait")
+            #expect(back.code == 0 && back.results.contains("restored the previous intent"), "\(back)")
+            _ = try await hub.corbel("apply", "-f", "-", input: Samples.profile(maxPods: 200))
+            let refused = try await hub.corbel("rollout", "revert", "site", "--no-wait")
+            #expect(refused.code == 1 && refused.progress.contains("layers that differ: k8s"), "\(refused)")
+        }
+    }
+
+    @Test("A cluster or an update may follow its kind, and nothing else may")
+    func kinds() async throws {
+        try await withUpdate(Samples.update()) { hub, update in
+            let targets = [
+                ["edgecluster.corbel.dev/site"], ["cu/\(update.name)"], ["edgecluster", "site"], ["cluster/site"],
+            ]
+            for words in targets {
+                let run = try await CommandLineRun(["rollout", "status", "--no-wait"] + words, in: hub.directory)
+                #expect(run.code == 0 && run.results.contains(update.name), "\(run)")
+            }
+            for words in [["approve", "edgehost/site"], ["rollout", "status", "edgehost", "site"]] {
+                let refused = try await CommandLineRun(words, in: hub.directory)
+                #expect(refused.code == 1 && refused.progress.contains("the kind must be edgecluster"), "\(refused)")
+            }
+            let approved = try await hub.corbel("approve", "edgecluster", "site", "--no-wait")
+            #expect(approved.code == 0, "\(approved)")
+        }
+    }
+
+    @Test("Explain takes a name alone, after its kind, or with a slash")
+    func explain() async throws {
+        try await withUpdate(Samples.update()) { hub, update in
+            let targets = [
+                ["site"], ["ec", "site"], ["edgecluster/site"], ["cluster", "site"], [update.name],
+                ["cu", update.name],
+            ]
+            for words in targets {
+                let run = try await CommandLineRun(["explain"] + words, in: hub.directory)
+                #expect(run.code == 0 && run.results.contains("`corbel approve \(update.name) -n default`"), "\(run)")
+            }
+            let host = try await hub.corbel("explain", "edgehost", "a")
+            #expect(host.code == 1 && host.progress.contains("supports clusters and updates"), "\(host)")
+        }
+    }
+
+    @Test("A token is shown once, listed without its secret, and revoked")
+    func tokens() async throws {
+        try await TestHub.run { hub in
+            let created = try await hub.corbel(
+                "token", "create", "--ttl", "1h", "--max-uses", "2", "--label", "region=north", "-o", "json")
+            let text = try #require(try created.json["token"]?.stringValue)
+            let secret = try #require(text.split(separator: ".").last.map(String.init))
+            let id = String(text.prefix(6))
+            let listed = try await hub.corbel("token", "list")
+            #expect(listed.results.contains(id) && !listed.results.contains(secret), "\(listed)")
+            let stored = try await hub.corbel("token", "list", "-o", "yaml")
+            #expect(!stored.results.contains(secret) && stored.results.contains("region: north"), "\(stored)")
+            #expect(try await hub.corbel("token", "revoke", text).code == 0)
+            let token = try await hub.client.find(RegistrationToken.self, namespace: "default", name: id)
+            #expect(token?.isRevoked == true)
+        }
+    }
+
+    @Test("Approving a host waits for its certificate")
+    func hosts() async throws {
+        try await TestHub.run { hub in
+            var host = try await hub.client.create(EdgeHost(namespace: "default", name: "a"), by: "test")
+            async let run = hub.corbel("host", "approve", "a")
+            while !host.isApproved {
+                host = try #require(try await hub.client.find(EdgeHost.self, namespace: "default", name: "a"))
+            }
+            // The hub writes the host, too, so this patch sets the certificate whatever the version.
+            _ = try await hub.client.patch(
+                host.key, .merge, ["status": ["certificateExpires": "2100-01-01T00:00:00Z"]], subresource: .status,
+                WriteOptions(fieldManager: "test"))
+            #expect(try await run.code == 0)
+            #expect(try await hub.corbel("host", "list").results.contains("Ready"))
+            #expect(try await hub.corbel("host", "revoke", "a").code == 0)
+            #expect(try await hub.corbel("host", "list").results.contains("Revoked"))
+        }
+    }
+
+    @Test("Check passes for a healthy server, and fails for a cluster that does not run")
+    func check() async throws {
+        try await TestHub.run { hub in
+            let empty = try await hub.corbel("check")
+            #expect(empty.code == 0 && empty.results.contains("√ the server answers"), "\(empty)")
+            let pre = try await hub.corbel("check", "--pre")
+            #expect(pre.code == 1 && pre.results.contains("× hosts have registered"), "\(pre)")
+            _ = try await hub.corbel("apply", "--no-wait", "-f", "-", input: Samples.cluster)
+            let cluster = try await hub.corbel("check", "site")
+            #expect(cluster.code == 1 && cluster.results.contains("× the cluster is running"), "\(cluster)")
+            let intent = try await hub.corbel("check", "--pre", "site")
+            #expect(intent.results.contains("√ the pools are valid"), "\(intent)")
+            #expect(intent.results.contains("× the profiles resolve to a revision"), "\(intent)")
+            #expect(intent.results.contains("× the host host-1 is available to the cluster"), "\(intent)")
+        }
+    }
+
+    @Test("Check reads one namespace, and says so, or with -A all of them")
+    func checkEverywhere() async throws {
+        try await TestHub.run { hub in
+            let namespace = "apiVersion: v1\nkind: Namespace\nmetadata: {name: north}\n---\n"
+            _ = try await hub.corbel(
+                "apply", "--no-wait", "-n", "north", "-f", "-", input: namespace + Samples.cluster)
+            _ = try await hub.client.create(EdgeHost(namespace: "default", name: "host-1"), by: "test")
+            let one = try await hub.corbel("check")
+            #expect(one.code == 0 && one.results.contains("there are none in the namespace default"), "\(one)")
+            let all = try await hub.corbel("check", "-A")
+            #expect(all.code == 1 && all.results.contains("    1 in all namespaces\n"), "\(all)")
+            #expect(all.results.contains("cluster north/site\n"), "\(all)")
+            #expect(!all.results.contains("host-1"), "the host of that name is in another namespace: \(all)")
+        }
+    }
+
+    @Test("Version reports both the client and the server")
+    func version() async throws {
+        try await TestHub.run { hub in
+            let run = try await hub.corbel("version", "-o", "json")
+            #expect(try run.json["client", "version"] == .string(CorbelVersion.current))
+            #expect(try run.json["server", "gitVersion"]?.stringValue?.contains("corbel") == true)
+        }
+        let alone = try await CommandLineRun(["version", "--client"], in: "/")
+        #expect(alone.code == 0 && alone.results == "client: corbel \(CorbelVersion.current)\n")
+    }
+}

@@ -1,0 +1,116 @@
+import APIServer
+import Hub
+import CorbelAPI
+import Effects
+import EffectsLinux
+import Networking
+import KubeClient
+import Logging
+import ResourceClient
+import ResourceStore
+import TestSupport
+
+@testable import CLI
+
+/// A hub in this process with its own directory, over TLS on a port that the system chooses.
+struct TestHub: Sendable {
+    let directory: String
+    /// `https://127.0.0.1:PORT`.
+    let url: String
+    /// A client that may do everything, including the work of reconcilers.
+    let client: KubeClient
+    private let administrator: TLSHTTPClient
+
+    /// Runs a hub for the duration of `body`.
+    ///
+    /// - Parameters:
+    ///   - hasControllers: Whether the reconcilers work. If not, the test plays their part.
+    ///   - plugins: Further checks of what is written.
+    ///   - names: Further names in the server's certificate.
+    static func run<Answer: Sendable>(
+        hasControllers: Bool = false, plugins: [any AdmissionPlugin] = [], names: [String] = [],
+        _ body: @escaping @Sendable (TestHub) async throws -> Answer
+    ) async throws -> Answer {
+        try await ScratchDirectory.with { directory in
+            let server = HubServer(
+                .init(
+                    dataDirectory: directory, host: "127.0.0.1", port: 0, alternativeNames: names, version: "test"),
+                files: LinuxFiles(), time: SystemClock(), random: SystemRandom(), plugins: plugins,
+                logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+            try await server.prepare()
+            let store = MemoryStore()
+            if !hasControllers { try await holdLease(in: store) }
+            let (ready, continuation) = AsyncStream.makeStream(of: String.self)
+            return try await withThrowingTaskGroup(of: Answer?.self) { group in
+                group.addTask {
+                    try await server.run(store: store) { readiness in
+                        continuation.yield(readiness.url)
+                        continuation.finish()
+                    }
+                    continuation.finish()
+                    return nil
+                }
+                group.addTask {
+                    var urls = ready.makeAsyncIterator()
+                    guard let url = await urls.next() else {
+                        throw StatusError(.serviceUnavailable, "the hub ended")
+                    }
+                    return try await use(url, directory, body)
+                }
+                defer { group.cancelAll() }
+                while let answer = try await group.next() {
+                    if let answer { return answer }
+                }
+                throw StatusError(.serviceUnavailable, "the hub ended")
+            }
+        }
+    }
+
+    /// Holds the lease that the reconcilers need, so that they stay idle.
+    private static func holdLease(in store: MemoryStore) async throws {
+        let configuration = APIServer.Configuration(
+            registry: .hub, authorizer: MastersAuthorizer(), version: "test")
+        let server = APIServer(configuration, store: store, clock: SystemClock(), random: SystemRandom())
+        let client = server.client(as: HubServer.systemUser)
+        _ = try await client.create(Namespace(name: "kube-system"), by: "test")
+        var lease = Lease(namespace: "kube-system", name: "corbel-controllers")
+        lease.spec = [
+            "holderIdentity": "test", "leaseDurationSeconds": 86_400,
+            "renewTime": .string(SystemClock().now.rfc3339Micro), "leaseTransitions": 0,
+        ]
+        _ = try await client.create(lease, by: "test")
+    }
+
+    private static func use<Answer>(
+        _ url: String, _ directory: String, _ body: (TestHub) async throws -> Answer
+    ) async throws -> Answer {
+        let files = LinuxFiles()
+        let httpClient = try TLSHTTPClient(
+            .init(
+                authorities: try await files.read("\(directory)/pki/ca.pem", limit: 1 << 20),
+                certificate: try await files.read("\(directory)/pki/admin.pem", limit: 1 << 20),
+                privateKey: try await files.read("\(directory)/pki/admin.key", limit: 1 << 20)))
+        let reconciler = ImpersonatingHTTPClient(httpClient, user: HubServer.systemUser.name)
+        let hub = TestHub(
+            directory: directory, url: url, client: KubeClient(server: url, httpClient: reconciler, registry: .hub),
+            administrator: httpClient)
+        return try await httpClient.use { _ in try await body(hub) }
+    }
+
+    /// Returns a client that acts as the agent of a host.
+    func agent(of host: EdgeHost) -> KubeClient {
+        let httpClient = ImpersonatingHTTPClient(
+            administrator, user: EdgeHost.userName(namespace: host.namespace, name: host.name),
+            groups: ["corbel:hosts", "corbel:host-uid:\(host.uid)"])
+        return KubeClient(server: url, httpClient: httpClient, registry: .hub)
+    }
+
+    /// Runs `corbel` in the hub's directory, where its kubeconfig is.
+    func corbel(_ words: String..., input: String = "") async throws -> CommandLineRun {
+        try await CommandLineRun(words, in: directory, input: input)
+    }
+
+    func write(_ name: String, _ text: String) async throws {
+        try await LinuxFiles().writeDurably("\(directory)/\(name)", Array(text.utf8), mode: 0o600)
+    }
+}
