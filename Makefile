@@ -28,6 +28,7 @@ help:
 	@echo 'make browser-test the console in a real browser, over the demo'
 	@echo 'make vm-test      hosts as virtual machines: real boot loader, kernel and disk'
 	@echo 'make format       formats the Swift sources in place'
+	@echo 'make reference    regenerates the API and CLI reference in docs/reference'
 	@echo 'make tools        installs what building and testing need, where it is missing'
 	@echo 'make clean        removes what was built'
 	@echo 'make build        release binaries in bin/: $(PROGRAMS)'
@@ -45,7 +46,7 @@ check: packages
 	swift test --filter ArchitectureTests
 
 # The pure modules come first: they only need the processor, and would delay tests that wait for external events.
-PURE_TESTS := ^(CorbelAPI|YAML|ControlLoop|APIMachinery|Revisions|Profiles|HostStateMachine|Distributions|ClusterControllers|Reports|House)Tests\.
+PURE_TESTS := ^(CorbelAPI|YAML|ControlLoop|APIMachinery|Revisions|Profiles|HostStateMachine|Distributions|ClusterControllers|HubSync|EdgeClusterController|Reports|HTML|Digests|Architecture)Tests\.
 # Stores, the API server and its transport load this process heavily; programs started next to them would time out.
 SERVER_TESTS := ^(ResourceStore|StoreSQLite|StoreEtcd|APIServer|HTTPServer|ControllerRuntime|HostRegistration)Tests\.
 # Simulated worlds are pure, too, but take longer.
@@ -78,7 +79,7 @@ store-test-long: packages
 	swift build --build-tests
 	CORBEL_KILLS=200 swift test --skip-build --filter '^ServeTests\.KillTests/writes'
 
-# Stock clients against the real server: docs/conformance.md. Their dependencies stay in the build directory.
+# Stock clients against the real server: docs/development/conformance.md. Their dependencies stay in .build.
 CONFORMANCE := $(CURDIR)/.build/conformance
 PYTHONS := $(CURDIR)/.build/pythons
 OLD_KUBECTL := $(CONFORMANCE)/kubernetes-client/usr/bin/kubectl
@@ -146,6 +147,11 @@ $(OLD_KUBECTL) $(PROMTOOL):
 format:
 	swift format format --in-place --recursive --parallel $(SWIFT_FILES)
 
+# `make test` fails if these pages are out of date.
+.PHONY: reference
+reference: packages
+	UPDATE_REFERENCE=1 swift test --filter '^CLITests\.ReferenceTests'
+
 .PHONY: clean
 clean:
 	swift package clean
@@ -202,7 +208,8 @@ bench: build
 bench-rehearsal: build
 	python3 Tests/Bench/rehearsal.py bin/corbel
 
-# The lab runs as root: docs/lab.md. It keeps the caller's PATH, for micromamba, and the variables that name mirrors.
+# The lab runs as root: docs/development/lab.md.
+# It keeps the caller's PATH, for micromamba, and the variables that name mirrors.
 LAB_PYTHON := PYTHONPATH=$(CURDIR)/Tools PYTHONDONTWRITEBYTECODE=1
 AS_ROOT := $(if $(SUDO),sudo --preserve-env --set-home) env PATH="$$PATH:/usr/sbin:/sbin" $(LAB_PYTHON)
 

@@ -44,7 +44,7 @@ func support(_ folder: String, _ dependencies: [Target.Dependency]) -> Target {
 // Third-party products. Each is owned by exactly one module; `docs/decisions/` explains why it is used.
 let yams = Target.Dependency.product(name: "Yams", package: "Yams")  // for its module CYaml, which is libyaml
 let grdb = Target.Dependency.product(name: "GRDB", package: "GRDB.swift")
-let hummingbird = Target.Dependency.product(name: "Hummingbird", package: "hummingbird")
+let hummingbirdCore = Target.Dependency.product(name: "HummingbirdCore", package: "hummingbird")
 let asyncHTTPClient = Target.Dependency.product(name: "AsyncHTTPClient", package: "async-http-client")
 let x509 = Target.Dependency.product(name: "X509", package: "swift-certificates")
 let crypto = Target.Dependency.product(name: "Crypto", package: "swift-crypto")
@@ -91,12 +91,15 @@ let package = Package(
     ],
     targets: [
         module("Core/CorbelAPI", settings: optimised),
+        module("Core/Daemon", ["CorbelAPI", "Effects", "EffectsLinux", logging, serviceLifecycle]),
+        module("Core/Digests", ["CorbelAPI", crypto]),
         module("Core/Effects", ["CorbelAPI"]),
         module("Core/EffectsLinux", ["CorbelAPI", "Effects", subprocess, system, unixSignals]),
+        module("Core/HTML"),
         module(
             "Core/Networking",
             ["CorbelAPI", "Effects", asyncHTTPClient, nioCore, nioFoundation, nioHTTP1, nioPosix, nioSSL]),
-        module("Core/PKI", ["CorbelAPI", "Effects", crypto, cryptoExtras, swiftASN1, x509]),
+        module("Core/PKI", ["CorbelAPI", "Digests", "Effects", crypto, cryptoExtras, swiftASN1, x509]),
         module("Core/YAML", ["CorbelAPI", yams]),
 
         module("Kubernetes/APIMachinery", ["CorbelAPI"]),
@@ -110,8 +113,8 @@ let package = Package(
         module(
             "Kubernetes/HTTPServer",
             [
-                "CorbelAPI", "Effects", "EffectsLinux", "PKI", "APIServer", httpTypes, hummingbird, logging, nioCore,
-                nioHPACK, nioHTTP2, nioSSL, nioTLS, serviceLifecycle,
+                "CorbelAPI", "Effects", "EffectsLinux", "PKI", "APIServer", httpTypes, hummingbirdCore, logging,
+                nioCore, nioHPACK, nioHTTP1, nioHTTP2, nioPosix, nioSSL, nioTLS, serviceLifecycle,
             ]),
         module("Kubernetes/KubeClient", ["CorbelAPI", "Effects", "APIMachinery", "ResourceClient"]),
         module("Kubernetes/ResourceClient", ["CorbelAPI", "Effects", "APIMachinery", logging]),
@@ -121,68 +124,100 @@ let package = Package(
 
         module(
             "Cluster/ClusterControllers",
-            ["CorbelAPI", "APIMachinery", "ControlLoop", "Revisions", "Distributions", "HostStateMachine"],
+            ["CorbelAPI", "Digests", "APIMachinery", "ControlLoop", "Revisions", "Distributions"], settings: optimised),
+        module(
+            "Cluster/EdgeClusterController",
+            ["CorbelAPI", "ControlLoop", "ClusterControllers", "HubSync", "Revisions", "HostStateMachine"],
             settings: optimised),
+        module(
+            "Cluster/HubSync", ["CorbelAPI", "Digests", "ControlLoop", "ClusterControllers", "Revisions"],
+            settings: optimised),
+        module(
+            "Cluster/Planning",
+            [
+                "CorbelAPI", "Digests", "Effects", "PKI", "YAML", "APIMachinery", "KubeClient", "ResourceClient",
+                "ClusterControllers", "HubSync", "Profiles", "Reports", "Revisions",
+            ]),
         module(
             "Cluster/Profiles", ["CorbelAPI", "YAML", "APIMachinery", "Revisions", "Distributions", "HostStateMachine"]),
         module("Cluster/Reports", ["CorbelAPI", "APIMachinery", "ClusterControllers", "Revisions"]),
-        module("Cluster/Revisions", ["CorbelAPI"], settings: optimised),
+        module("Cluster/Revisions", ["CorbelAPI", "Digests", "Distributions"], settings: optimised),
 
+        module("Host/Datastores", ["CorbelAPI", "Effects", "Distributions", "HostStateMachine"]),
         module("Host/Distributions", ["CorbelAPI", "HostStateMachine"]),
         module(
             "Host/HostAgent",
             [
-                "CorbelAPI", "Effects", "PKI", "APIMachinery", "ControlLoop", "ControllerRuntime", "KubeClient",
-                "ResourceClient", "ClusterControllers", "Revisions", "Distributions", "HostStateMachine", logging,
+                "CorbelAPI", "Digests", "Effects", "PKI", "APIMachinery", "ControlLoop", "ControllerRuntime",
+                "KubeClient", "ResourceClient", "ClusterControllers", "HubSync", "Revisions", "Datastores",
+                "Distributions", "HostStateMachine", logging,
             ]),
-        module("Host/HostLinux", ["CorbelAPI", "Effects", "PKI", "HostStateMachine"]),
+        module("Host/HostLinux", ["CorbelAPI", "Digests", "Effects", "HostStateMachine"]),
         module("Host/HostStateMachine", ["CorbelAPI"], settings: optimised),
 
-        module("Hub/Audit", ["CorbelAPI", "Effects", "PKI", "APIServer", logging]),
+        module("Hub/Audit", ["CorbelAPI", "Digests", "Effects", "PKI", "APIServer", logging]),
         module(
             "Hub/Console",
-            ["CorbelAPI", "Effects", "APIMachinery", "APIServer", "ResourceClient", "Reports", "Revisions"],
-            resources: [.embedInCode("Assets/console.css"), .embedInCode("Assets/console.js")]),
+            [
+                "CorbelAPI", "Digests", "Effects", "HTML", "APIMachinery", "APIServer", "ResourceClient", "Reports",
+                "Revisions",
+            ], resources: [.embedInCode("Assets/console.css"), .embedInCode("Assets/console.js")]),
         module(
             "Hub/HostRegistration",
             ["CorbelAPI", "Effects", "PKI", "APIServer", "ControlLoop", "ResourceClient", logging]),
         module(
             "Hub/Hub",
             [
-                "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "YAML", "APIMachinery", "APIServer",
-                "ControlLoop", "ControllerRuntime", "HTTPServer", "KubeClient", "ResourceClient", "ResourceStore",
-                "ClusterControllers", "Profiles", "Revisions", "Audit", "Console", "HostRegistration", logging,
-                serviceLifecycle,
+                "CorbelAPI", "Daemon", "Digests", "Effects", "EffectsLinux", "Networking", "PKI", "YAML",
+                "APIMachinery", "APIServer", "ControlLoop", "ControllerRuntime", "HTTPServer", "KubeClient",
+                "ResourceClient", "ResourceStore", "StoreEtcd", "StoreSQLite", "ClusterControllers",
+                "EdgeClusterController", "HubSync", "Planning", "Profiles", "Revisions", "Audit", "Console",
+                "HostRegistration", logging,
             ]),
 
         module(
             "Simulation/Simulator",
-            ["CorbelAPI", "APIMachinery", "ControlLoop", "ClusterControllers", "Revisions", "HostStateMachine"],
-            settings: optimised),
+            [
+                "CorbelAPI", "APIMachinery", "ControlLoop", "ClusterControllers", "EdgeClusterController", "HubSync",
+                "Revisions", "HostStateMachine",
+            ], settings: optimised),
 
         module(
             "Programs/CLI",
             [
-                "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "YAML", "APIMachinery", "KubeClient",
-                "ResourceClient", "ResourceStore", "StoreEtcd", "StoreSQLite", "ClusterControllers", "Profiles",
-                "Reports", "Revisions", "Audit", "HostRegistration", "Hub", "Simulator", argumentParser, logging,
+                "CorbelAPI", "Daemon", "Effects", "EffectsLinux", "Networking", "PKI", "YAML", "APIMachinery",
+                "KubeClient", "ResourceClient", "ClusterControllers", "Planning", "Reports", "Revisions", "Audit",
+                "HostRegistration", "Hub", "Simulator", argumentParser, logging,
             ]),
         program("Programs/corbel", ["CorbelAPI", "CLI", argumentParser]),
         program(
             "Programs/corbel-agent",
-            ["CorbelAPI", "Effects", "EffectsLinux", "Networking", "HostAgent", "HostLinux", logging]),
+            ["CorbelAPI", "Daemon", "Effects", "EffectsLinux", "Networking", "HostAgent", "HostLinux", logging]),
 
         support("Support/ClientConformance", ["CorbelAPI", "APIMachinery", "ResourceClient"]),
+        support(
+            "Support/ControllerTestSupport",
+            [
+                "CorbelAPI", "APIMachinery", "ControlLoop", "ClusterControllers", "EdgeClusterController", "HubSync",
+                "Revisions",
+            ]),
         support("Support/StoreConformance", ["CorbelAPI", "ResourceStore"]),
-        support("Support/TestKubernetes", ["CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "KubeClient"]),
+        support(
+            "Support/TestKubernetes",
+            ["CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "KubeClient", "TestSupport"]),
         support("Support/TestSupport", ["CorbelAPI", "Effects", "EffectsLinux"]),
 
         tests("ArchitectureTests", []),
         tests("Core/CorbelAPITests", ["CorbelAPI", "TestSupport"]),
+        tests("Core/DaemonTests", ["CorbelAPI", "Daemon", "Effects", "TestSupport", logging]),
+        tests("Core/DigestsTests", ["Digests"]),
         tests("Core/EffectsLinuxTests", ["CorbelAPI", "Effects", "EffectsLinux", "TestSupport", system]),
         tests("Core/EffectsTests", ["CorbelAPI", "Effects", "TestSupport"]),
+        tests("Core/HTMLTests", ["HTML"]),
         tests("Core/NetworkingTests", ["Effects", "Networking", "TestSupport", nioCore, nioEmbedded, nioPosix]),
-        tests("Core/PKITests", ["CorbelAPI", "Effects", "EffectsLinux", "PKI", "TestSupport", crypto, cryptoExtras]),
+        tests(
+            "Core/PKITests",
+            ["CorbelAPI", "Digests", "Effects", "EffectsLinux", "PKI", "TestSupport", crypto, cryptoExtras]),
         tests("Core/YAMLTests", ["CorbelAPI", "YAML"]),
         tests("Kubernetes/APIMachineryTests", ["CorbelAPI", "APIMachinery"]),
         tests(
@@ -217,27 +252,44 @@ let package = Package(
             ["CorbelAPI", "ResourceStore", "StoreSQLite", "StoreConformance", "TestSupport", grdb]),
         tests(
             "Cluster/ClusterControllersTests",
-            ["CorbelAPI", "APIMachinery", "ControlLoop", "ClusterControllers", "Revisions"]),
-        tests("Cluster/ProfilesTests", ["CorbelAPI", "YAML", "Profiles", "Revisions"]),
+            [
+                "CorbelAPI", "Digests", "APIMachinery", "ControlLoop", "ClusterControllers", "EdgeClusterController",
+                "HubSync", "Revisions", "ControllerTestSupport",
+            ]),
+        tests(
+            "Cluster/EdgeClusterControllerTests",
+            [
+                "CorbelAPI", "ControlLoop", "ClusterControllers", "EdgeClusterController", "HubSync",
+                "ControllerTestSupport",
+            ]),
+        tests(
+            "Cluster/HubSyncTests",
+            ["CorbelAPI", "ControlLoop", "ClusterControllers", "HubSync", "ControllerTestSupport"]),
+        tests("Cluster/PlanningTests", ["CorbelAPI", "YAML", "Planning", "Profiles", "Reports", "Revisions"]),
+        tests("Cluster/ProfilesTests", ["CorbelAPI", "YAML", "Profiles", "Revisions", "TestSupport"]),
         tests("Cluster/ReportsTests", ["CorbelAPI", "Reports"]),
         tests("Cluster/RevisionsTests", ["CorbelAPI", "Revisions"]),
+        tests(
+            "Host/DatastoresTests",
+            ["CorbelAPI", "Effects", "Datastores", "Distributions", "HostStateMachine", "TestSupport"]),
         tests("Host/DistributionsTests", ["CorbelAPI", "Distributions", "HostStateMachine"]),
         tests(
             "Host/HostAgentTests",
             [
-                "CorbelAPI", "Effects", "EffectsLinux", "PKI", "APIMachinery", "APIServer", "KubeClient",
-                "ResourceClient", "ResourceStore", "ClusterControllers", "Revisions", "Distributions", "HostAgent",
-                "HostStateMachine", "HostRegistration", "Simulator", "TestKubernetes", "TestSupport", logging,
+                "CorbelAPI", "Digests", "Effects", "EffectsLinux", "PKI", "APIMachinery", "APIServer", "KubeClient",
+                "ResourceClient", "ResourceStore", "ClusterControllers", "HubSync", "Revisions", "Distributions",
+                "HostAgent", "HostStateMachine", "HostRegistration", "Simulator", "TestKubernetes", "TestSupport",
+                logging,
             ]),
         tests(
             "Host/HostLinuxTests",
-            ["CorbelAPI", "Effects", "EffectsLinux", "PKI", "HostLinux", "HostStateMachine", "TestSupport"]),
+            ["CorbelAPI", "Digests", "Effects", "EffectsLinux", "HostLinux", "HostStateMachine", "TestSupport"]),
         tests("Host/HostStateMachineTests", ["CorbelAPI", "HostStateMachine"]),
         tests("Hub/AuditTests", ["CorbelAPI", "Effects", "APIServer", "Audit", "TestSupport", logging]),
         tests(
             "Hub/ConsoleTests",
             [
-                "CorbelAPI", "Effects", "APIServer", "ResourceClient", "ResourceStore", "Reports", "Console",
+                "CorbelAPI", "Effects", "HTML", "APIServer", "ResourceClient", "ResourceStore", "Reports", "Console",
                 "TestSupport",
             ]),
         tests(
@@ -249,27 +301,32 @@ let package = Package(
         tests(
             "Hub/HubTests",
             [
-                "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "YAML", "APIMachinery", "APIServer",
-                "KubeClient", "ResourceClient", "ResourceStore", "Profiles", "Revisions", "Audit", "HostRegistration",
-                "Hub", "corbel", "ClientConformance", "TestKubernetes", "TestSupport", crypto, logging,
+                "CorbelAPI", "Digests", "Effects", "EffectsLinux", "Networking", "PKI", "APIMachinery", "APIServer",
+                "KubeClient", "ResourceClient", "ResourceStore", "Revisions", "Audit", "HostRegistration", "Hub",
+                "corbel", "ClientConformance", "TestKubernetes", "TestSupport", crypto, logging,
             ]),
         tests(
             "Simulation/SimulatorTests",
-            ["CorbelAPI", "ControlLoop", "ClusterControllers", "Revisions", "HostStateMachine", "Simulator"]),
-        tests("Programs/AgentProgramTests", ["CorbelAPI", "EffectsLinux", "HostAgent", "corbel-agent", "TestSupport"]),
+            [
+                "CorbelAPI", "ControlLoop", "ClusterControllers", "Revisions", "HostStateMachine", "Simulator",
+                "TestSupport",
+            ]),
+        tests(
+            "Programs/AgentProgramTests",
+            ["CorbelAPI", "Daemon", "EffectsLinux", "HostAgent", "corbel-agent", "TestSupport"]),
         tests(
             "Programs/CLITests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "YAML", "APIMachinery", "APIServer",
-                "KubeClient", "ResourceClient", "ResourceStore", "ClusterControllers", "Reports", "Revisions", "Hub",
-                "CLI", "TestSupport", argumentParser, logging,
+                "KubeClient", "ResourceClient", "ResourceStore", "ClusterControllers", "HubSync", "Planning", "Reports",
+                "Revisions", "Hub", "CLI", "TestSupport", argumentParser, logging,
             ]),
         tests(
             "Programs/ServeTests",
             [
-                "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "APIMachinery", "APIServer", "HTTPServer",
-                "KubeClient", "ResourceClient", "ResourceStore", "StoreEtcd", "StoreSQLite", "Revisions", "Audit",
-                "corbel", "TestKubernetes", "TestSupport", crypto, logging,
+                "CorbelAPI", "Digests", "Effects", "EffectsLinux", "Networking", "PKI", "APIMachinery", "APIServer",
+                "HTTPServer", "KubeClient", "ResourceClient", "ResourceStore", "StoreEtcd", "StoreSQLite", "Revisions",
+                "Audit", "corbel", "TestKubernetes", "TestSupport", crypto, logging,
             ]),
     ]
 )

@@ -1,6 +1,6 @@
 """Starts a hub and three hosts on this machine, which become a Kubernetes cluster with a web application.
 
-`make demo` installs and builds what this needs, and then runs it; see docs/demo.md."""
+`make demo` installs and builds what this needs, and then runs it; see docs/tutorial.md."""
 
 import argparse
 import os
@@ -82,7 +82,7 @@ class Demo:
             wait(lambda: (len(found := lab.registered_hosts()) == HOSTS, " ".join(found)))
         with self.checklist.step():
             lab.hub.apply(edge_cluster([control_plane(hosts)]))
-            wait(lambda: (field(cluster := lab.cluster(), "status", "plane") == "Site", first_wait(cluster)))
+            wait(lambda: (field(cluster := lab.cluster(), "status", "owner") == "Site", first_wait(cluster)))
             lab.connect()
         with self.checklist.step():
             wait(lambda: (sum(map(is_ready, lab.nodes())) == HOSTS, first_wait(lab.cluster())))

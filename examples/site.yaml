@@ -1,5 +1,5 @@
-# A cluster of three machines, all in its control plane, on the profiles next to this file. Their packs are stand-ins
-# for real ones: docs/hosts.md has a cluster for real machines, with a network.
+# A cluster of three machines, all in its control plane, on the profiles next to this file. Their packs are samples
+# for real ones: docs/how-to/create-a-cluster.md has a cluster for real machines, with a network.
 apiVersion: corbel.dev/v1alpha1
 kind: EdgeCluster
 metadata:

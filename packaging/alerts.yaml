@@ -1,4 +1,4 @@
-# Prometheus rules for conditions that need an operator; docs/operations.md explains how Prometheus reads the metrics.
+# Prometheus rules for conditions that need an operator; see docs/how-to/monitor-a-fleet.md.
 # The annotation `command` is the next command to run on the hub's machine. Hubs that share a store report the
 # same values, so the rules ignore `instance`.
 groups:
@@ -12,7 +12,7 @@ groups:
           summary: The hub {{ $labels.instance }} is down, or Prometheus' certificate expired. Sites keep running.
           command: systemctl status corbel
 
-      - alert: CorbelSiteSilent
+      - alert: CorbelSiteUnreachable
         expr: max without (instance) (corbel_cluster_unhealthy{reason="SiteUnreachable"}) > 0
         for: 15m
         labels: {severity: critical}
@@ -41,7 +41,7 @@ groups:
             {{ $value }} hosts of {{ $labels.namespace }}/{{ $labels.cluster }} are unreachable, and its API may be down.
           command: corbel explain edgecluster {{ $labels.cluster }} -n {{ $labels.namespace }}
 
-      # If the whole site is silent, there is one alert instead of one for each host.
+      # If the whole site is unreachable, there is one alert instead of one for each host.
       - alert: CorbelHostUnreachable
         expr: |
           time() - max without (instance) (corbel_host_unreachable_since_timestamp_seconds) > 3600
@@ -49,7 +49,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: >-
-            The host {{ $labels.namespace }}/{{ $labels.host }} has been unreachable for {{ $value | humanizeDuration }}.
+            Host {{ $labels.namespace }}/{{ $labels.host }} has been unreachable for {{ $value | humanizeDuration }}.
           command: >-
             {{ with $labels.cluster }}corbel explain edgecluster {{ . }}{{ else }}corbel get edgehost
             {{ $labels.host }}{{ end }} -n {{ $labels.namespace }}
@@ -61,7 +61,7 @@ groups:
           summary: An update of {{ $labels.namespace }}/{{ $labels.cluster }} has halted.
           command: corbel explain clusterupdate {{ $labels.update }} -n {{ $labels.namespace }}
 
-      - alert: CorbelUpdateAwaitsApproval
+      - alert: CorbelUpdatePendingApproval
         expr: time() - max without (instance) (corbel_update_created_timestamp_seconds{phase="PendingApproval"}) > 7 * 86400
         labels: {severity: info}
         annotations:
@@ -70,8 +70,8 @@ groups:
             {{ $value | humanizeDuration }}.
           command: corbel approve {{ $labels.cluster }} -n {{ $labels.namespace }}
 
-      # Certificates are renewed long before this; this one was not.
-      - alert: CorbelCertificateEnds
+      # Certificates are renewed well before this threshold, so a renewal has failed.
+      - alert: CorbelCertificateExpiring
         expr: min without (instance) (corbel_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
         for: 1h
         labels: {severity: warning}
@@ -84,7 +84,7 @@ groups:
             journalctl --unit corbel --grep certificate{{ end }}
 
       # On a full disk, the hub refuses all changes, including what sites report.
-      - alert: CorbelDiskFilling
+      - alert: CorbelDiskSpaceLow
         expr: corbel_disk_free_bytes < 2 * 1024 ^ 3
         for: 5m
         labels: {severity: warning}

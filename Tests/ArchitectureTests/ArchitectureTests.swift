@@ -1,13 +1,15 @@
 import Testing
 
 /// Runs every rule on the package. Each violation is reported with its file, line and remedy.
-@Suite("Repository rules")
+@Suite("Architecture and style rules")
 struct ArchitectureTests {
     /// The package, read and split into tokens once for all tests.
     private static let repository = Result { try Repository.load() }
 
     static let fileRules: [any FileRule] = [ImportRule(), LengthRule(), BannedCallRule(), SafetyRule(), NameRule()]
-    static let packageRules: [any PackageRule] = [ManifestRule(), ModulesPageRule(), PlaceRule()]
+    static let packageRules: [any PackageRule] = [
+        ManifestRule(), ArchitecturePageRule(), VocabularyRule(), PlaceRule(),
+    ]
 
     private func report(_ violations: [Violation]) {
         for violation in violations { Issue.record("\(violation)") }
@@ -31,6 +33,6 @@ struct ArchitectureTests {
         let repository = try Self.repository.get()
         #expect(repository.modules.contains("CorbelAPI"))
         #expect(repository.source("Tests/ArchitectureTests/ArchitectureTests.swift") != nil)
-        #expect(repository.text("docs/modules.md") != nil)
+        #expect(repository.text("docs/architecture.md") != nil)
     }
 }

@@ -83,10 +83,10 @@ extension BannedCallRule {
     static let bans: [Ban] = pureBans + effectBans + safetyBans + testBans
 
     private static let pureBans = [
-        Ban("async", .pureModules, "Return an intent or an action; the shell performs it"),
-        Ban("await", .pureModules, "Return an intent or an action; the shell performs it"),
+        Ban("async", .pureModules, "Return a mutation or an action; the shell performs it"),
+        Ban("await", .pureModules, "Return a mutation or an action; the shell performs it"),
         Ban("actor _", .pureModules, "Use a struct; the shell owns what outlives a call"),
-        Ban("Task", .pureModules, "Return an intent or an action; the shell performs it"),
+        Ban("Task", .pureModules, "Return a mutation or an action; the shell performs it"),
         Ban("Date (", .pureModules, "Take `now` as a parameter"),
         Ban("ContinuousClock", .pureModules, "Take `now` as a parameter"),
         Ban("SuspendingClock", .pureModules, "Take `now` as a parameter"),

@@ -17,7 +17,7 @@ struct ImportRule: FileRule {
     func violations(in file: SourceFile) -> [Violation] {
         guard let name = file.module else { return [] }
         guard let module = layering.modules[name] else {
-            return [broken(file, 1, "module \(name) is not in the table", "Give it a level in Layering.swift")]
+            return [broken(file, 1, "module \(name) is not in the table", "Add it to Layering.swift")]
         }
         return Self.imports(of: file).compactMap { imported, line in
             verdict(on: imported, by: module).map { broken(file, line, $0, $1) }

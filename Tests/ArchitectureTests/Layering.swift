@@ -1,18 +1,14 @@
-/// The modules with their levels, and the owners of third-party modules. `Package.swift` lists what each module depends
-/// on; ``ManifestRule`` checks those dependencies against this table.
-///
-/// The table may contain modules that do not exist yet, and must contain all that do.
+/// What each module may import: whether it is pure, which modules of the toolchain it uses, and which third-party
+/// modules it owns. ``ManifestRule`` and ``ImportRule`` check the package against this table.
 struct Layering: Sendable {
-    /// The level of a module. Modules never depend on modules of a higher level.
-    enum Level: Int, Comparable, Sendable {
-        case types, domain, adapters, surfaces, programs
-
-        static func < (left: Level, right: Level) -> Bool { left.rawValue < right.rawValue }
-    }
+    /// The folders of `Sources`, with their ranks. A module never depends on one in a folder of a higher rank.
+    ///
+    /// `Cluster` and `Host` are peers: the controllers write the tasks that the host's state machine defines, and the
+    /// agent runs the controllers after the pivot.
+    static let ranks = ["Core": 0, "Kubernetes": 1, "Cluster": 2, "Host": 2, "Hub": 3, "Simulation": 3, "Programs": 4]
 
     struct Module: Sendable {
         var name: String
-        var level: Level
         /// Whether the module has no I/O, clock, randomness or asynchronous code, and depends only on pure modules.
         var isPure: Bool
         /// The toolchain's modules that it may import in addition to Swift's own.
@@ -50,67 +46,47 @@ struct Layering: Sendable {
 
 extension Layering {
     /// Creates a pure module.
-    private static func pure(_ name: String, _ level: Level, bringsFoundation: Bool = false) -> Module {
-        Module(name: name, level: level, isPure: true, standard: [], bringsFoundation: bringsFoundation)
+    private static func pure(_ name: String, bringsFoundation: Bool = false) -> Module {
+        Module(name: name, isPure: true, standard: [], bringsFoundation: bringsFoundation)
     }
 
     /// Creates a module of the asynchronous shell.
-    private static func shell(_ name: String, _ level: Level, and standard: Set<String> = []) -> Module {
+    private static func shell(_ name: String, and standard: Set<String> = []) -> Module {
         Module(
-            name: name, level: level, isPure: false,
+            name: name, isPure: false,
             standard: standard.union(["FoundationEssentials", "Synchronization"]),
             bringsFoundation: standard.contains("Foundation"))
     }
 
     static let corbel = Layering(
         [
-            pure("CorbelAPI", .types),
-            shell("Effects", .types),
+            pure("CorbelAPI"), pure("Digests"), pure("HTML"), pure("YAML", bringsFoundation: true),
+            shell("Daemon", and: ["Glibc"]), shell("Effects"), shell("EffectsLinux", and: ["Glibc", "Dispatch"]),
+            shell("Networking", and: ["Glibc"]), shell("PKI"),
 
-            pure("YAML", .domain, bringsFoundation: true),
-            pure("ControlLoop", .domain),
-            pure("APIMachinery", .domain),
-            pure("Revisions", .domain),
-            pure("Profiles", .domain),
-            pure("HostStateMachine", .domain),
-            pure("Distributions", .domain),
-            pure("ClusterControllers", .domain),
-            pure("Reports", .domain),
-            shell("ResourceStore", .domain),
-            shell("ResourceClient", .domain),
-            shell("OCI", .domain),
+            pure("APIMachinery"), pure("ControlLoop"),
+            shell("APIServer"), shell("ControllerRuntime"), shell("HTTPServer", and: ["Glibc"]), shell("KubeClient"),
+            shell("ResourceClient"), shell("ResourceStore"), shell("StoreEtcd"),
+            shell("StoreSQLite", and: ["Foundation"]),
 
-            pure("Simulator", .adapters),
-            shell("ClientConformance", .adapters),
-            shell("TestSupport", .adapters, and: ["Glibc"]),
-            shell("StoreConformance", .adapters, and: ["Testing"]),
-            shell("StoreSQLite", .adapters, and: ["Foundation"]),
-            shell("StoreEtcd", .adapters),
-            shell("HTTPTransport", .adapters, and: ["Glibc"]),
-            shell("HostLinux", .adapters),
-            shell("Balancer", .adapters, and: ["Glibc"]),
-            shell("KubeClient", .adapters),
-            shell("PKI", .adapters),
-            shell("EffectsLinux", .adapters, and: ["Glibc", "Dispatch"]),
-            shell("APIServer", .adapters),
-            shell("ControllerRuntime", .adapters),
-            shell("Audit", .adapters),
-            shell("HostRegistration", .adapters),
-            shell("Console", .adapters),
+            pure("ClusterControllers"), pure("EdgeClusterController"), pure("HubSync"), pure("Profiles"),
+            pure("Reports"), pure("Revisions"),
+            shell("Planning"),
 
-            shell("HostAgent", .surfaces),
-            shell("HTTPServer", .surfaces, and: ["Glibc"]),
-            shell("Hub", .surfaces),
-            shell("CLI", .surfaces, and: ["Glibc"]),
+            pure("Distributions"), pure("HostStateMachine"),
+            shell("Datastores"), shell("HostAgent"), shell("HostLinux"),
 
-            shell("corbel", .programs, and: ["Glibc"]),
-            shell("corbel-agent", .programs, and: ["Glibc"]),
+            shell("Audit"), shell("Console"), shell("HostRegistration"), shell("Hub"),
+
+            pure("Simulator"),
+
+            shell("CLI", and: ["Glibc"]), shell("corbel", and: ["Glibc"]), shell("corbel-agent", and: ["Glibc"]),
         ],
         owners: [
             "Yams": "YAML", "CYaml": "YAML",
             "DequeModule": "ResourceStore",
             "GRDB": "StoreSQLite",
-            "AsyncHTTPClient": "HTTPTransport", "NIOPosix": "Balancer",
+            "AsyncHTTPClient": "Networking", "NIOPosix": "Networking",
             "X509": "PKI", "Crypto": "PKI", "CryptoExtras": "PKI", "SwiftASN1": "PKI",
             "Subprocess": "EffectsLinux", "SystemPackage": "EffectsLinux",
             "Hummingbird*": "HTTPServer", "HTTPTypes": "HTTPServer", "NIOHTTP2": "HTTPServer",
@@ -119,7 +95,9 @@ extension Layering {
         ],
         exceptions: [
             OwnerException(
-                library: "ArgumentParser", importer: "corbel", because: "a program declares its root command")
+                library: "ArgumentParser", importer: "corbel", because: "a program declares its root command"),
+            OwnerException(library: "Crypto", importer: "Digests", because: "pure modules need SHA-256, but not PKI"),
+            OwnerException(library: "NIOPosix", importer: "HTTPServer", because: "the server needs the event loops"),
         ],
         shared: ["Logging", "ServiceLifecycle", "NIOCore", "NIOHTTP1", "NIOFoundationEssentialsCompat", "NIOSSL"])
 }

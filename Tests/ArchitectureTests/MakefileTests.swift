@@ -85,7 +85,7 @@ struct MakefileTests {
         #expect(directory.hasPrefix("corbel-1.2.3-linux-"))
         for file in [
             "bin/corbel", "bin/corbel-agent", "packaging/corbel.service", "examples/site.yaml",
-            "docs/operations.md", "README.md", "LICENSE", "THIRD-PARTY-LICENSES", "Package.resolved",
+            "docs/README.md", "README.md", "LICENSE", "THIRD-PARTY-LICENSES", "Package.resolved",
         ] {
             #expect(paths.contains(directory + file), "\(file) is missing")
         }

@@ -1,5 +1,5 @@
-/// Checks the dependencies in `Package.swift` against the levels, the purity and the owners in the table, and that no
-/// source file imports a module that its target does not depend on.
+/// Checks the dependencies in `Package.swift` against the layers and the table in ``Layering``, and that no source
+/// file imports a module that its target does not depend on.
 struct ManifestRule: PackageRule {
     let name = "manifest"
     var layering = Layering.corbel
@@ -11,19 +11,33 @@ struct ManifestRule: PackageRule {
         let manifest = Manifest(reading: file)
         let declared = Dictionary(manifest.targets.map { ($0.name, $0) }) { first, _ in first }
         let strays = repository.modules.subtracting(declared.keys).sorted().map {
-            broken(0, "Sources/\($0) is not a target", "Declare it with module(\"\($0)\", […])")
+            broken(0, "the folder \($0) is not a target", "Declare it with module(\"Layer/\($0)\", […])")
         }
         return strays
             + manifest.unreadable.map { broken($0, "this dependency is not a name", "Give it a constant or a string") }
-            + manifest.targets.flatMap { arrows(of: $0, in: manifest) + cycle(at: $0, in: manifest) }
+            + manifest.targets.flatMap {
+                layers(of: $0, declared) + dependencies(of: $0, in: manifest) + cycle(at: $0, in: manifest)
+            }
             + agent(in: manifest)
             + repository.sources.flatMap { undeclared(in: $0, declared, manifest) }
     }
 
-    private func arrows(of target: Manifest.Target, in manifest: Manifest) -> [Violation] {
+    private func layers(of target: Manifest.Target, _ declared: [String: Manifest.Target]) -> [Violation] {
+        guard let rank = Layering.ranks[target.layer] else {
+            let layers = Layering.ranks.keys.sorted().joined(separator: ", ")
+            return [broken(target.line, "\(target.name) is in no layer", "Move it into one of \(layers)")]
+        }
+        return target.dependencies.compactMap { declared[$0] }.filter { Layering.ranks[$0.layer] ?? 0 > rank }.map {
+            broken(
+                target.line, "\(target.name) must not depend on \($0.name), which is in a higher layer",
+                "Move what both need into a lower layer")
+        }
+    }
+
+    private func dependencies(of target: Manifest.Target, in manifest: Manifest) -> [Violation] {
         guard let module = layering.modules[target.name] else {
             return [
-                broken(target.line, "target \(target.name) is not in the table", "Give it a level in Layering.swift")
+                broken(target.line, "target \(target.name) is not in the table", "Add it to Layering.swift")
             ]
         }
         return target.dependencies.compactMap { dependency in
@@ -38,13 +52,7 @@ struct ManifestRule: PackageRule {
     /// Returns what is wrong with a dependency on another module and what to do instead; `nil` if it is allowed.
     private func verdict(on name: String, of module: Layering.Module) -> (String, String)? {
         guard let dependency = layering.modules[name] else {
-            return ("\(module.name) depends on \(name), which is not in the table", "Give it a level in Layering.swift")
-        }
-        if dependency.level > module.level {
-            return (
-                "\(module.name) must not depend on \(name), which has a higher level",
-                "Move what both need down a level"
-            )
+            return ("\(module.name) depends on \(name), which is not in the table", "Add it to Layering.swift")
         }
         if module.isPure && !dependency.isPure {
             return ("\(module.name) is pure and must not depend on \(name), which is not", "Pass a value in")
@@ -95,10 +103,12 @@ struct ManifestRule: PackageRule {
     }
 }
 
-/// The targets of a manifest that declares them as `module("Name", ["Other", library])` and `program(…)`.
+/// The targets of a manifest that declares them as `module("Layer/Name", ["Other", library])` and `program(…)`.
 struct Manifest {
     struct Target: Equatable {
         var name: String
+        /// The folder of `Sources` that contains the target.
+        var layer: String
         var dependencies: [String]
         var line: Int
     }
@@ -129,7 +139,8 @@ struct Manifest {
         guard head.count == 3, head[0].isWord("module") || head[0].isWord("program"), head[1].isSymbol("("),
             head[2].kind == .string
         else { return }
-        var target = Target(name: head[2].text, dependencies: [], line: head[2].line)
+        let folders = head[2].text.split(separator: "/").map(String.init)
+        var target = Target(name: folders.last ?? "", layer: folders.first ?? "", dependencies: [], line: head[2].line)
         let rest = tokens.dropFirst(3)
         if let list = rest.dropFirst().first, list.isSymbol("[") {
             for token in rest.dropFirst(2).prefix(while: { !$0.isSymbol("]") }) where !token.isSymbol(",") {

@@ -12,65 +12,93 @@ struct PackageRuleSampleTests {
             func module(_ name: String, _ dependencies: [Target.Dependency] = []) -> Target { }
             let package = Package(targets: [\(targets)])
             """
-        let repository = Repository(sources: [SourceFile(path: "Package.swift", text: text)] + sources, modules: modules)
+        let repository = Repository(
+            sources: [SourceFile(path: "Package.swift", text: text)] + sources, modules: modules)
         return ManifestRule().violations(in: repository).map(\.message)
     }
 
     @Test("A manifest that agrees with the table")
     func agrees() {
-        let targets = #"module("CorbelAPI"), module("YAML", ["CorbelAPI", yams]), module("APIServer", [logging])"#
+        let targets =
+            #"module("Core/CorbelAPI"), module("Core/YAML", ["CorbelAPI", yams]), module("Kubernetes/APIServer", [logging])"#
         #expect(Self.manifest(targets, modules: ["CorbelAPI", "YAML"]).isEmpty)
     }
 
     @Test(
         "A manifest that does not agree with the table",
         arguments: [
-            (#"module("CorbelAPI", ["HostStateMachine"])"#, "CorbelAPI must not depend on HostStateMachine, which has a higher level"),
-            (#"module("HostStateMachine", ["Effects"])"#, "HostStateMachine is pure and must not depend on Effects, which is not"),
-            (#"module("HostStateMachine", ["Attic"])"#, "HostStateMachine depends on Attic, which is not in the table"),
             (
-                #"module("HostStateMachine", ["Distributions"]), module("Distributions", ["Profiles"]), module("Profiles", ["HostStateMachine"])"#,
+                #"module("Core/CorbelAPI", ["Revisions"]), module("Cluster/Revisions")"#,
+                "CorbelAPI must not depend on Revisions, which is in a higher layer"
+            ),
+            (#"module("Attic/Revisions")"#, "Revisions is in no layer"),
+            (
+                #"module("Host/HostStateMachine", ["Effects"])"#,
+                "HostStateMachine is pure and must not depend on Effects, which is not"
+            ),
+            (
+                #"module("Host/HostStateMachine", ["Attic"])"#,
+                "HostStateMachine depends on Attic, which is not in the table"
+            ),
+            (
+                #"module("Host/HostStateMachine", ["Distributions"]), module("Host/Distributions", ["Profiles"]), module("Cluster/Profiles", ["HostStateMachine"])"#,
                 "HostStateMachine depends on itself in a cycle"
             ),
-            (#"module("Profiles", [yams])"#, "Profiles must not depend on Yams"),
-            (#"module("HostStateMachine", [logging])"#, "HostStateMachine must not depend on Logging"),
-            (#"module("Attic")"#, "target Attic is not in the table"),
+            (#"module("Cluster/Profiles", [yams])"#, "Profiles must not depend on Yams"),
+            (#"module("Host/HostStateMachine", [logging])"#, "HostStateMachine must not depend on Logging"),
+            (#"module("Core/Attic")"#, "target Attic is not in the table"),
             (
-                #"program("corbel-agent", ["Profiles"]), module("Profiles", ["YAML"])"#,
+                #"program("Programs/corbel-agent", ["Profiles"]), module("Cluster/Profiles", ["YAML"])"#,
                 "corbel-agent links YAML, which brings all of Foundation"
             ),
-            (#"module("HostStateMachine", [.target(name: "CorbelAPI")])"#, "this dependency is not a name"),
+            (#"module("Host/HostStateMachine", [.target(name: "CorbelAPI")])"#, "this dependency is not a name"),
         ])
     func disagrees(targets: String, message: String) { #expect(Self.manifest(targets).contains(message)) }
 
     @Test("A directory without a target, and an import without a dependency")
     func strays() {
-        let file = SourceFile(path: "Sources/Host/Distributions/A.swift", text: "import CorbelAPI\nimport HostStateMachine")
-        let found = Self.manifest(#"module("Distributions", ["CorbelAPI"])"#, sources: [file], modules: ["Distributions", "Attic"])
-        #expect(found == ["Sources/Attic is not a target", "Distributions imports HostStateMachine without depending on it"])
+        let file = SourceFile(
+            path: "Sources/Host/Distributions/A.swift", text: "import CorbelAPI\nimport HostStateMachine")
+        let found = Self.manifest(
+            #"module("Host/Distributions", ["CorbelAPI"])"#, sources: [file], modules: ["Distributions", "Attic"])
+        #expect(
+            found == [
+                "the folder Attic is not a target", "Distributions imports HostStateMachine without depending on it",
+            ])
     }
 
     // MARK: - Pages
 
     private static func page(_ text: String) -> [String] {
         let repository = Repository(
-            sources: [], texts: [Repository.TextFile(path: "docs/modules.md", text: text)], modules: ["A", "B"])
-        return ModulesPageRule().violations(in: repository).map(\.message)
+            sources: [], texts: [Repository.TextFile(path: "docs/architecture.md", text: text)], modules: ["A", "B"])
+        return ArchitecturePageRule().violations(in: repository).map(\.message)
     }
 
     @Test(
-        "The modules page",
+        "The architecture page",
         arguments: [
-            ("### `A`\n\nText.\n\n### `B`\n\nText.\n", []),
-            ("### `A`\n\nText.\n", ["B has no paragraph"]),
-            ("### `A`\n\n### `B`\n\nText.\n", ["A has no text"]),
-            ("### `A`\nText.\n### `B`\nText.\n### `A`\nText.\n", ["A has more than one paragraph"]),
-            ("### `A`\nText.\n### `B`\nText.\n### `C`\nText.\n", ["C is not in Sources"]),
+            ("| `A` | Text. |\n| `B` | Text. |\n", []),
+            ("| `A` | Text. |\n", ["B is not described"]),
+            ("| `A` | |\n| `B` | Text. |\n", ["A is not described"]),
+            ("| `A` | Text. |\n| `B` | Text. |\n| `C` | Text. |\n", ["C is not in Sources"]),
+            ("| `A` | Text. |\n| `B` | [B](../Sources/Core/B/B.swift) |\n", ["Sources/Core/B/B.swift does not exist"]),
         ])
-    func modulesPage(text: String, messages: [String]) { #expect(Self.page(text) == messages) }
+    func architecturePage(text: String, messages: [String]) { #expect(Self.page(text) == messages) }
+
+    @Test(
+        "Retired words, in prose and in identifiers",
+        arguments: [
+            ("The centre is down.", 1), ("let clusterAtCentre = 1", 1), ("enum QuorumLaw {}", 1), ("two laws", 1),
+            ("a flaw in RecentResults", 0), ("outstanding requests", 0),
+        ])
+    func retiredWords(text: String, count: Int) {
+        let repository = Repository(sources: [SourceFile(path: "Sources/Core/A/A.swift", text: text)])
+        #expect(VocabularyRule().violations(in: repository).count == count)
+    }
 
     @Test("A missing page")
-    func noPage() { #expect(ModulesPageRule().violations(in: Repository(sources: [])).count == 1) }
+    func noPage() { #expect(ArchitecturePageRule().violations(in: Repository(sources: [])).count == 1) }
 
     @Test(
         "Paths of a particular machine in code",

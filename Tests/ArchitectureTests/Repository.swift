@@ -10,7 +10,7 @@ struct Repository: Sendable {
 
     var sources: [SourceFile]
     var texts: [TextFile]
-    /// The directories in `Sources`.
+    /// The names of the modules in `Sources`.
     var modules: Set<String>
 
     init(sources: [SourceFile], texts: [TextFile] = [], modules: Set<String>? = nil) {
@@ -39,8 +39,7 @@ extension Repository {
                 texts.append(TextFile(path: path, text: try String(contentsOf: url, encoding: .utf8)))
             }
         }
-        return Repository(
-            sources: sources, texts: texts, modules: Set(try directories(in: root.appendingPathComponent("Sources"))))
+        return Repository(sources: sources, texts: texts)
     }
 
     private static let textEndings = ["md", "yaml", "yml", "json", "sh", "txt", "html", "css", "js", "toml", "golden"]
@@ -71,11 +70,6 @@ extension Repository {
             }
         }
         return found.sorted()
-    }
-
-    private static func directories(in url: URL) throws -> [String] {
-        try FileManager.default.contentsOfDirectory(at: url, includingPropertiesForKeys: [.isDirectoryKey])
-            .filter(isDirectory).map(\.lastPathComponent)
     }
 
     private static func isDirectory(_ url: URL) -> Bool {

@@ -15,7 +15,7 @@ struct RuleSampleTests {
             self.count = count
         }
 
-        var testDescription: String { "\(path.split(separator: "/")[1]): \(code.prefix(60))" }
+        var testDescription: String { "\(path.split(separator: "/").dropLast().last ?? ""): \(code.prefix(60))" }
         var file: SourceFile { SourceFile(path: path, text: code) }
     }
 
@@ -116,9 +116,9 @@ struct RuleSampleTests {
         Sample(shell, "import Foundation", 1),
         Sample(shell, "import GRDB", 1),
         Sample(shell, "import Vapor", 1),
-        Sample("Sources/Kubernetes/HTTPServer/Sample.swift", "import Hummingbird\nimport HummingbirdTLS", 0),
+        Sample("Sources/Kubernetes/HTTPServer/Sample.swift", "import HummingbirdCore\nimport HummingbirdTLS", 0),
         Sample("Sources/Kubernetes/StoreSQLite/Sample.swift", "import GRDB\nimport Foundation", 0),
-        Sample("Sources/Attic/Sample.swift", "", 1),
+        Sample("Sources/Core/Attic/Sample.swift", "", 1),
     ]
 
     @Test("Imports", arguments: imports)

@@ -4,7 +4,7 @@ import Foundation
 struct SourceFile: Sendable {
     /// The part of the package that a file belongs to. Different rules apply to each.
     enum Area: Equatable {
-        /// `Sources/<module>/…`
+        /// `Sources/<layer>/<module>/…`
         case module(String)
         /// `Tests/…`
         case tests
@@ -29,7 +29,7 @@ struct SourceFile: Sendable {
     var area: Area {
         let parts = path.split(separator: "/")
         return switch parts.first {
-        case "Sources" where parts.count > 2: .module(String(parts[1]))
+        case "Sources" where parts.count > 3: .module(String(parts[2]))
         case "Tests": .tests
         default: .other
         }

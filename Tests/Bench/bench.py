@@ -1,9 +1,8 @@
 #!/usr/bin/env python3
-"""What requests cost at the hub, beside a real etcd on the same disk. `make bench` runs it.
+"""Compares the throughput of the hub with that of a real etcd on the same disk. `make bench` runs it.
 
-The same program, h2load, sends requests to both over TLS, and to etcd over gRPC, as kube-apiserver does. Its messages
-are written out below, so that nothing but the standard library is needed. The figures depend on the machine, so only
-their ratios matter.
+h2load sends requests to both over TLS; to etcd it sends gRPC, as kube-apiserver does. The gRPC messages are encoded by
+hand, so that only the standard library is needed. The figures depend on the machine, so only their ratios matter.
 """
 import argparse
 import base64
@@ -36,7 +35,7 @@ def field(number: int, value: bytes) -> bytes:
 
 
 def grpc(*fields: tuple[int, bytes]) -> bytes:
-    """Encodes an uncompressed gRPC message, with its length in front."""
+    """Encodes an uncompressed gRPC message, with its length prefix."""
     message = b"".join(field(*each) for each in fields)
     return b"\0" + struct.pack(">I", len(message)) + message
 
@@ -79,7 +78,7 @@ class Bench:
                 return
             except OSError:
                 time.sleep(0.1)
-        raise SystemExit(f"{url} does not answer; the logs are in {self.directory}")
+        raise SystemExit(f"{url} does not respond; the logs are in {self.directory}")
 
     def resident(self) -> int:
         """Returns the resident memory of the hub in kB."""
@@ -90,15 +89,15 @@ class Bench:
 
     def request(self, path: str, body: dict | None = None, url: str = HUB) -> dict:
         data = json.dumps(body).encode() if body is not None else None
-        # etcd would take the token for one of its own.
+        # etcd would reject the hub's token.
         request = urllib.request.Request(url + path, data, self.headers if url == HUB else {})
-        with urllib.request.urlopen(request, context=self.context) as answer:
-            return json.load(answer)
+        with urllib.request.urlopen(request, context=self.context) as response:
+            return json.load(response)
 
     def metrics(self) -> str:
         request = urllib.request.Request(HUB + "/metrics", headers=self.headers)
-        with urllib.request.urlopen(request, context=self.context) as answer:
-            return answer.read().decode()
+        with urllib.request.urlopen(request, context=self.context) as response:
+            return response.read().decode()
 
     def load(self, url: str, clients: int, body: bytes | None, *options: str, patches: bool = False) -> str:
         """Sends requests as fast as responses arrive, one at a time per client, and returns the output of h2load."""
@@ -175,47 +174,46 @@ class Bench:
         self.idle_watches("on shared connections", connections=10, streams=1000)
 
     def curve(self, largest: int) -> None:
-        """Prints what a request and an event cost the hub as its store grows, in processor time, which other load
-        on the machine affects least."""
+        """Prints the hub's CPU time per request and per event as its store grows. Other load affects CPU time least."""
         one = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "one"}, "data": {"k": VALUE}}
         any_name = json.dumps(one | {"metadata": {"generateName": "b-"}}).encode()
         maps = HUB + MAPS.format("default")
         self.request(MAPS.format("default"), one)
         self.request("/api/v1/namespaces", {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "many"}})
         print(f"{'objects':>9}{'a create':>12}{'a get':>12}{'an event':>12}{'memory':>10}")
-        size, held = 1000, 0
+        size, stored = 1000, 0
         while size <= largest:
-            self.load(HUB + MAPS.format("many"), 64, any_name, f"--requests={size - held}", "--max-concurrent-streams=1")
+            self.load(HUB + MAPS.format("many"), 64, any_name, f"--requests={size - stored}", "--max-concurrent-streams=1")
             create = self.cost(lambda: self.load(maps, 16, any_name, "--requests=2000", "--max-concurrent-streams=1"), 2000)
             get = self.cost(lambda: self.load(maps + "/one", 16, None, "--requests=5000", "--max-concurrent-streams=1"), 5000)
-            held = size + 2000
+            stored = size + 2000
             event = self.event_cost(any_name, create)
             print(f"{size:>9,}{create:>9.0f} µs{get:>9.0f} µs{event:>9.1f} µs{self.resident() // 1024:>7} MB", flush=True)
             size *= 10
 
     def cost(self, work, count: int) -> float:
-        """Returns the hub's processor time per operation, in microseconds."""
-        before = self.processor_time()
+        """Returns the hub's CPU time per operation, in microseconds."""
+        before = self.cpu_time()
         work()
-        return (self.processor_time() - before) / count * 1e6
+        return (self.cpu_time() - before) / count * 1e6
 
-    def processor_time(self) -> float:
+    def cpu_time(self) -> float:
         fields = pathlib.Path(f"/proc/{self.programs[0].pid}/stat").read_text().rsplit(")", 1)[1].split()
         return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
     def event_cost(self, body: bytes, create: float) -> float:
-        """Measures two hundred changes in a separate namespace that a thousand watches follow."""
+        """Returns the CPU time per delivered event, from 200 changes in a separate namespace with 1,000 watches."""
         watches, changes = 1000, 200
         namespace = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"generateName": "watched-"}}
         maps = MAPS.format(self.request("/api/v1/namespaces", namespace)["metadata"]["name"])
         with self.open_watches(maps, connections=10, streams=100, seconds=30):
             options = (f"--requests={changes}", "--rps=50", "--max-concurrent-streams=1")
 
-            def tell() -> None:
+            def write_changes() -> None:
                 self.load(HUB + maps, 1, body, *options)
                 time.sleep(1)
 
-            return (self.cost(tell, changes) - create) / watches
+            return (self.cost(write_changes, changes) - create) / watches
 
     def row(self, name: str, unit: str, ours: float, theirs: float) -> None:
         print(f"{name:34}{ours:>9,.0f}{unit:3}{theirs:>9,.0f}{unit:3}{ours / theirs:>8.2f}", flush=True)
@@ -235,8 +233,8 @@ class Bench:
         maps = MAPS.format("many")
         revision = self.request(maps + "?limit=1")["metadata"]["resourceVersion"]
         size = len(json.dumps(self.request(maps + "?limit=1")["items"][0], separators=(",", ":"))) + 29
-        time_out = self.seconds + 4
-        url = f"{HUB}{maps}?watch=true&resourceVersion={revision}&timeoutSeconds={time_out}"
+        timeout = self.seconds + 4
+        url = f"{HUB}{maps}?watch=true&resourceVersion={revision}&timeoutSeconds={timeout}"
         command = ["h2load", "--threads=1", "--clients=10", "--max-concurrent-streams=100", f"--requests={watches}"]
         command += [f"--header={name}: {value}" for name, value in self.headers.items()]
         reader = subprocess.Popen([*command, url], stdout=subprocess.PIPE, text=True)
@@ -252,8 +250,8 @@ class Bench:
         """Measures the memory of a watch that has no events."""
         before = self.resident()
         with self.open_watches(MAPS.format("default"), connections, streams, seconds=self.seconds + 60):
-            taken = (self.resident() - before) / (connections * streams)
-            print(f"an idle watch {where}: {taken:.1f} kB", flush=True)
+            per_watch = (self.resident() - before) / (connections * streams)
+            print(f"an idle watch {where}: {per_watch:.1f} kB", flush=True)
 
     @contextlib.contextmanager
     def open_watches(self, maps: str, connections: int, streams: int, seconds: int):
@@ -283,10 +281,10 @@ class Bench:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("corbel", help="the program to measure, built for release")
-    parser.add_argument("--directory", default=".", help="on the disk that is measured")
-    parser.add_argument("--seconds", type=int, default=5, help="for each figure")
-    parser.add_argument("--objects", type=int, default=10_000, help="how many a list has")
-    parser.add_argument("--curve", type=int, metavar="OBJECTS", help="what things cost from 1,000 objects up to these")
+    parser.add_argument("--directory", default=".", help="a directory on the disk to measure")
+    parser.add_argument("--seconds", type=int, default=5, help="the duration of each measurement")
+    parser.add_argument("--objects", type=int, default=10_000, help="the number of objects in the listed collection")
+    parser.add_argument("--curve", type=int, metavar="OBJECTS", help="CPU time from 1,000 objects up to OBJECTS")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory(dir=options.directory, prefix="bench-") as directory:
         bench = Bench(options.corbel, pathlib.Path(directory), options.seconds, options.objects)

@@ -42,7 +42,7 @@ class Hub:
         command = [self.corbel, "serve", "--data-dir", self.directory, "--listen", "127.0.0.1:17443"]
         with tempfile.TemporaryFile() as log, subprocess.Popen(command, stdout=log, stderr=log) as server:
             try:
-                wait("the hub to answer", lambda: self.call("get", "edgeclusters").returncode == 0, seconds=60)
+                wait("the hub to respond", lambda: self.call("get", "edgeclusters").returncode == 0, seconds=60)
                 yield
             finally:
                 server.terminate()
@@ -68,7 +68,7 @@ class Hub:
         wait("every cluster to have a revision", have_revisions, seconds=60 + clusters)
 
     def seconds_of_plan(self, *arguments: str, forecasts: int) -> float:
-        """Plans the change, and checks that as many clusters as expected have a forecast that it completes."""
+        """Plans the change, and checks that as many clusters as expected have a forecast with the ending Completes."""
         profile = (EXAMPLES / "profiles" / "infrastructure.yaml").read_text().replace("default: 110", "default: 120")
         start = time.monotonic()
         plan = self.output("plan", *arguments, "-f", "-", text=profile, code=HAS_CHANGES)
@@ -83,7 +83,7 @@ def wait(what: str, condition, seconds: int) -> None:
     deadline = time.monotonic() + seconds
     while not condition():
         if time.monotonic() > deadline:
-            raise SystemExit(f"waited {seconds} s in vain for {what}")
+            raise SystemExit(f"timed out after {seconds} s waiting for {what}")
         time.sleep(1)
 
 
@@ -91,7 +91,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("corbel", help="the program to measure, built for release")
     parser.add_argument("--clusters", type=int, default=1000, help="the size of the fleet")
-    parser.add_argument("--runs", type=int, default=3, help="for each median")
+    parser.add_argument("--runs", type=int, default=3, help="the number of runs per median")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="bench-") as directory:
         hub = Hub(options.corbel, pathlib.Path(directory) / "hub")

@@ -1,4 +1,4 @@
-"""A browser, a hub, and a demo that keeps running."""
+"""Fixtures: a browser, a hub, an identity provider and the demo."""
 
 import os
 import re
@@ -12,18 +12,18 @@ from provider import Provider
 from selenium import webdriver
 
 sys.path.append(str(Path(__file__).parents[1] / "Conformance"))
-import hub as serving  # noqa: E402  (it belongs to another suite)
+import hub as conformance_hub  # noqa: E402  (it belongs to another suite)
 
 DEMO = Path(__file__).parents[2] / "Tools/demo.py"
 
 
 class Demo:
-    """The demo, with its cluster up. It ends by itself if the cluster does not come up."""
+    """The demo with a running cluster. The demo exits if its cluster fails to start."""
 
     def __init__(self, program, directory):
         self.program = program
         self.directory = directory
-        self.next_system = directory / "os-upgrade.yaml"
+        self.os_upgrade = directory / "os-upgrade.yaml"
         self.process = subprocess.Popen(
             [sys.executable, DEMO, "--directory", directory], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
             text=True)
@@ -34,18 +34,18 @@ class Demo:
                 self.addresses[found[1]] = found[2]
             if line.startswith("Ctrl-C"):
                 break
-        assert self.addresses, "the demo has ended without a cluster"
+        assert self.addresses, "the demo has exited without a cluster"
 
     def stop(self):
         self.process.terminate()
         assert self.process.wait(120) == 0
 
-    def corbel(self, *words):
+    def corbel(self, *arguments):
         environment = os.environ | {"CORBEL_KUBECONFIG": str(self.directory / "hub.kubeconfig")}
         return subprocess.run(
-            [self.program, *words], check=True, stdout=subprocess.PIPE, text=True, env=environment).stdout
+            [self.program, *arguments], check=True, stdout=subprocess.PIPE, text=True, env=environment).stdout
 
-    def shot(self, browser, name):
+    def screenshot(self, browser, name):
         """Saves a screenshot of the page if `SCREENSHOTS` names a directory."""
         if directory := os.environ.get("SCREENSHOTS"):
             height = browser.execute_script("return document.documentElement.scrollHeight")
@@ -55,14 +55,14 @@ class Demo:
 
 @pytest.fixture(scope="session")
 def demo(tmp_path_factory):
-    demo = Demo(serving.program(), tmp_path_factory.mktemp("demo"))
+    demo = Demo(conformance_hub.program(), tmp_path_factory.mktemp("demo"))
     yield demo
     demo.stop()
 
 
 @pytest.fixture
 def hub(tmp_path):
-    server = serving.Hub(serving.program(), tmp_path)
+    server = conformance_hub.Hub(conformance_hub.program(), tmp_path)
     yield server.start()
     server.kill()
 
@@ -76,7 +76,7 @@ def provider(tmp_path):
 
 @pytest.fixture
 def browser():
-    """Headless Chromium. It accepts any certificate, since no browser knows the hub's authority."""
+    """Headless Chromium. It accepts any certificate, since no browser knows the hub's CA."""
     options = webdriver.ChromeOptions()
     for argument in ["--headless=new", "--no-sandbox", "--disable-dev-shm-usage", "--window-size=1280,900"]:
         options.add_argument(argument)
@@ -90,16 +90,16 @@ def browser():
 def wait(browser):
     """Waits for a condition to hold, and otherwise fails with the text of the page."""
 
-    def until(seconds, holds, what):
+    def until(seconds, condition, description):
         deadline = time.monotonic() + seconds
         while time.monotonic() < deadline:
             try:
-                if holds():
+                if condition():
                     return
             except Exception:  # The page was replaced while it was read.
                 pass
             time.sleep(0.2)
         page = browser.find_element("tag name", "body").text
-        raise AssertionError(f"not within {seconds} s: {what}; the page says:\n{page}")
+        raise AssertionError(f"not within {seconds} s: {description}; the page says:\n{page}")
 
     return until

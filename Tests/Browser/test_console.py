@@ -6,17 +6,17 @@ import subprocess
 from selenium.webdriver.common.by import By
 
 #: A page polls for changes every three seconds, but on a slow machine everything else takes time.
-SOON = 60
+TIMEOUT = 60
 #: Three machines install another operating system, one after the other.
-ROLLOUT = 1800
+ROLLOUT_TIMEOUT = 1800
 
 
 def texts(browser, selector):
     return [element.text for element in browser.find_elements(By.CSS_SELECTOR, selector)]
 
 
-def hidden_on_a_phone(browser):
-    """Returns the text of the parts of a page that a phone shows only when they are moved sideways."""
+def overflowing_on_a_phone(browser):
+    """Returns the text of the parts of a page that need horizontal scrolling on a phone."""
     browser.execute_cdp_cmd(
         "Emulation.setDeviceMetricsOverride", {"width": 390, "height": 800, "deviceScaleFactor": 1, "mobile": True})
     hidden = browser.execute_script(
@@ -31,33 +31,34 @@ def test_the_web_application_opens_at_the_address_that_the_demo_prints(browser, 
     browser.get(demo.addresses["Web application"])
     pod, node = texts(browser, "dd")
     assert pod.startswith("web-") and node.startswith("host-")
-    demo.shot(browser, "web-application")
+    demo.screenshot(browser, "web-application")
 
 
 def test_a_change_is_reviewed_approved_and_followed(browser, wait, demo):
     browser.get(demo.addresses["Console"])
-    wait(SOON, lambda: texts(browser, ".clusters h2 a") == ["shop-1"], "the cluster is listed")
-    wait(SOON, lambda: "Healthy" in texts(browser, ".clusters .badge"), "it is healthy")
-    assert len(browser.find_elements(By.CSS_SELECTOR, ".square.good")) == 3
+    wait(TIMEOUT, lambda: texts(browser, ".clusters h2 a") == ["shop-1"], "the cluster is listed")
+    wait(TIMEOUT, lambda: "Healthy" in texts(browser, ".clusters .badge"), "it is healthy")
+    assert len(browser.find_elements(By.CSS_SELECTOR, ".square.success")) == 3
     assert "#" not in browser.current_url, "the token is gone from the address"
 
     # The page is open while another client requests the next operating system.
-    demo.corbel("apply", "-f", demo.next_system, "--no-wait")
-    wait(SOON, lambda: "Waiting for approval" in texts(browser, ".clusters .badge"), "the change appears by itself")
-    demo.shot(browser, "fleet")
+    demo.corbel("apply", "-f", demo.os_upgrade, "--no-wait")
+    wait(TIMEOUT, lambda: "Waiting for approval" in texts(browser, ".clusters .badge"), "the change appears by itself")
+    demo.screenshot(browser, "fleet")
     browser.find_element(By.LINK_TEXT, "shop-1").click()
-    demo.shot(browser, "cluster")
+    demo.screenshot(browser, "cluster")
     browser.find_element(By.LINK_TEXT, "A change requires approval").click()
-    wait(SOON, lambda: browser.find_elements(By.CSS_SELECTOR, "rect.expected"), "the forecast is drawn")
+    wait(TIMEOUT, lambda: browser.find_elements(By.CSS_SELECTOR, "rect.expected"), "the forecast is drawn")
     assert "This affects 3 hosts in this order" in browser.find_element(By.TAG_NAME, "main").text
-    demo.shot(browser, "approval")
-    assert hidden_on_a_phone(browser) == []
-    browser.find_element(By.CSS_SELECTOR, "button.main").click()
+    demo.screenshot(browser, "approval")
+    assert overflowing_on_a_phone(browser) == []
+    browser.find_element(By.CSS_SELECTOR, "button.primary").click()
 
-    wait(SOON, lambda: browser.find_elements(By.CSS_SELECTOR, "rect.actual"), "the actual progress is drawn beside it")
-    demo.shot(browser, "under-way")
-    wait(ROLLOUT, lambda: "Completed" in texts(browser, "h1 .badge"), "the rollout completes")
-    demo.shot(browser, "completed")
+    wait(TIMEOUT, lambda: browser.find_elements(By.CSS_SELECTOR, "rect.actual"),
+         "the actual progress is drawn beside it")
+    demo.screenshot(browser, "in-progress")
+    wait(ROLLOUT_TIMEOUT, lambda: "Completed" in texts(browser, "h1 .badge"), "the rollout completes")
+    demo.screenshot(browser, "completed")
 
     update = json.loads(demo.corbel("get", "clusterupdates", "-o", "json"))
     objects = update.get("items", [update])
@@ -78,44 +79,47 @@ def test_a_plan_that_changed_in_the_meantime_cannot_be_approved(browser, wait, h
              "--server-side", "-f", "-"], check=True, input=json.dumps(update), text=True, capture_output=True)
 
     write("Reboot")
-    browser.get(signed_in(hub).replace("/session", "/session?to=/console/updates/default/shop-1-2-b"))
-    wait(SOON, lambda: browser.find_elements(By.CSS_SELECTOR, "button.main"), "the change can be approved")
+    browser.get(sign_in_url(hub).replace("/session", "/session?to=/console/updates/default/shop-1-2-b"))
+    wait(TIMEOUT, lambda: browser.find_elements(By.CSS_SELECTOR, "button.primary"), "the change can be approved")
     write("Repave")
-    wait(SOON, lambda: "This has changed" in " ".join(texts(browser, "footer")), "the page says that the plan has changed")
-    assert not browser.find_element(By.CSS_SELECTOR, "button.main").is_enabled()
+    wait(TIMEOUT, lambda: "This has changed" in " ".join(texts(browser, "footer")),
+         "the page says that the plan has changed")
+    assert not browser.find_element(By.CSS_SELECTOR, "button.primary").is_enabled()
     browser.refresh()
-    browser.find_element(By.CSS_SELECTOR, "button.main").click()
-    wait(SOON, lambda: "Approved" in texts(browser, "h1 .badge"), "the plan that was shown is approved")
+    browser.find_element(By.CSS_SELECTOR, "button.primary").click()
+    wait(TIMEOUT, lambda: "Approved" in texts(browser, "h1 .badge"), "the plan that was shown is approved")
 
 
-def signed_in(hub):
-    """Returns an address that signs the administrator in."""
+def sign_in_url(hub):
+    """Returns a URL that signs the administrator in."""
     command = [hub.program, "console", "--data-dir", hub.data]
     return subprocess.run(command, check=True, capture_output=True, text=True).stdout.strip()
 
 
 def test_a_page_shows_its_age_while_the_hub_is_unreachable(browser, wait, hub):
-    browser.get(signed_in(hub))
-    wait(SOON, lambda: "There are no clusters yet" in texts(browser, "h2"), "an empty hub explains the first steps")
+    browser.get(sign_in_url(hub))
+    wait(TIMEOUT, lambda: "There are no clusters yet" in texts(browser, "h2"), "an empty hub explains the first steps")
     hub.stop()
-    wait(SOON, lambda: "The hub does not answer" in " ".join(texts(browser, "footer")), "the page reports it")
+    wait(TIMEOUT, lambda: "The hub is unreachable" in " ".join(texts(browser, "footer")), "the page reports it")
     hub.start()
-    wait(SOON, lambda: not browser.find_element(By.TAG_NAME, "footer").is_displayed(), "the page is up to date again")
+    wait(TIMEOUT, lambda: not browser.find_element(By.TAG_NAME, "footer").is_displayed(),
+         "the page is up to date again")
 
 
 def test_signing_out_ends_the_session(browser, wait, hub):
-    browser.get(signed_in(hub))
-    wait(SOON, lambda: browser.find_elements(By.CSS_SELECTOR, "header .user"), "the user is signed in")
+    browser.get(sign_in_url(hub))
+    wait(TIMEOUT, lambda: browser.find_elements(By.CSS_SELECTOR, "header .user"), "the user is signed in")
     browser.find_element(By.CSS_SELECTOR, "header button").click()
-    wait(SOON, lambda: browser.find_elements(By.ID, "token"), "the user is signed out")
+    wait(TIMEOUT, lambda: browser.find_elements(By.ID, "token"), "the user is signed out")
     browser.get(hub.url + "/")
-    wait(SOON, lambda: browser.find_elements(By.ID, "token"), "the root address leads to the sign-in page")
+    wait(TIMEOUT, lambda: browser.find_elements(By.ID, "token"), "the root address leads to the sign-in page")
     browser.find_element(By.ID, "token").send_keys(hub.token() + "x\n")
-    wait(SOON, lambda: "This token is not accepted" in browser.find_element(By.TAG_NAME, "main").text, "a wrong token is rejected")
+    wait(TIMEOUT, lambda: "This token is not accepted" in browser.find_element(By.TAG_NAME, "main").text,
+         "a wrong token is rejected")
 
 
 def test_signing_in_at_the_page_of_an_identity_provider(browser, wait, hub, provider):
-    # The restarted hub has the same port, and with it the address to which the provider returns browsers.
+    # The restarted hub has the same port, so the redirect URL stays valid.
     hub.stop()
     hub.options = [
         "--oidc-issuer-url", provider.url, "--oidc-client-id", "corbel", "--oidc-ca-file", provider.certificate,
@@ -123,7 +127,7 @@ def test_signing_in_at_the_page_of_an_identity_provider(browser, wait, hub, prov
     hub.start()
     browser.get(f"{hub.url}/console/hosts")
     for link in ["Sign in with", "Continue as ada"]:
-        wait(SOON, lambda: browser.find_elements(By.PARTIAL_LINK_TEXT, link), f"the page has the link \"{link}\"")
+        wait(TIMEOUT, lambda: browser.find_elements(By.PARTIAL_LINK_TEXT, link), f"the page has the link \"{link}\"")
         browser.find_element(By.PARTIAL_LINK_TEXT, link).click()
-    wait(SOON, lambda: texts(browser, "header .user") == [f"{provider.url}#ada"], "the provider's user is signed in")
+    wait(TIMEOUT, lambda: texts(browser, "header .user") == [f"{provider.url}#ada"], "the provider's user is signed in")
     assert browser.current_url == f"{hub.url}/console/hosts", "the requested page is open"

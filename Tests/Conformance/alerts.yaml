@@ -33,7 +33,7 @@ tests:
             exp_annotations:
               summary: The hub a is down, or Prometheus' certificate expired. Sites keep running.
               command: systemctl status corbel
-      - alertname: CorbelSiteSilent
+      - alertname: CorbelSiteUnreachable
         eval_time: 15m
         exp_alerts:
           - exp_labels: {severity: critical, namespace: n, cluster: "off", reason: SiteUnreachable}
@@ -69,16 +69,16 @@ tests:
             exp_annotations:
               summary: An update of n/c has halted.
               command: corbel explain clusterupdate u1 -n n
-      - {alertname: CorbelUpdateAwaitsApproval, eval_time: 7d}
-      - alertname: CorbelUpdateAwaitsApproval
+      - {alertname: CorbelUpdatePendingApproval, eval_time: 7d}
+      - alertname: CorbelUpdatePendingApproval
         eval_time: 7d5m
         exp_alerts:
           - exp_labels: {severity: info, namespace: n, cluster: c, update: u2, phase: PendingApproval}
             exp_annotations:
               summary: An update of n/c has waited for approval for 7d 0h 5m 0s.
               command: corbel approve c -n n
-      - {alertname: CorbelCertificateEnds, eval_time: 1d}
-      - alertname: CorbelCertificateEnds
+      - {alertname: CorbelCertificateExpiring, eval_time: 1d}
+      - alertname: CorbelCertificateExpiring
         eval_time: 2d
         exp_alerts:
           - exp_labels: {severity: warning, namespace: n, cluster: c, certificate: kubernetes}
@@ -89,7 +89,7 @@ tests:
             exp_annotations:
               summary: A certificate of the hub (server) expires in 13d 0h 0m 0s.
               command: journalctl --unit corbel --grep certificate
-      - alertname: CorbelDiskFilling
+      - alertname: CorbelDiskSpaceLow
         eval_time: 5m
         exp_alerts:
           - exp_labels: {severity: warning, instance: a}

@@ -145,7 +145,7 @@ def apply(api: Transcript, kind: Kind):
     send("unchanged", "one", kind.object("a", labels={"one": "1"}))
     send("share", "two", kind.object("a", labels={"two": "2"}))
     send("conflict with two managers", "three", kind.object("a", kind.changed))
-    send("give up", "one", kind.object("a"))
+    send("release a field", "one", kind.object("a"))
     send("force", "two", kind.object("a", kind.changed), force="true")
     api.send("update", "PATCH", kind.path(api, "a"), kind.content, fieldManager="editor", **MERGE)
     send("conflict with an update", "two", kind.object("a", kind.changed))

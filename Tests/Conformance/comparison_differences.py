@@ -1,4 +1,4 @@
-"""The known differences between the hub and kube-apiserver. `docs/conformance.md` explains each under its name."""
+"""The known differences between the hub and kube-apiserver. `docs/development/conformance.md` explains each."""
 
 import re
 from collections.abc import Callable

@@ -43,7 +43,7 @@ def home(tmp_path_factory):
 @pytest.fixture(scope="session")
 def old_program():
     path = os.environ.get(OLD_KUBECTL)
-    assert path, f"{OLD_KUBECTL} does not say where Debian's kubectl is; `make conformance` does"
+    assert path, f"{OLD_KUBECTL} must be the path of Debian's kubectl; `make conformance` sets it"
     return path
 
 

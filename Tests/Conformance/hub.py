@@ -34,13 +34,13 @@ class Hub:
         return f"https://127.0.0.1:{self.port}"
 
     @property
-    def authority(self) -> Path:
+    def ca(self) -> Path:
         return self.data / "pki" / "ca.pem"
 
     def start(self) -> "Hub":
-        """Returns once the server reports that it serves; fails with its log if it ends instead."""
+        """Returns once the server reports that it serves; fails with its log if it exits instead."""
         self._serving.clear()
-        # The server ends with its standard input, so that it never outlives the tests, however they end.
+        # The server exits when its standard input closes, so that it never outlives the tests.
         self.process = subprocess.Popen(
             [self.program, "serve", "--data-dir", self.data, "--listen", f"127.0.0.1:{self.port}", "--end-with-input",
              *self.options],
@@ -48,11 +48,11 @@ class Hub:
         self._reader = threading.Thread(target=self._read, args=[self.process.stderr], daemon=True)
         self._reader.start()
         assert self._serving.wait(START_SECONDS), f"not serving after {START_SECONDS} s:\n{self._log_text()}"
-        assert self.process.poll() is None, f"ended with {self.process.returncode}:\n{self._log_text()}"
+        assert self.process.poll() is None, f"exited with {self.process.returncode}:\n{self._log_text()}"
         return self
 
     def stop(self):
-        """Ends the server as a service manager does, and fails if its exit status is not 0."""
+        """Stops the server with SIGTERM, and fails if its exit status is not 0."""
         self.process.send_signal(signal.SIGTERM)
         try:
             status = self.process.wait(STOP_SECONDS)
@@ -60,15 +60,15 @@ class Hub:
             self.kill()
             raise AssertionError(f"still running {STOP_SECONDS} s after SIGTERM:\n{self._log_text()}") from None
         self._reader.join()
-        assert status == 0, f"ended with {status}:\n{self._log_text()}"
+        assert status == 0, f"exited with {status}:\n{self._log_text()}"
 
     def kill(self):
-        """Ends the server as a power cut does."""
+        """Stops the server with SIGKILL."""
         self.process.kill()
         self.process.wait()
         self._reader.join()
 
-    def forget_history(self):
+    def compact(self):
         """Compacts the store of a stopped server up to now, as the server itself does after five to ten minutes."""
         assert self.process.poll() is not None, "the store belongs to the server while it runs"
         with sqlite3.connect(self.data / "store.sqlite") as database:
@@ -91,7 +91,7 @@ class Hub:
                 # The next line appears once the kubeconfig exists.
                 if line.startswith("try: kubectl"):
                     self._serving.set()
-        # A server that has ended will not serve any more: wake the waiting caller, which then checks the process.
+        # The server has exited. Wake `start`, which then reports that.
         self._serving.set()
 
     def _log_text(self) -> str:

@@ -27,7 +27,7 @@ class Kubectl:
     def acting_as(self, user: str) -> "Kubectl":
         return replace(self, user=user)
 
-    def having(self, **environment: str) -> "Kubectl":
+    def with_env(self, **environment: str) -> "Kubectl":
         return replace(self, environment=self.environment | environment)
 
     def __call__(self, *arguments, stdin=None) -> str:
@@ -48,9 +48,9 @@ class Kubectl:
     def apply(self, *objects, options=()) -> str:
         return self("apply", "-f", "-", *options, stdin=objects)
 
-    def follow(self, *arguments) -> "Following":
-        """Starts a command that runs until it is ended."""
-        return Following(self._command(arguments), self._environment)
+    def follow(self, *arguments) -> "RunningKubectl":
+        """Starts a command that runs until it is killed."""
+        return RunningKubectl(self._command(arguments), self._environment)
 
     @property
     def _environment(self) -> dict:
@@ -70,7 +70,7 @@ class Kubectl:
         return result
 
 
-class Following:
+class RunningKubectl:
     """A running kubectl whose output is read line by line."""
 
     def __init__(self, command, environment):
@@ -91,18 +91,18 @@ class Following:
             line = self._lines.get(timeout=TIMEOUT_SECONDS)
         except queue.Empty:
             raise AssertionError(f"no line within {TIMEOUT_SECONDS} s") from None
-        assert line is not None, f"ended with {self._process.wait()} where a line was expected"
+        assert line is not None, f"exited with {self._process.wait()} where a line was expected"
         return line
 
-    def end(self) -> int:
-        """Waits until the command ends by itself, and returns its exit status."""
+    def wait(self) -> int:
+        """Waits until the command exits, and returns its exit status."""
         return self._process.wait(TIMEOUT_SECONDS)
 
     @property
     def is_running(self) -> bool:
         return self._process.poll() is None
 
-    def __enter__(self) -> "Following":
+    def __enter__(self) -> "RunningKubectl":
         return self
 
     def __exit__(self, *_):

@@ -49,7 +49,7 @@ def test_cluster_roles(kubectl):
 
 
 def test_one_object_by_name(kubectl):
-    """A role for one name allows a user to follow that object: clients list and watch it by its name."""
+    """A role for one name allows a user to watch that object: clients list and watch it by its name."""
     kubectl.apply(
         role("one", ["get", "list", "watch"], ["configmaps"], resourceNames=["mine"]), binding("ada", "one", "ada"),
         config_map("mine", {}), config_map("other", {}))
@@ -123,7 +123,7 @@ def test_config(kubectl, hub):
 
 def test_bearer_tokens(new_kubectl, hub, tmp_path):
     """Uses only the current kubectl, since Debian's crashes when it writes a kubeconfig, whatever the server."""
-    configured = new_kubectl.having(KUBECONFIG=str(shutil.copy(new_kubectl.kubeconfig, tmp_path / "config")))
+    configured = new_kubectl.with_env(KUBECONFIG=str(shutil.copy(new_kubectl.kubeconfig, tmp_path / "config")))
     configured("config", "set-credentials", "bearer", f"--token={hub.token()}")
     configured("config", "set-context", "by-token", "--cluster=corbel", "--user=bearer")
     configured("config", "use-context", "by-token")

@@ -16,7 +16,7 @@ def test_client_side(kubectl):
     assert kubectl.apply(config_map("site", {"a": "1", "b": "2"})) == "configmap/site unchanged\n"
     assert kubectl.apply(config_map("site", {"a": "9"})) == "configmap/site configured\n"
     found = kubectl.json("get", "configmap", "site")
-    assert found["data"] == {"a": "9", "theirs": "3"}, "what was applied and is gone goes; what others wrote stays"
+    assert found["data"] == {"a": "9", "theirs": "3"}, "removed keys are deleted; other writers' keys stay"
     assert json.loads(found["metadata"]["annotations"][LAST_APPLIED])["data"] == {"a": "9"}
 
 
@@ -52,7 +52,7 @@ def test_server_side(kubectl):
     before = kubectl.json("get", "edgehost", "edge")["metadata"]["resourceVersion"]
     kubectl.apply(host("edge"), options=["--server-side"])
     after = kubectl.json("get", "edgehost", "edge")["metadata"]["resourceVersion"]
-    assert before == after, "what changes nothing writes nothing"
+    assert before == after, "a no-op apply does not write"
 
 
 def test_conflicts_name_the_other_manager(new_kubectl):
@@ -74,7 +74,6 @@ def test_from_client_side_to_server_side(new_kubectl):
 
 
 def test_the_examples(kubectl):
-    """Applies the examples."""
     examples = Path(__file__).parents[2] / "examples"
     kubectl("apply", "--server-side", "-f", examples / "packs", "-f", examples / "profiles")
     names = kubectl("get", "packs,clusterprofiles", "-o", "name").split()

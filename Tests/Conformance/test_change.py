@@ -8,7 +8,7 @@ from objects import config_map, host, machine_deployment
 
 
 @pytest.fixture
-def filled(kubectl):
+def populated(kubectl):
     kubectl.apply(config_map("site", {"a": "1", "b": "2"}), host("edge"), machine_deployment("pool", replicas=1))
     return kubectl
 
@@ -24,18 +24,18 @@ def editor(tmp_path):
     return make
 
 
-def test_edit(filled, editor):
-    editing = filled.having(EDITOR=editor('s/a: "1"/a: "5"/'))
+def test_edit(populated, editor):
+    editing = populated.with_env(EDITOR=editor('s/a: "1"/a: "5"/'))
     assert editing("edit", "configmap", "site") == "configmap/site edited\n"
-    assert filled.json("get", "configmap", "site")["data"] == {"a": "5", "b": "2"}
+    assert populated.json("get", "configmap", "site")["data"] == {"a": "5", "b": "2"}
     assert editing.warns("edit", "configmap", "site") == "Edit cancelled, no changes made.\n"
-    editing = filled.having(EDITOR=editor("s/approved: false/approved: true/"))
+    editing = populated.with_env(EDITOR=editor("s/approved: false/approved: true/"))
     assert editing("edit", "edgehost", "edge") == "edgehost.corbel.dev/edge edited\n"
-    assert filled.json("get", "edgehost", "edge")["spec"]["approved"] is True
+    assert populated.json("get", "edgehost", "edge")["spec"]["approved"] is True
 
 
-def test_edit_that_the_server_refuses(filled, editor):
-    error = filled.having(EDITOR=editor("s/clusterName: nowhere/clusterName: else/")).fails(
+def test_edit_that_the_server_refuses(populated, editor):
+    error = populated.with_env(EDITOR=editor("s/clusterName: nowhere/clusterName: else/")).fails(
         "edit", "machinedeployment", "pool")
     assert 'machinedeployments.cluster.x-k8s.io "pool" is invalid' in error
 
@@ -47,18 +47,18 @@ def test_edit_that_the_server_refuses(filled, editor):
     ("json", '[{"op": "test", "path": "/data/a", "value": "1"}, {"op": "move", "from": "/data/a", "path": "/data/c"}]',
      {"b": "2", "c": "1"}),
 ])
-def test_patch(filled, kind, patch, expected):
-    assert filled("patch", "configmap", "site", "--type", kind, "-p", patch) == "configmap/site patched\n"
-    assert filled.json("get", "configmap", "site")["data"] == expected
-    assert filled("patch", "configmap", "site", "-p", "{}") == "configmap/site patched (no change)\n"
+def test_patch(populated, kind, patch, expected):
+    assert populated("patch", "configmap", "site", "--type", kind, "-p", patch) == "configmap/site patched\n"
+    assert populated.json("get", "configmap", "site")["data"] == expected
+    assert populated("patch", "configmap", "site", "-p", "{}") == "configmap/site patched (no change)\n"
 
 
-def test_patches_that_are_refused(filled):
+def test_patches_that_are_refused(populated):
     wrong = '[{"op": "test", "path": "/data/a", "value": "9"}]'
-    assert "The request is invalid" in filled.fails("patch", "configmap", "site", "--type=json", "-p", wrong)
-    error = filled.fails("patch", "edgehost", "edge", "--type=strategic", "-p", '{"spec": {"approved": true}}')
+    assert "The request is invalid" in populated.fails("patch", "configmap", "site", "--type=json", "-p", wrong)
+    error = populated.fails("patch", "edgehost", "edge", "--type=strategic", "-p", '{"spec": {"approved": true}}')
     assert "application/strategic-merge-patch+json" in error or "UnsupportedMediaType" in error
-    error = filled.fails("patch", "edgehost", "edge", "--type=merge", "-p", '{"spec": {"approved": "perhaps"}}')
+    error = populated.fails("patch", "edgehost", "edge", "--type=merge", "-p", '{"spec": {"approved": "perhaps"}}')
     assert "spec.approved: Invalid value" in error
 
 
@@ -72,49 +72,49 @@ def test_the_status_is_updated_separately(new_kubectl):
     new_kubectl("patch", "edgehost", "edge", "--subresource=status", "--type=merge", "-p", patch)
     found = new_kubectl.json("get", "edgehost", "edge")
     assert found["spec"]["maintenance"] is True and found["status"] == {"agentVersion": "1.0.0"}
-    assert found["metadata"]["generation"] == 2, "the status is no intent"
+    assert found["metadata"]["generation"] == 2, "a status update does not change the generation"
 
 
-def test_replace(filled):
-    old = filled.json("get", "configmap", "site")
-    assert filled("replace", "-f", "-", stdin=old | {"data": {"c": "3"}}) == "configmap/site replaced\n"
-    assert filled.json("get", "configmap", "site")["data"] == {"c": "3"}
-    error = filled.fails("replace", "-f", "-", stdin=old)
+def test_replace(populated):
+    old = populated.json("get", "configmap", "site")
+    assert populated("replace", "-f", "-", stdin=old | {"data": {"c": "3"}}) == "configmap/site replaced\n"
+    assert populated.json("get", "configmap", "site")["data"] == {"c": "3"}
+    error = populated.fails("replace", "-f", "-", stdin=old)
     assert "(Conflict)" in error and "the object has been modified" in error
-    assert "(NotFound)" in filled.fails("replace", "-f", "-", stdin=config_map("new", {}))
-    filled("replace", "--force", "-f", "-", stdin=config_map("site", {"d": "4"}))
-    new = filled.json("get", "configmap", "site")
+    assert "(NotFound)" in populated.fails("replace", "-f", "-", stdin=config_map("new", {}))
+    populated("replace", "--force", "-f", "-", stdin=config_map("site", {"d": "4"}))
+    new = populated.json("get", "configmap", "site")
     assert new["data"] == {"d": "4"} and new["metadata"]["uid"] != old["metadata"]["uid"]
 
 
-def test_immutable_maps(filled):
-    filled("patch", "configmap", "site", "-p", '{"immutable": true}')
-    error = filled.fails("patch", "configmap", "site", "-p", '{"data": {"a": "9"}}')
+def test_immutable_maps(populated):
+    populated("patch", "configmap", "site", "-p", '{"immutable": true}')
+    error = populated.fails("patch", "configmap", "site", "-p", '{"data": {"a": "9"}}')
     assert "data: Forbidden: field is immutable when `immutable` is set" in error
 
 
 @pytest.mark.parametrize("verb, field", [("label", "labels"), ("annotate", "annotations")])
-def test_labels_and_annotations(filled, verb, field):
+def test_labels_and_annotations(populated, verb, field):
     def values(name):
-        found = filled.json("get", "configmap", name)["metadata"].get(field, {})
+        found = populated.json("get", "configmap", name)["metadata"].get(field, {})
         return {key: value for key, value in found.items() if "last-applied" not in key}
 
-    filled("create", "configmap", "other")
-    filled(verb, "configmap", "site", "tier=edge", "owner=ada")
+    populated("create", "configmap", "other")
+    populated(verb, "configmap", "site", "tier=edge", "owner=ada")
     assert values("site") == {"tier": "edge", "owner": "ada"}
-    assert "--overwrite is false" in filled.fails(verb, "configmap", "site", "tier=core")
-    filled(verb, "configmap", "site", "tier=core", "owner-", "--overwrite")
-    filled(verb, "configmaps", "--all", "seen=yes")
+    assert "--overwrite is false" in populated.fails(verb, "configmap", "site", "tier=core")
+    populated(verb, "configmap", "site", "tier=core", "owner-", "--overwrite")
+    populated(verb, "configmaps", "--all", "seen=yes")
     assert values("site") == {"tier": "core", "seen": "yes"} and values("other") == {"seen": "yes"}
-    stale = filled.fails(verb, "configmap", "site", "late=yes", "--resource-version=1")
+    stale = populated.fails(verb, "configmap", "site", "late=yes", "--resource-version=1")
     assert "the object has been modified" in stale
 
 
-def test_scale(filled):
+def test_scale(populated):
     pool = ["scale", "machinedeployment", "pool"]
-    assert filled(*pool, "--replicas=3") == "machinedeployment.cluster.x-k8s.io/pool scaled\n"
-    assert filled.json("get", "machinedeployment", "pool")["spec"]["replicas"] == 3
-    assert "Expected replicas to be 7, was 3" in filled.fails(*pool, "--current-replicas=7", "--replicas=4").replace(
+    assert populated(*pool, "--replicas=3") == "machinedeployment.cluster.x-k8s.io/pool scaled\n"
+    assert populated.json("get", "machinedeployment", "pool")["spec"]["replicas"] == 3
+    assert "Expected replicas to be 7, was 3" in populated.fails(*pool, "--current-replicas=7", "--replicas=4").replace(
         "expected replicas", "Expected replicas")
-    assert filled.json("get", "machinedeployment", "pool")["spec"]["replicas"] == 3
-    assert "could not find the requested resource" in filled.fails("scale", "configmap", "site", "--replicas=2")
+    assert populated.json("get", "machinedeployment", "pool")["spec"]["replicas"] == 3
+    assert "could not find the requested resource" in populated.fails("scale", "configmap", "site", "--replicas=2")

@@ -72,6 +72,6 @@ def test_a_known_difference_still_exists(compare, name):
 
 
 def test_the_documentation_explains_the_known_differences():
-    page = (Path(__file__).parents[2] / "docs/conformance.md").read_text()
+    page = (Path(__file__).parents[2] / "docs/development/conformance.md").read_text()
     table = page.partition("| difference |")[2].partition("\n\n")[0]
     assert re.findall(r"^\| (.+?) \|", table, re.MULTILINE) == list(KNOWN)

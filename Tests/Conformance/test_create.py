@@ -51,8 +51,8 @@ def test_generated_names(kubectl):
 def test_dry_runs_store_nothing(kubectl):
     output = kubectl("create", "configmap", "dry", "--from-literal=a=1", "--dry-run=server")
     assert output == "configmap/dry created (server dry run)\n"
-    made = kubectl.json("create", "configmap", "dry", "--from-literal=a=1", "--dry-run=server")
-    assert made["metadata"]["uid"] and made["data"] == {"a": "1"}
+    created = kubectl.json("create", "configmap", "dry", "--from-literal=a=1", "--dry-run=server")
+    assert created["metadata"]["uid"] and created["data"] == {"a": "1"}
     assert kubectl.json("get", "configmaps")["items"] == []
 
 

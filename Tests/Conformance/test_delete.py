@@ -6,7 +6,7 @@ from objects import config_map
 
 
 @pytest.fixture
-def family(kubectl):
+def with_dependent(kubectl):
     """An owner and its dependent."""
     kubectl.apply(config_map("owner", {}))
     uid = kubectl.json("get", "configmap", "owner")["metadata"]["uid"]
@@ -30,17 +30,17 @@ def test_selected(kubectl):
 
 
 @pytest.mark.parametrize("cascade", ["background", "foreground"])
-def test_dependents_are_deleted(family, cascade):
-    family("delete", "configmap", "owner", f"--cascade={cascade}")
+def test_dependents_are_deleted(with_dependent, cascade):
+    with_dependent("delete", "configmap", "owner", f"--cascade={cascade}")
     # In the foreground, dependents go before their owner; in the background, some time later.
     if cascade == "background":
-        family("wait", "--for=delete", "configmap/child", "--timeout=30s")
-    assert family("get", "configmaps", "-o", "name") == ""
+        with_dependent("wait", "--for=delete", "configmap/child", "--timeout=30s")
+    assert with_dependent("get", "configmaps", "-o", "name") == ""
 
 
-def test_dependents_stay(family):
-    family("delete", "configmap", "owner", "--cascade=orphan")
-    assert "ownerReferences" not in family.json("get", "configmap", "child")["metadata"]
+def test_dependents_stay(with_dependent):
+    with_dependent("delete", "configmap", "owner", "--cascade=orphan")
+    assert "ownerReferences" not in with_dependent.json("get", "configmap", "child")["metadata"]
 
 
 def test_waits_for_finalizers(kubectl):
@@ -50,7 +50,7 @@ def test_waits_for_finalizers(kubectl):
         assert kubectl.json("get", "configmap", "held")["metadata"]["deletionTimestamp"]
         assert deletion.is_running, "it waits until the object has gone"
         kubectl("patch", "configmap", "held", "--type=merge", "-p", '{"metadata": {"finalizers": null}}')
-        assert deletion.end() == 0
+        assert deletion.wait() == 0
     assert kubectl("get", "configmaps", "-o", "name") == ""
 
 

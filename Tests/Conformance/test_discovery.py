@@ -48,8 +48,8 @@ def test_proxy(kubectl):
     """The proxy forwards requests with kubectl's credentials."""
     with kubectl.follow("proxy", "--port=0") as proxy:
         address = proxy.line().removeprefix("Starting to serve on ")
-        with urllib.request.urlopen(f"http://{address}/api/v1/namespaces/{kubectl.namespace}") as answer:
-            assert json.load(answer)["metadata"]["name"] == kubectl.namespace
+        with urllib.request.urlopen(f"http://{address}/api/v1/namespaces/{kubectl.namespace}") as response:
+            assert json.load(response)["metadata"]["name"] == kubectl.namespace
 
 
 @pytest.mark.parametrize("path, words", [
@@ -70,7 +70,7 @@ def test_explain_all_fields(kubectl):
     assert 'field "nothing" does not exist' in kubectl.fails("explain", "configmap.nothing")
 
 
-def test_explain_takes_either_version_of_openapi(new_kubectl):
+def test_explain_supports_either_version_of_openapi(new_kubectl):
     for output in ["plaintext", "plaintext-openapiv2"]:
         assert "left alone" in new_kubectl("explain", "edgehost.spec.maintenance", "--output", output)
 

@@ -7,11 +7,11 @@ import pytest
 
 from objects import config_map, host
 
-CONDITION = {"type": "Fine", "reason": "Said", "message": "", "lastTransitionTime": "2026-01-01T00:00:00Z"}
+CONDITION = {"type": "Fine", "reason": "Test", "message": "", "lastTransitionTime": "2026-01-01T00:00:00Z"}
 
 
-def say(kubectl, name: str, status: str):
-    """Writes a condition into a host's status with raw requests, since Debian's kubectl knows no subresources."""
+def set_condition(kubectl, name: str, status: str):
+    """Writes a condition into a host's status with raw requests, since Debian's kubectl has no --subresource."""
     path = f"/apis/corbel.dev/v1alpha1/namespaces/{kubectl.namespace}/edgehosts/{name}/status"
     found = json.loads(kubectl("get", "--raw", path))
     found["status"] = {"conditions": [CONDITION | {"status": status}]}
@@ -40,28 +40,28 @@ def test_watched_tables(kubectl):
 
 def test_wait_for_a_condition(kubectl):
     kubectl.apply(host("edge"))
-    say(kubectl, "edge", "False")
+    set_condition(kubectl, "edge", "False")
     waiting = ["wait", "edgehost/edge", "--for=condition=Fine"]
     assert "timed out waiting for the condition" in kubectl.fails(*waiting, "--timeout=1s")
-    with kubectl.follow(*waiting, "--timeout=60s") as wait:
-        say(kubectl, "edge", "True")
-        assert wait.line() == "edgehost.corbel.dev/edge condition met"
-        assert wait.end() == 0
+    with kubectl.follow(*waiting, "--timeout=60s") as command:
+        set_condition(kubectl, "edge", "True")
+        assert command.line() == "edgehost.corbel.dev/edge condition met"
+        assert command.wait() == 0
 
 
 def test_wait_for_a_field(new_kubectl):
     new_kubectl.apply(config_map("site", {"phase": "early"}))
-    with new_kubectl.follow("wait", "configmap/site", "--for=jsonpath={.data.phase}=late", "--timeout=60s") as wait:
+    with new_kubectl.follow("wait", "configmap/site", "--for=jsonpath={.data.phase}=late", "--timeout=60s") as command:
         new_kubectl("patch", "configmap", "site", "-p", '{"data": {"phase": "late"}}')
-        assert wait.line() == "configmap/site condition met"
-        assert wait.end() == 0
+        assert command.line() == "configmap/site condition met"
+        assert command.wait() == 0
 
 
 def test_wait_for_a_creation(new_kubectl):
-    with new_kubectl.follow("wait", "configmap/late", "--for=create", "--timeout=60s") as wait:
+    with new_kubectl.follow("wait", "configmap/late", "--for=create", "--timeout=60s") as command:
         new_kubectl.apply(config_map("late", {}))
-        assert wait.line() == "configmap/late condition met"
-        assert wait.end() == 0
+        assert command.line() == "configmap/late condition met"
+        assert command.wait() == 0
 
 
 @pytest.mark.parametrize("field, value", [
@@ -82,8 +82,8 @@ def test_one_invalid_event_does_not_affect_the_others(new_kubectl, field, value)
     path = f"/api/v1/namespaces/{new_kubectl.namespace}/events"
     try:
         new_kubectl("create", "--raw", path, "-f", "-", stdin=json.dumps(event).replace('"VALUE"', value))
-    except AssertionError as refusal:
-        assert "(BadRequest)" in str(refusal) or "invalid" in str(refusal)
+    except AssertionError as error:
+        assert "(BadRequest)" in str(error) or "invalid" in str(error)
     new_kubectl("events")
 
 

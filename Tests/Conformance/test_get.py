@@ -10,7 +10,7 @@ from objects import config_map, host, machine_deployment
 
 
 @pytest.fixture
-def filled(kubectl):
+def populated(kubectl):
     kubectl.apply(
         config_map("red", {"n": "2"}, labels={"colour": "red"}),
         config_map("blue", {"n": "1"}, labels={"colour": "blue", "cold": "yes"}), host("edge"))
@@ -21,61 +21,62 @@ def lines(output: str) -> list:
     return [line.split() for line in output.splitlines()]
 
 
-def test_tables(filled):
-    table = lines(filled("get", "configmaps"))
+def test_tables(populated):
+    table = lines(populated("get", "configmaps"))
     assert table[0] == ["NAME", "DATA", "AGE"]
     assert [row[:2] for row in table[1:]] == [["blue", "1"], ["red", "1"]]
     assert re.fullmatch(r"\d+s", table[1][2])
-    assert lines(filled("get", "cm", "--show-labels", "--no-headers"))[1][3] == "colour=red"
-    assert lines(filled("get", "cm", "-L", "colour"))[0] == ["NAME", "DATA", "AGE", "COLOUR"]
-    assert lines(filled("get", "edgehosts"))[0][:3] == ["NAME", "STATE", "REACHABLE"]
-    assert "AGENT" in lines(filled("get", "eh", "-o", "wide"))[0]
+    assert lines(populated("get", "cm", "--show-labels", "--no-headers"))[1][3] == "colour=red"
+    assert lines(populated("get", "cm", "-L", "colour"))[0] == ["NAME", "DATA", "AGE", "COLOUR"]
+    assert lines(populated("get", "edgehosts"))[0][:3] == ["NAME", "STATE", "REACHABLE"]
+    assert "AGENT" in lines(populated("get", "eh", "-o", "wide"))[0]
 
 
-def test_outputs(filled):
-    red = filled.json("get", "configmap", "red")
+def test_outputs(populated):
+    red = populated.json("get", "configmap", "red")
     assert (red["kind"], red["apiVersion"], red["data"]) == ("ConfigMap", "v1", {"n": "2"})
-    assert yaml.safe_load(filled("get", "configmap/red", "-o", "yaml")) == red
-    assert filled("get", "cm", "-o", "name") == "configmap/blue\nconfigmap/red\n"
-    assert filled("get", "cm", "-o", "jsonpath={.items[*].data.n}") == "1 2"
-    assert filled("get", "cm", "red", "-o", "go-template={{.data.n}}") == "2"
-    columns = filled("get", "cm", "-o", "custom-columns=WHO:.metadata.name,N:.data.n", "--sort-by=.data.n")
+    assert yaml.safe_load(populated("get", "configmap/red", "-o", "yaml")) == red
+    assert populated("get", "cm", "-o", "name") == "configmap/blue\nconfigmap/red\n"
+    assert populated("get", "cm", "-o", "jsonpath={.items[*].data.n}") == "1 2"
+    assert populated("get", "cm", "red", "-o", "go-template={{.data.n}}") == "2"
+    columns = populated("get", "cm", "-o", "custom-columns=WHO:.metadata.name,N:.data.n", "--sort-by=.data.n")
     assert lines(columns) == [["WHO", "N"], ["blue", "1"], ["red", "2"]]
-    assert lines(filled("get", "cm", "--sort-by=.metadata.labels.colour"))[1][0] == "blue"
+    assert lines(populated("get", "cm", "--sort-by=.metadata.labels.colour"))[1][0] == "blue"
 
 
-def test_several_kinds(filled):
-    everything = filled.json("get", "configmaps,edgehosts")
+def test_several_kinds(populated):
+    everything = populated.json("get", "configmaps,edgehosts")
     assert [item["kind"] for item in everything["items"]] == ["ConfigMap", "ConfigMap", "EdgeHost"]
-    assert filled("get", "configmap/red", "edgehost/edge", "-o", "name") == "configmap/red\nedgehost.corbel.dev/edge\n"
-    assert filled("get", "edgehosts.v1alpha1.corbel.dev", "-o", "name") == "edgehost.corbel.dev/edge\n"
+    names = populated("get", "configmap/red", "edgehost/edge", "-o", "name")
+    assert names == "configmap/red\nedgehost.corbel.dev/edge\n"
+    assert populated("get", "edgehosts.v1alpha1.corbel.dev", "-o", "name") == "edgehost.corbel.dev/edge\n"
 
 
 @pytest.mark.parametrize("selector, expected", [
     ("colour=red", "red"), ("colour!=red", "blue"), ("colour in (red,green)", "red"), ("!cold", "red"),
     ("cold,colour notin (red)", "blue"),
 ])
-def test_label_selectors(filled, selector, expected):
-    assert filled("get", "cm", "-l", selector, "-o", "name") == f"configmap/{expected}\n"
+def test_label_selectors(populated, selector, expected):
+    assert populated("get", "cm", "-l", selector, "-o", "name") == f"configmap/{expected}\n"
 
 
-def test_field_selectors(filled):
-    assert filled("get", "cm", "--field-selector=metadata.name=red", "-o", "name") == "configmap/red\n"
-    error = filled.fails("get", "cm", "--field-selector=data.n=1")
+def test_field_selectors(populated):
+    assert populated("get", "cm", "--field-selector=metadata.name=red", "-o", "name") == "configmap/red\n"
+    error = populated.fails("get", "cm", "--field-selector=data.n=1")
     assert 'field label not supported: data.n' in error
 
 
-def test_all_namespaces(filled):
-    rows = lines(filled("get", "configmaps", "-A", "--field-selector", f"metadata.namespace={filled.namespace}"))
+def test_all_namespaces(populated):
+    rows = lines(populated("get", "configmaps", "-A", "--field-selector", f"metadata.namespace={populated.namespace}"))
     assert rows[0][:2] == ["NAMESPACE", "NAME"]
-    assert [row[:2] for row in rows[1:]] == [[filled.namespace, "blue"], [filled.namespace, "red"]]
+    assert [row[:2] for row in rows[1:]] == [[populated.namespace, "blue"], [populated.namespace, "red"]]
 
 
-def test_missing_objects(filled):
-    assert filled.fails("get", "cm", "green") == 'Error from server (NotFound): configmaps "green" not found\n'
-    assert filled("get", "cm", "green", "--ignore-not-found") == ""
-    assert filled.fails("get", "widgets") == 'error: the server doesn\'t have a resource type "widgets"\n'
-    assert filled.warns("get", "secrets") == f"No resources found in {filled.namespace} namespace.\n"
+def test_missing_objects(populated):
+    assert populated.fails("get", "cm", "green") == 'Error from server (NotFound): configmaps "green" not found\n'
+    assert populated("get", "cm", "green", "--ignore-not-found") == ""
+    assert populated.fails("get", "widgets") == 'error: the server doesn\'t have a resource type "widgets"\n'
+    assert populated.warns("get", "secrets") == f"No resources found in {populated.namespace} namespace.\n"
 
 
 def test_pages(kubectl):
@@ -94,14 +95,14 @@ def test_subresources(new_kubectl):
     assert status["kind"] == "MachineDeployment"
 
 
-def test_describe(filled):
-    described = filled("describe", "configmap", "red")
+def test_describe(populated):
+    described = populated("describe", "configmap", "red")
     assert re.search(r"^Name: +red$", described, re.MULTILINE) and "n:\n----\n2\n" in described
-    described = filled("describe", "edgehost", "edge")
+    described = populated("describe", "edgehost", "edge")
     assert re.search(r"^API Version: +corbel.dev/v1alpha1$", described, re.MULTILINE)
-    assert re.search(r"^Status: +Active$", filled("describe", "namespace", filled.namespace), re.MULTILINE)
-    filled("create", "secret", "generic", "login", "--from-literal=password=hidden")
-    described = filled("describe", "secret", "login")
+    assert re.search(r"^Status: +Active$", populated("describe", "namespace", populated.namespace), re.MULTILINE)
+    populated("create", "secret", "generic", "login", "--from-literal=password=hidden")
+    described = populated("describe", "secret", "login")
     assert "password:  6 bytes" in described and "hidden" not in described
 
 

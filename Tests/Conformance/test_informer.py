@@ -13,26 +13,26 @@ from objects import config_map
 SECONDS = 60
 
 
-class Follower:
+class Recorder:
     """Records the changes of ConfigMaps in `default` that an informer reports: the kind, the name, and `data.n`."""
 
     def __init__(self, api: client.CoreV1Api):
         self.seen = []
-        self._news = threading.Condition()
+        self._changed = threading.Condition()
         self.informer = SharedInformer(api.list_namespaced_config_map, namespace="default")
         for change in (ADDED, MODIFIED, DELETED):
-            self.informer.add_event_handler(change, lambda found, change=change: self._note(change, found))
+            self.informer.add_event_handler(change, lambda found, change=change: self._record(change, found))
 
-    def _note(self, change: str, found: client.V1ConfigMap):
-        with self._news:
+    def _record(self, change: str, found: client.V1ConfigMap):
+        with self._changed:
             self.seen.append((change, found.metadata.name, int(found.data["n"])))
-            self._news.notify_all()
+            self._changed.notify_all()
 
     def wait_for(self, *expected):
-        with self._news:
-            assert self._news.wait_for(lambda: expected in self.seen, SECONDS), f"no {expected} in {self.seen[-20:]}"
+        with self._changed:
+            assert self._changed.wait_for(lambda: expected in self.seen, SECONDS), f"no {expected} in {self.seen[-20:]}"
 
-    def __enter__(self) -> "Follower":
+    def __enter__(self) -> "Recorder":
         self.informer.start()
         return self
 
@@ -53,7 +53,7 @@ def own_api(own_hub):
 
 
 def test_every_change_is_seen_once_across_restarts(own_hub, own_api):
-    """A writer counts in an object while the server is killed, started, stopped and started."""
+    """A writer increments a counter while the server is killed, started, stopped and started."""
     changes = 300
 
     def count():
@@ -63,42 +63,42 @@ def test_every_change_is_seen_once_across_restarts(own_hub, own_api):
 
     own_api.create_namespaced_config_map("default", config_map("counter", {"n": "0"}))
     writer = threading.Thread(target=count, daemon=True)
-    with Follower(own_api) as follower:
-        follower.wait_for(ADDED, "counter", 0)
+    with Recorder(own_api) as recorder:
+        recorder.wait_for(ADDED, "counter", 0)
         writer.start()
-        follower.wait_for(MODIFIED, "counter", changes // 3)
+        recorder.wait_for(MODIFIED, "counter", changes // 3)
         own_hub.kill()
         own_hub.start()
-        follower.wait_for(MODIFIED, "counter", 2 * changes // 3)
+        recorder.wait_for(MODIFIED, "counter", 2 * changes // 3)
         own_hub.stop()
         own_hub.start()
-        follower.wait_for(MODIFIED, "counter", changes)
+        recorder.wait_for(MODIFIED, "counter", changes)
     writer.join()
-    assert follower.seen == [(ADDED, "counter", 0)] + [(MODIFIED, "counter", n) for n in range(1, changes + 1)]
+    assert recorder.seen == [(ADDED, "counter", 0)] + [(MODIFIED, "counter", n) for n in range(1, changes + 1)]
 
 
 def test_after_a_compaction_the_informer_lists_again(own_hub, own_api):
     """The changes that it missed are no longer available: it gets a 410, lists, and finds all the differences."""
     for name in ("changed", "gone", "same"):
         own_api.create_namespaced_config_map("default", config_map(name, {"n": "1"}))
-    with Follower(own_api) as follower:
-        follower.wait_for(ADDED, "same", 1)
-        # An informer can be stopped only once it has begun to watch.
+    with Recorder(own_api) as recorder:
+        recorder.wait_for(ADDED, "same", 1)
+        # An informer can be stopped only once it has started to watch.
         own_api.patch_namespaced_config_map("same", "default", {"data": {"n": "2"}})
-        follower.wait_for(MODIFIED, "same", 2)
+        recorder.wait_for(MODIFIED, "same", 2)
     own_api.patch_namespaced_config_map("changed", "default", {"data": {"n": "2"}})
     own_api.delete_namespaced_config_map("gone", "default")
     own_api.create_namespaced_config_map("default", config_map("new", {"n": "1"}))
     own_hub.stop()
-    own_hub.forget_history()
+    own_hub.compact()
     own_hub.start()
-    follower.seen.clear()
-    with follower:
-        follower.wait_for(ADDED, "new", 1)
+    recorder.seen.clear()
+    with recorder:
+        recorder.wait_for(ADDED, "new", 1)
         own_api.patch_namespaced_config_map("same", "default", {"data": {"n": "3"}})
-        follower.wait_for(MODIFIED, "same", 3)
-    assert sorted(follower.seen) == [
+        recorder.wait_for(MODIFIED, "same", 3)
+    assert sorted(recorder.seen) == [
         (ADDED, "new", 1), (DELETED, "gone", 1), (MODIFIED, "changed", 2), (MODIFIED, "same", 2),
         (MODIFIED, "same", 3),
     ]
-    assert sorted(follower.informer.cache.list_keys()) == ["default/changed", "default/new", "default/same"]
+    assert sorted(recorder.informer.cache.list_keys()) == ["default/changed", "default/new", "default/same"]

@@ -1,4 +1,4 @@
-"""Checks by Prometheus' own promtool of what Prometheus reads: the metrics, and the alert rules that Corbel ships."""
+"""promtool checks the hub's metrics, and the alert rules that Corbel ships."""
 
 import base64
 import os
@@ -15,7 +15,7 @@ ROOT = Path(__file__).parents[2]
 @pytest.fixture(scope="session")
 def promtool():
     path = os.environ.get("PROMTOOL")
-    assert path, "PROMTOOL does not say where Debian's promtool is; `make conformance` does"
+    assert path, "PROMTOOL must be the path of Debian's promtool; `make conformance` sets it"
 
     def run(*arguments, stdin=None):
         result = subprocess.run([path, *arguments], input=stdin, capture_output=True, text=True, timeout=60)
@@ -39,10 +39,10 @@ def test_prometheus_reads_the_metrics_with_its_own_certificate(new_kubectl, hub,
     new_kubectl("certificate", "approve", name)
     new_kubectl("wait", f"csr/{name}", "--for=jsonpath={.status.certificate}", "--timeout=30s")
     certificate.write_bytes(base64.b64decode(new_kubectl("get", "csr", name, "-o", "jsonpath={.status.certificate}")))
-    context = ssl.create_default_context(cafile=hub.authority)
+    context = ssl.create_default_context(cafile=hub.ca)
     context.load_cert_chain(certificate, key)
-    with urllib.request.urlopen(hub.url + "/metrics", context=context) as answer:
-        page = answer.read().decode()
+    with urllib.request.urlopen(hub.url + "/metrics", context=context) as response:
+        page = response.read().decode()
     assert 'corbel_certificate_expiry_timestamp_seconds{namespace="",cluster="",certificate="server"} ' in page
     promtool("check", "metrics", stdin=page)
 

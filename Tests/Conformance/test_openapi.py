@@ -37,8 +37,8 @@ UNUSED = {"watch", "continue", "sendInitialEvents", "orphanDependents"}
 
 def read(hub, token: str, path: str) -> dict:
     request = urllib.request.Request(hub.url + path, headers={"Authorization": f"Bearer {token}"})
-    with urllib.request.urlopen(request, context=ssl.create_default_context(cafile=hub.authority)) as answer:
-        return json.load(answer)
+    with urllib.request.urlopen(request, context=ssl.create_default_context(cafile=hub.ca)) as response:
+        return json.load(response)
 
 
 def whole_api(hub, token: str) -> dict:
@@ -90,7 +90,7 @@ def test_responses_match_the_schema(own_hub, tmp_path):
     (tmp_path / "schemathesis.toml").touch()
     result = subprocess.run(
         [Path(sys.executable).with_name("schemathesis"), "run", "openapi.json", "--url", own_hub.url,
-         "--header", f"Authorization: Bearer {token}", "--tls-verify", own_hub.authority,
+         "--header", f"Authorization: Bearer {token}", "--tls-verify", own_hub.ca,
          "--phases", "fuzzing", "--max-examples", "2", "--checks", ",".join(CHECKS), "--seed", SEED,
          "--max-time", str(SECONDS), "--request-timeout", "30", "--no-shrink", "--generation-database", "none",
          "--no-color"],

@@ -14,34 +14,34 @@ from kubernetes.leaderelection.resourcelock.leaselock import LeaseLock
 from objects import config_map, host
 
 
-def body(refusal) -> dict:
-    return json.loads(refusal.value.body)
+def body(raised) -> dict:
+    return json.loads(raised.value.body)
 
 
 def test_typed_objects(api, namespace):
-    made = api.create_namespaced_config_map(
+    created = api.create_namespaced_config_map(
         namespace, client.V1ConfigMap(metadata=client.V1ObjectMeta(name="site", labels={"a": "b"}), data={"a": "1"}))
-    assert made.metadata.uid and made.metadata.creation_timestamp.tzinfo
-    made.data = {"a": "2"}
-    changed = api.replace_namespaced_config_map("site", namespace, made)
-    assert changed.data == {"a": "2"} and changed.metadata.resource_version != made.metadata.resource_version
-    with pytest.raises(ApiException) as refusal:
-        api.replace_namespaced_config_map("site", namespace, made)
-    assert (refusal.value.status, body(refusal)["reason"]) == (409, "Conflict")
+    assert created.metadata.uid and created.metadata.creation_timestamp.tzinfo
+    created.data = {"a": "2"}
+    changed = api.replace_namespaced_config_map("site", namespace, created)
+    assert changed.data == {"a": "2"} and changed.metadata.resource_version != created.metadata.resource_version
+    with pytest.raises(ApiException) as raised:
+        api.replace_namespaced_config_map("site", namespace, created)
+    assert (raised.value.status, body(raised)["reason"]) == (409, "Conflict")
     assert not api.patch_namespaced_config_map("site", namespace, {"data": {"a": None}}).data
     status = api.delete_namespaced_config_map("site", namespace)
-    assert status["status"] == "Success" and status["details"]["uid"] == made.metadata.uid
-    with pytest.raises(ApiException) as refusal:
+    assert status["status"] == "Success" and status["details"]["uid"] == created.metadata.uid
+    with pytest.raises(ApiException) as raised:
         api.read_namespaced_config_map("site", namespace)
-    assert body(refusal)["details"] == {"name": "site", "kind": "configmaps"}
+    assert body(raised)["details"] == {"name": "site", "kind": "configmaps"}
 
 
 def test_preconditions(api, namespace):
     uid = api.create_namespaced_config_map(namespace, config_map("site", {})).metadata.uid
-    with pytest.raises(ApiException) as refusal:
+    with pytest.raises(ApiException) as raised:
         options = client.V1DeleteOptions(preconditions=client.V1Preconditions(uid="another"))
         api.delete_namespaced_config_map("site", namespace, body=options)
-    assert refusal.value.status == 409 and uid in body(refusal)["message"]
+    assert raised.value.status == 409 and uid in body(raised)["message"]
 
 
 def test_pages_share_one_revision(api, namespace):
@@ -69,17 +69,18 @@ def test_deleting_a_collection(api, namespace):
 def test_custom_objects(connection, namespace):
     custom = client.CustomObjectsApi(connection)
     hosts = ["corbel.dev", "v1alpha1", namespace, "edgehosts"]
-    made = custom.create_namespaced_custom_object(*hosts, host("edge"))
-    assert made["metadata"]["generation"] == 1 and made["spec"]["approved"] is False, "defaults are filled in"
-    made["status"] = {"agentVersion": "1.0.0"}
-    assert custom.replace_namespaced_custom_object_status(*hosts, "edge", made)["status"] == {"agentVersion": "1.0.0"}
+    created = custom.create_namespaced_custom_object(*hosts, host("edge"))
+    assert created["metadata"]["generation"] == 1 and created["spec"]["approved"] is False, "defaults are filled in"
+    created["status"] = {"agentVersion": "1.0.0"}
+    updated = custom.replace_namespaced_custom_object_status(*hosts, "edge", created)
+    assert updated["status"] == {"agentVersion": "1.0.0"}
     custom.patch_namespaced_custom_object(*hosts, "edge", {"spec": {"approved": True}})
     found = custom.get_namespaced_custom_object(*hosts, "edge")
     assert (found["metadata"]["generation"], found["status"]) == (2, {"agentVersion": "1.0.0"})
-    with pytest.raises(ApiException) as refusal:
+    with pytest.raises(ApiException) as raised:
         custom.patch_namespaced_custom_object(*hosts, "edge", {"spec": {"approved": "perhaps"}})
-    cause = body(refusal)["details"]["causes"][0]
-    assert refusal.value.status == 422
+    cause = body(raised)["details"]["causes"][0]
+    assert raised.value.status == 422
     assert (cause["field"], cause["reason"]) == ("spec.approved", "FieldValueTypeInvalid")
 
 
@@ -129,9 +130,9 @@ def test_leader_election(connection, namespace):
 def test_shutdown_does_not_wait_for_idle_clients(own_hub, own_connection):
     """The client keeps its connection open for the next request, and does not check it before then."""
     client.CoreV1Api(own_connection).list_namespace()
-    begun = time.monotonic()
+    started = time.monotonic()
     own_hub.stop()
-    assert time.monotonic() - begun < 5, "SwiftNIO gives each client five seconds to end its TLS session"
+    assert time.monotonic() - started < 5, "SwiftNIO gives each client five seconds to end its TLS session"
 
 
 def test_expired_lists_say_how_to_continue(own_hub, own_connection):
@@ -142,10 +143,10 @@ def test_expired_lists_say_how_to_continue(own_hub, own_connection):
     first = api.list_namespaced_config_map("default", limit=2)
     api.delete_namespaced_config_map("page-3", "default")
     own_hub.stop()
-    own_hub.forget_history()
+    own_hub.compact()
     own_hub.start()
-    with pytest.raises(ApiException) as refusal:
+    with pytest.raises(ApiException) as raised:
         api.list_namespaced_config_map("default", limit=2, _continue=first.metadata._continue)
-    assert (refusal.value.status, body(refusal)["reason"]) == (410, "Expired")
-    rest = api.list_namespaced_config_map("default", limit=2, _continue=body(refusal)["metadata"]["continue"])
+    assert (raised.value.status, body(raised)["reason"]) == (410, "Expired")
+    rest = api.list_namespaced_config_map("default", limit=2, _continue=body(raised)["metadata"]["continue"])
     assert [item.metadata.name for item in rest.items] == ["page-2"]

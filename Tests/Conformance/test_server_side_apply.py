@@ -21,12 +21,12 @@ class Managers:
             resource, body=body, name=body["metadata"]["name"], namespace=self._namespace, field_manager=manager,
             force_conflicts=force).to_dict()
 
-    def refused(self, manager: str, body: dict) -> list:
-        """Returns the conflicts of a refused request: each field, with the message about its owner."""
-        with pytest.raises(ApiException) as refusal:
+    def conflicts(self, manager: str, body: dict) -> list:
+        """Expects the apply to conflict, and returns the causes: each field, with the message about its owner."""
+        with pytest.raises(ApiException) as raised:
             self.apply(manager, body)
-        assert refusal.value.status == 409
-        causes = client.ApiClient().deserialize(refusal.value.body, "object", "application/json")["details"]["causes"]
+        assert raised.value.status == 409
+        causes = client.ApiClient().deserialize(raised.value.body, "object", "application/json")["details"]["causes"]
         assert {cause["reason"] for cause in causes} == {"FieldManagerConflict"}
         return sorted((cause["field"], cause["message"]) for cause in causes)
 
@@ -54,22 +54,23 @@ def test_managers_own_what_they_apply(managers):
 def test_conflicts_name_every_owner(managers):
     managers.apply("ada", config_map("site", {"a": "1", "shared": "0"}))
     managers.apply("bob", config_map("site", {"b": "2", "shared": "0"}))
-    assert managers.refused("eve", config_map("site", {"a": "9", "b": "9", "shared": "9"})) == [
+    assert managers.conflicts("eve", config_map("site", {"a": "9", "b": "9", "shared": "9"})) == [
         (".data.a", 'conflict with "ada"'), (".data.b", 'conflict with "bob"'), (".data.shared", 'conflict with "ada"'),
         (".data.shared", 'conflict with "bob"'),
     ]
-    # One of several owners is refused, too: the value is not its alone.
-    assert managers.refused("ada", config_map("site", {"a": "1", "shared": "9"})) == [
+    # A co-owner cannot change a shared field either.
+    assert managers.conflicts("ada", config_map("site", {"a": "1", "shared": "9"})) == [
         (".data.shared", 'conflict with "bob"')]
 
 
-def test_force_takes_fields_over(managers):
+def test_force_transfers_ownership(managers):
     managers.apply("ada", config_map("site", {"a": "1", "more": "1"}))
     managers.apply("bob", config_map("site", {"a": "1"}))
     found = managers.apply("eve", config_map("site", {"a": "9"}), force=True)
     assert found["data"] == {"a": "9", "more": "1"}
     assert (fields(found, "ada"), fields(found, "bob"), fields(found, "eve")) == ({"more"}, set(), {"a"})
-    assert managers.refused("ada", config_map("site", {"a": "1", "more": "1"})) == [(".data.a", 'conflict with "eve"')]
+    assert managers.conflicts("ada", config_map("site", {"a": "1", "more": "1"})) == [
+        (".data.a", 'conflict with "eve"')]
 
 
 def test_fields_without_an_owner_are_removed(managers):
@@ -87,7 +88,7 @@ def test_applying_the_same_again_writes_nothing(managers):
 def test_other_writers_own_fields_too(managers, api, namespace):
     managers.apply("ada", config_map("site", {"a": "1"}))
     api.patch_namespaced_config_map("site", namespace, {"data": {"a": "2"}}, field_manager="bob")
-    [(field, message)] = managers.refused("ada", config_map("site", {"a": "1"}))
+    [(field, message)] = managers.conflicts("ada", config_map("site", {"a": "1"}))
     assert field == ".data.a" and message == 'conflict with "bob" using v1'
 
 
@@ -123,8 +124,8 @@ def test_a_scaler_owns_the_replicas(managers, connection, namespace):
     custom.patch_namespaced_custom_object_scale(
         "cluster.x-k8s.io", "v1beta2", namespace, "machinedeployments", "pool", {"spec": {"replicas": 3}},
         field_manager="scaler")
-    [(field, message)] = managers.refused("ada", machine_deployment("pool", replicas=1))
+    [(field, message)] = managers.conflicts("ada", machine_deployment("pool", replicas=1))
     assert field == ".spec.replicas" and message.startswith('conflict with "scaler"')
-    silent = machine_deployment("pool", replicas=1)
-    del silent["spec"]["replicas"]
-    assert managers.apply("ada", silent)["spec"]["replicas"] == 3
+    without_replicas = machine_deployment("pool", replicas=1)
+    del without_replicas["spec"]["replicas"]
+    assert managers.apply("ada", without_replicas)["spec"]["replicas"] == 3

@@ -14,9 +14,9 @@ class Stream:
 
     def __init__(self, api: client.CoreV1Api, namespace: str, **parameters):
         # A test that waits for a missing event fails after a minute.
-        self._answer = api.list_namespaced_config_map(
+        self._response = api.list_namespaced_config_map(
             namespace, watch=True, _preload_content=False, _request_timeout=60, **parameters)
-        self._lines = iter(self._answer.readline, b"")
+        self._lines = iter(self._response.readline, b"")
 
     def event(self) -> tuple:
         """Returns the kind and the object of the next event."""
@@ -30,13 +30,13 @@ class Stream:
         return self
 
     def __exit__(self, *_):
-        self._answer.close()
-        self._answer.release_conn()
+        self._response.close()
+        self._response.release_conn()
 
 
 def test_a_streamed_list_ends_with_a_bookmark(api, namespace):
     """Informers of client-go do this instead of listing if the server supports it."""
-    made = [api.create_namespaced_config_map(namespace, config_map(name, {})) for name in "ab"]
+    created = [api.create_namespaced_config_map(namespace, config_map(name, {})) for name in "ab"]
     streamed = dict(
         send_initial_events=True, resource_version_match="NotOlderThan", allow_watch_bookmarks=True)
     with Stream(api, namespace, **streamed) as stream:
@@ -44,7 +44,7 @@ def test_a_streamed_list_ends_with_a_bookmark(api, namespace):
         kind, bookmark = stream.event()
         assert (kind, bookmark["kind"], bookmark["apiVersion"]) == ("BOOKMARK", "ConfigMap", "v1")
         assert bookmark["metadata"]["annotations"] == {"k8s.io/initial-events-end": "true"}
-        assert int(bookmark["metadata"]["resourceVersion"]) >= int(made[1].metadata.resource_version)
+        assert int(bookmark["metadata"]["resourceVersion"]) >= int(created[1].metadata.resource_version)
         api.delete_namespaced_config_map("a", namespace)
         assert stream.names(1) == [("DELETED", "a")]
 
@@ -67,7 +67,7 @@ def test_a_compacted_revision_ends_the_watch_with_an_event(own_hub, own_connecti
     since = api.create_namespaced_config_map("default", config_map("a", {})).metadata.resource_version
     api.delete_namespaced_config_map("a", "default")
     own_hub.stop()
-    own_hub.forget_history()
+    own_hub.compact()
     own_hub.start()
     with Stream(api, "default", resource_version=since) as stream:
         kind, status = stream.event()
@@ -96,6 +96,6 @@ def test_a_watch_ends_after_its_timeout(api, namespace):
     (dict(send_initial_events=True), "sendInitialEvents is forbidden for list"),
 ])
 def test_contradictory_parameters(api, namespace, parameters, words):
-    with pytest.raises(ApiException) as refusal:
+    with pytest.raises(ApiException) as raised:
         api.list_namespaced_config_map(namespace, **parameters)
-    assert refusal.value.status in (400, 422) and words in json.loads(refusal.value.body)["message"]
+    assert raised.value.status in (400, 422) and words in json.loads(raised.value.body)["message"]

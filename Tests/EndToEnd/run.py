@@ -1,4 +1,4 @@
-"""Runs scenarios on real Kubernetes, each in a new lab. `make e2e` calls it; see docs/lab.md.
+"""Runs scenarios on real Kubernetes, each in a new lab. `make e2e` calls it; see docs/development/lab.md.
 
 It prints a line for each expectation, and exits with 0 only if all of them held."""
 

@@ -52,12 +52,12 @@ class Site:
         (directory / "agent.json").write_text(json.dumps(identity | {
             "dataDirectory": "/var/lib/corbel",
             "hub": {
-                "url": f"https://{HOST_ADDRESS}:{self.hub.port}", "authorityFile": "/var/lib/corbel/hub-ca.pem"},
+                "url": f"https://{HOST_ADDRESS}:{self.hub.port}", "caFile": "/var/lib/corbel/hub-ca.pem"},
             "tokenFile": "/var/lib/corbel/token",
         }))
         subprocess.run([
             ROOT / "packaging/make-host-disk", "disk", "--image", self.image, "--version", "1.0.0", "--configuration",
-            "agent.json", "--authority", self.hub.authority, "--token", "token", "--slot-size", "512", "--size", "4096",
+            "agent.json", "--ca-file", self.hub.ca, "--token", "token", "--slot-size", "512", "--size", "4096",
             *options,
         ], check=True, cwd=directory)
         return directory / "disk"

@@ -10,9 +10,9 @@ SCRIPT = Path(__file__).parents[2] / "packaging/image/init"
 # What the script has found out by then: two partitions with the same ID.
 BEFORE = """
 set -eu
-kept=/dev/sda4
+data_device=/dev/sda4
 partition() { echo /dev/sda4 /dev/sdb4; }
-complain() { echo "$*"; }
+warn() { echo "$*"; }
 """
 
 

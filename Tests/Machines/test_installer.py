@@ -34,7 +34,7 @@ def test_identity(tmp_path, options, identity, mistake):
     (tmp_path / "agent.json").write_text(json.dumps(identity))
     (tmp_path / "file").write_text("content")
     made = subprocess.run(
-        [PROGRAM, "disk", *options, "--image", "file", "--version", "1.0.0", "--configuration", "agent.json", "--authority",
+        [PROGRAM, "disk", *options, "--image", "file", "--version", "1.0.0", "--configuration", "agent.json", "--ca-file",
          "file"], cwd=tmp_path, capture_output=True, text=True)
     assert made.returncode == 1 and mistake in made.stderr
 

@@ -13,11 +13,11 @@ SCRIPT = Path(__file__).parents[2] / "packaging/image/init"
 def test_check(automatic, thorough, is_damaged):
     """The statuses are those of e2fsck: 1 if it has corrected all errors, 4 if it has not."""
     text = SCRIPT.read_text()
-    check = text[text.index("# Status 1 means"):text.index("# From here on, a machine that hangs")]
+    check = text[text.index("# Status 1 means"):text.index("# From here on, the machine restarts")]
     before = f"""
         set -eu
-        kept=/dev/sda4
-        complain() {{ echo "$*"; }}
+        data_device=/dev/sda4
+        warn() {{ echo "$*"; }}
         e2fsck() {{ if [ "$1" = -p ]; then return {automatic}; else return {thorough}; fi; }}
     """
     run = subprocess.run(["sh", "-c", before + check], check=True, stdout=subprocess.PIPE, text=True)
@@ -33,8 +33,8 @@ def test_mount(tmp_path, works, mounts):
     mount = text[text.index("# Without its data"):text.index("exec /usr/lib/corbel/start-system")]
     before = f"""
         set -eu
-        kept=/dev/sda4 data={tmp_path}
-        complain() {{ :; }}
+        data_device=/dev/sda4 data={tmp_path}
+        warn() {{ :; }}
         sleep() {{ echo "$1" > {tmp_path}/pause; }}
         mount() {{ echo "$2" >> {tmp_path}/mounts; [ "$2" = {works} ]; }}
     """
@@ -53,7 +53,7 @@ def test_mount(tmp_path, works, mounts):
 def test_hanging_boot(tmp_path, arguments, has_systemd, agent_started, restarts):
     """A machine whose boot hangs restarts. A good system may run without its agent, but one on trial may not."""
     text = SCRIPT.read_text()
-    watch = text[text.index("# From here on, a machine that hangs"):text.index("# Without its data")]
+    watch = text[text.index("# From here on, the machine restarts"):text.index("# Without its data")]
     places = {"/run/systemd/system": "systemd", "/proc/cmdline": "cmdline", "/proc/sysrq-trigger": "restart"}
     for path, name in places.items():
         watch = watch.replace(path, str(tmp_path / name))

@@ -45,7 +45,7 @@ def image(directory, files):
 @pytest.mark.uefi
 def test_no_kernel(site, machine, tmp_path):
     registered(site, "no-kernel")
-    eventually("the agent speaks on the console", BOOT_SECONDS, lambda: "registered as default/no-kernel" in machine.output())
+    eventually("the agent logs to the console", BOOT_SECONDS, lambda: "registered with the hub" in machine.output())
     # After a boot, only the system itself starts kubelet.
     eventually("kubelet has been started", BOOT_SECONDS, lambda: "kubelet finds in /opt:" in machine.output())
     assert "kubelet lacks" not in machine.output() and "kubelet cannot" not in machine.output(), machine.output()
@@ -110,10 +110,10 @@ def test_copied_disk(site, machine):
     machine.power_on()
     eventually("both disks are named", BOOT_SECONDS, lambda: machine.output().count(", last used on ") >= 2)
     machine.cut_power()
-    assert machine.output().count("booted slot A") == 1, "no agent has started beside the copy"
+    assert machine.output().count("booted slot=A") == 1, "no agent has started beside the copy"
     machine.other_disks = []
     machine.power_on()
-    eventually("the agent is back", BOOT_SECONDS, lambda: machine.output().count("booted slot A") == 2)
+    eventually("the agent is back", BOOT_SECONDS, lambda: machine.output().count("booted slot=A") == 2)
 
 
 def test_power_cut(site, machine, tmp_path):

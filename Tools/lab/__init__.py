@@ -1,3 +1,3 @@
 """A hub and hosts with real Kubernetes on one machine, for the demo, the end-to-end tests and the browser tests.
 
-docs/lab.md describes what is real in it, and what is not."""
+docs/development/lab.md describes what is real in it, and what is not."""

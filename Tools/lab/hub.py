@@ -65,7 +65,7 @@ class Hub:
         self.corbel("apply", "--no-wait", "-f", "-", input=documents(objects))
 
     def publish(self, system: System):
-        """Makes a system available to clusters, as docs/hosts.md describes."""
+        """Makes a system available to clusters, as docs/how-to/prepare-hosts.md describes."""
         images = self.data / "images"
         images.mkdir(exist_ok=True)
         shutil.copyfile(system.image, images / system.digest)

@@ -66,7 +66,7 @@ class Lab:
         configuration = {
             "name": host.name, "address": host.address, "dataDirectory": "/var/lib/corbel", "logLevel": "info",
             "tokenFile": "/var/lib/corbel/token",
-            "hub": {"url": self.hub.url, "authorityFile": "/var/lib/corbel/hub-ca.pem"},
+            "hub": {"url": self.hub.url, "caFile": "/var/lib/corbel/hub-ca.pem"},
         }
         return {
             "agent.json": json.dumps(configuration),

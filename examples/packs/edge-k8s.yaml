@@ -1,10 +1,10 @@
-# A stand-in for the pack of this name, with kubeadm's configuration. Hosts install Kubernetes by it, real ones too.
+# A sample of the pack of this name, with kubeadm's configuration. Hosts install Kubernetes by it, real ones too.
 apiVersion: corbel.dev/v1alpha1
 kind: Pack
 metadata:
   name: edge-k8s-1.33.6
   annotations:
-    corbel.dev/stand-in: Stands in for Palette eXtended Kubernetes Edge (PXK-E); it installs Kubernetes' own release.
+    corbel.dev/sample: A sample of Palette eXtended Kubernetes Edge (PXK-E); it installs Kubernetes' own release.
 spec:
   name: edge-k8s
   displayName: Kubernetes

@@ -1,10 +1,10 @@
-# A stand-in for the pack of this name: the same name, version and place in the stack, and a small workload of its own.
+# A sample of the pack of this name: the same name, version and place in the stack, and a small workload of its own.
 apiVersion: corbel.dev/v1alpha1
 kind: Pack
 metadata:
   name: edge-native-byoi-2.1.0
   annotations:
-    corbel.dev/stand-in: Stands in for Edge Native BYOI; it carries a small workload and none of the product.
+    corbel.dev/sample: A sample of Edge Native BYOI; it carries a small workload and none of the product.
 spec:
   name: edge-native-byoi
   displayName: Edge Native BYOI
@@ -21,7 +21,7 @@ spec:
         osVersion: "24.04"
         # Identifies the build of the image; each version of the pack has its own.
         customTag: "2.1.0"
-        # A placeholder, which boots no machine: docs/hosts.md creates one that does, and adds it to the hub.
+        # A placeholder, which boots no machine: docs/how-to/prepare-hosts.md builds one that does.
         digest: sha256:b8955e0f4f6cb05f55c602d8a1e15ab09bc4626c0e937d0c1cc6a7daef02664d
         # Hosts know an image by its digest. If that changes, each of them writes the new image and boots it.
         uri: "{{ .corbel.pack.edge-native-byoi.options.system.registry }}/{{ .corbel.pack.edge-native-byoi.options.system.repo }}:\

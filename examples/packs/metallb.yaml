@@ -1,10 +1,10 @@
-# A stand-in for the pack of this name: the same name, version and place in the stack, and a small workload of its own.
+# A sample of the pack of this name: the same name, version and place in the stack, and a small workload of its own.
 apiVersion: corbel.dev/v1alpha1
 kind: Pack
 metadata:
   name: metallb-0.15.2
   annotations:
-    corbel.dev/stand-in: Stands in for MetalLB; it carries a small workload and none of the product.
+    corbel.dev/sample: A sample of MetalLB; it carries a small workload and none of the product.
 spec:
   name: metallb
   displayName: MetalLB

@@ -1,11 +1,11 @@
-# A stand-in for the pack of this name: the same name, version and place in the stack, and a small workload of its own.
+# A sample of the pack of this name: the same name, version and place in the stack, and a small workload of its own.
 # The source names no version of Portworx; 3.5.0 is our choice.
 apiVersion: corbel.dev/v1alpha1
 kind: Pack
 metadata:
   name: portworx-3.5.0
   annotations:
-    corbel.dev/stand-in: Stands in for Portworx; it carries a small workload and none of the product.
+    corbel.dev/sample: A sample of Portworx; it carries a small workload and none of the product.
 spec:
   name: portworx
   displayName: Portworx

@@ -1,21 +1,9 @@
 public import ControlLoop
-public import Revisions
 
-/// The reconcilers of each plane, ready for a `ControllerStateMachine`.
+/// The sets of reconcilers for a `ControllerStateMachine`. Their order is the order in which waits are shown.
 public enum Reconcilers {
-    /// Returns the reconcilers that run at the hub, whichever plane runs a cluster.
-    public static func hub(
-        resolver: any RevisionResolver, readYAML: @escaping YAMLReader
-    ) -> [any Reconciler] {
-        [
-            EdgeClusterReconciler(resolver: resolver, readYAML: readYAML), PivotReconciler(),
-            RevisionHistoryReconciler(isAtSite: false),
-        ]
-    }
-
-    /// Returns the reconcilers of a plane that starts a cluster's first host: the hub, or the host itself in local
-    /// mode.
-    public static func bootstrapPlane(term: LeadershipTerm = LeadershipTerm(transitions: 0)) -> [any Reconciler] {
+    /// Returns the reconcilers of a bootstrap API server, which run a cluster's first host until the pivot.
+    public static func bootstrap(term: LeadershipTerm = LeadershipTerm(transitions: 0)) -> [any Reconciler] {
         let working = provisioning(term)
         return working + [ClusterStatusReconciler(gathering: working, reportsLayers: false)]
     }
@@ -25,7 +13,7 @@ public enum Reconcilers {
         let working: [any Reconciler] =
             provisioning(term) + [
                 ClusterUpdateReconciler(term: term), LayerReconciler(), MachineHealthCheckReconciler(),
-                RevisionHistoryReconciler(isAtSite: true),
+                RevisionHistoryReconciler(pruning: .copies),
             ]
         return working + [ClusterStatusReconciler(gathering: working, reportsLayers: true)]
     }

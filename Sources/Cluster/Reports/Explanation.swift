@@ -1,16 +1,16 @@
-public import CorbelAPI
 import ClusterControllers
+public import CorbelAPI
 
-/// Why a cluster or an update is in its current state: a summary sentence, findings, and waits (invariant 9 of the design).
+/// Why a cluster or an update is in its current state: a summary sentence, findings, and waits.
 public struct Explanation: Sendable {
     /// `EdgeCluster` or `ClusterUpdate`.
     public var kind: String
     public var name: String
     public var summary: String
-    public var site: SiteContact
+    public var site: SiteConnectivity
     /// Problems and other findings, one sentence each.
     public var findings: [String]
-    public var waits: [WaitReason]
+    public var waits: [RecordedWait]
     /// The time of the explanation, from which ages are computed.
     public let now: Timestamp
 
@@ -20,27 +20,23 @@ public struct Explanation: Sendable {
     ///   - updates: The updates of the cluster.
     ///   - hosts: The EdgeHosts of the cluster's namespace.
     public init(_ cluster: EdgeCluster, updates: [ClusterUpdate], hosts: [EdgeHost], now: Timestamp) {
-        let site = SiteContact(cluster, hosts: hosts)
-        let judgement = ClusterJudgement(cluster)
+        let site = SiteConnectivity(cluster, hosts: hosts)
+        let status = EdgeClusterSummary(cluster)
         self.now = now
-        kind = "EdgeCluster"
+        kind = EdgeCluster.definition.kind
         name = cluster.name
-        let hosts = "\(judgement.readyHosts) of \(judgement.desiredHosts) hosts \(site.isSilent ? "were" : "are") ready"
-        summary = "\(cluster.name) is \(cluster.phase.rawValue); \(hosts); health \(judgement.health)"
+        let verb = site.isUnreachable ? "were" : "are"
+        let hosts = "\(cluster.readyHosts) of \(cluster.desiredHosts) hosts \(verb) ready"
+        summary = "\(cluster.name) is \(cluster.phase.rawValue); \(hosts); health \(status.health.level.rawValue)"
         self.site = site
-        // While the site is silent, its last report is kept below the hub's own judgement.
-        let health = cluster.json["status", "health"]
-        let reasons = (health?["reported"] ?? health)?["reasons"]?.arrayValue ?? []
-        findings = reasons.map { reason in
-            "\(reason["level"]?.stringValue ?? "Unknown"): \(reason["message"]?.stringValue ?? "")"
-        }
-        if case .aborted(let update) = judgement.outcome {
+        findings = (cluster.lastKnownHealth?.findings ?? []).map { "\($0.level.rawValue): \($0.message)" }
+        if case .aborted(let update) = status.outcome {
             let remedy = ClusterOutcome.remedy(afterAbortIn: cluster)
-            findings.append("the update \(update) was aborted, but its revision is still requested: \(remedy)")
+            findings.append("update \(update) was aborted, but its revision is still requested: \(remedy)")
         }
-        let own = [site.wait(for: cluster)].compactMap(\.self) + WaitReason.all(of: cluster)
+        let own = [site.wait(for: cluster)].compactMap(\.self) + cluster.waits
         let known = Set(own.map(\.message))
-        // The cluster's own wait speaks for its restored updates.
+        // The cluster's `Restored` wait already covers its restored updates.
         let others = updates.filter { !$0.isFinal && !$0.isRestored }.flatMap {
             UpdateWaits(update: $0, site: site).all
         }
@@ -49,30 +45,30 @@ public struct Explanation: Sendable {
 
     /// Explains an update.
     ///
-    /// - Parameter site: Whether the hub hears from the site of the update's cluster.
-    public init(_ update: ClusterUpdate, site: SiteContact, now: Timestamp) {
+    /// - Parameter site: The connectivity to the site of the update's cluster.
+    public init(_ update: ClusterUpdate, site: SiteConnectivity, now: Timestamp) {
         self.now = now
         self.site = site
-        kind = "ClusterUpdate"
+        kind = ClusterUpdate.definition.kind
         name = update.name
         summary = update.sentence
         let forecast = update.awaitsApproval ? ForecastText(update: update).sentence.map { "forecast: \($0)" } : nil
         findings =
-            [update.condition("Halted")].compactMap(\.self).filter { $0.status == .isTrue }.map(\.message)
+            [update.condition(.halted)].compactMap(\.self).filter { $0.status == .isTrue }.map(\.message)
             + [forecast].compactMap(\.self)
         waits = UpdateWaits(update: update, site: site).all
     }
 
-    /// `{kind, name, summary, silentSince?, silentAgeSeconds?, findings: [text], waits: [{reason, message, on?,
-    /// since?, ageSeconds?, unblockedBy}]}`.
+    /// `{kind, name, summary, unreachableSince?, unreachableAgeSeconds?, findings: [text], waits: [{reason, message,
+    /// on?, since?, ageSeconds?, unblockedBy}]}`.
     public var json: JSONValue {
         var json: JSONValue = [
             "kind": .string(kind), "name": .string(name), "summary": .string(summary), "findings": JSONValue(findings),
             "waits": .array(waits.map { $0.json(now: now) }),
         ]
-        if case .silent(let since?) = site {
-            json["silentSince"] = .string(since.rfc3339)
-            json["silentAgeSeconds"] = .integer(max(0, (now - since).components.seconds))
+        if case .unreachable(let since?) = site {
+            json["unreachableSince"] = .string(since.rfc3339)
+            json["unreachableAgeSeconds"] = .integer(max(0, (now - since).components.seconds))
         }
         return json
     }
@@ -80,7 +76,9 @@ public struct Explanation: Sendable {
     /// The whole explanation as human-readable text.
     public var text: String {
         var lines = [summary]
-        if let silence = site.silence(now: now) { lines.append("\(silence). Everything else is from its last report.") }
+        if let outage = site.outageMessage(now: now) {
+            lines.append("\(outage). Everything else is from its last report.")
+        }
         if !findings.isEmpty { lines += ["", "Findings:"] + findings.map { "  \($0)" } }
         lines += waits.isEmpty ? ["", "Not waiting for anything."] : ["", "Waiting because:"]
         lines += waits.flatMap { wait in wait.lines(now: now).map { "  \($0)" } }

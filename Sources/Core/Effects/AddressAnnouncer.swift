@@ -7,13 +7,13 @@ public protocol AddressAnnouncer: Sendable {
     /// An IPv6 address is left to the kernel, which announces new ones if `ndisc_notify` is set.
     func announce(_ address: String, on interface: String) async throws
 
-    /// Asks for a second which neighbours have any of the given IPv4 addresses, and returns their hardware addresses,
-    /// such as `02:00:5e:10:00:01`. Throws like ``announce(_:on:)``.
+    /// Probes the network for one second, and returns the hardware addresses of the neighbours that have any of the
+    /// IPv4 `addresses`, such as `02:00:5e:10:00:01`. Throws like ``announce(_:on:)``.
     ///
-    /// IPv6 addresses get no answer: the kernel itself checks each new one, and leaves it unused if a neighbour has
+    /// IPv6 addresses are not probed: the kernel itself checks each new one, and leaves it unused if a neighbour has
     /// it.
     ///
-    /// - Parameter source: The address of this machine to send from; `nil` when probing addresses that it may take,
-    ///   so that no neighbour learns of them yet.
+    /// - Parameter source: The address of this machine to send from; `nil` to probe addresses before claiming them, so
+    ///   that no neighbour caches them yet.
     func holders(of addresses: [String], from source: String?, on interface: String) async throws -> Set<String>
 }

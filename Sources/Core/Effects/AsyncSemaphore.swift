@@ -1,13 +1,13 @@
 import Synchronization
 
-/// Admits a limited number of tasks at a time; the others wait, in the order in which they came.
+/// Admits a limited number of tasks at a time; the others wait in FIFO order.
 public final class AsyncSemaphore: Sendable {
     private struct State {
         var free: Int
         var waiting: [CheckedContinuation<Void, Never>] = []
 
-        /// Takes a place if one is free.
-        mutating func take() -> Bool {
+        /// Acquires a permit if one is free.
+        mutating func tryAcquire() -> Bool {
             guard free > 0 else { return false }
             free -= 1
             return true
@@ -24,21 +24,21 @@ public final class AsyncSemaphore: Sendable {
     /// The number of waiting tasks.
     public var waitingCount: Int { state.withLock { $0.waiting.count } }
 
-    /// Waits for a place and takes it, until the caller leaves.
+    /// Waits for a permit, which the caller holds until it calls ``leave()``.
     public func enter() async {
         // Tasks rarely have to wait, and a continuation costs more than this check.
-        if state.withLock({ $0.take() }) { return }
+        if state.withLock({ $0.tryAcquire() }) { return }
         await withCheckedContinuation { continuation in
-            let isOpen = state.withLock { state in
-                if state.take() { return true }
+            let isAcquired = state.withLock { state in
+                if state.tryAcquire() { return true }
                 state.waiting.append(continuation)
                 return false
             }
-            if isOpen { continuation.resume() }
+            if isAcquired { continuation.resume() }
         }
     }
 
-    /// Hands the place to the first waiting task, or frees it.
+    /// Passes the permit to the first waiting task, or frees it.
     public func leave() {
         let next = state.withLock { state -> CheckedContinuation<Void, Never>? in
             if !state.waiting.isEmpty { return state.waiting.removeFirst() }

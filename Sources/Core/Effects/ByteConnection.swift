@@ -1,9 +1,9 @@
-/// A connection over which bytes pass in both directions, whatever carries them.
+/// A bidirectional byte stream, independent of its transport.
 public struct ByteConnection: Sendable {
-    /// What the other side sends, at the pace at which it is read. Ends once the other side has closed the connection.
+    /// The bytes from the peer, with backpressure. The stream ends when the peer closes the connection.
     public var received: AsyncThrowingStream<[UInt8], any Error>
-    /// Sends bytes to the other side, and returns once there is room for more. Returns `false` if the other side has
-    /// closed the connection; what it has sent before is still received.
+    /// Sends bytes to the peer, and returns once there is room for more. Returns `false` if the peer has closed the
+    /// connection; its earlier bytes still arrive in ``received``.
     public var send: @Sendable ([UInt8]) async throws -> Bool
 
     public init(

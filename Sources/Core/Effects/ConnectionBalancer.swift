@@ -1,5 +1,4 @@
-/// Forwards TCP connections to whichever of several servers answers, so that a client needs only one address that is
-/// always available.
+/// Forwards TCP connections to the first available of several backends, so that a client needs only one address.
 public protocol ConnectionBalancer: Sendable {
     /// Listens until the task is cancelled. The listener and every connection are closed when the call returns.
     ///
@@ -23,7 +22,7 @@ public protocol ConnectionBalancer: Sendable {
         onListening: @escaping @Sendable (Int) async -> Void
     ) async throws
 
-    /// Connects a server to the other side of a connection, as soon as that sends something, until one of them ends.
+    /// Relays `connection` to `server` until either closes. Dials `server` only when the first bytes arrive.
     ///
     /// - Throws: An error of the system if the server cannot be reached, or the error of the connection.
     func forward(_ connection: ByteConnection, to server: SocketEndpoint) async throws

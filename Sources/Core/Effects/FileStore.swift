@@ -50,7 +50,7 @@ extension FileReader {
 /// Files that survive a power cut. When a call returns, its effect is on the disk; each call documents what a crash
 /// in the middle of it leaves.
 ///
-/// A call that has begun runs to its end even if the task is cancelled, so only a crash can interrupt it.
+/// A call that has started runs to its end even if the task is cancelled, so only a crash can interrupt it.
 public protocol FileStore: FileReader {
     /// Replaces the whole content of a file: writes a temporary file beside it, flushes that, renames it, and flushes
     /// the directory, which must exist.

@@ -21,10 +21,10 @@ public struct HTTPRequest: Sendable, Hashable {
     /// How long the server may take to send the response header. For a body that is read as a whole, also how long it
     /// may make no progress.
     public var timeout: Duration
-    /// How long a streamed body may make no progress; `nil` if the server may be silent for hours, as in a watch. A
+    /// How long a streamed body may make no progress; `nil` if the stream may be idle for hours, as in a watch. A
     /// connection whose peer is gone breaks within a minute in any case.
     public var idleTimeout: Duration?
-    /// Whether the body is long and is read no faster than a disk can write. It then has its own connection.
+    /// Whether the body is long and is read no faster than a disk can write. Such a request gets its own connection.
     public var isBulk: Bool
 
     public init(
@@ -71,28 +71,28 @@ public struct HTTPStream: Sendable {
     }
 }
 
-/// The credentials of a client, the authorities that it trusts, and how it reaches servers.
+/// The credentials of a client, the CAs that it trusts, and how it reaches servers.
 public struct ClientIdentity: Sendable, Hashable {
-    /// The authorities whose servers are trusted, PEM; if empty, those of the system.
-    public var authorities: [UInt8]
+    /// The trusted CA certificates in PEM; if empty, the system's trust store is used.
+    public var caBundle: [UInt8]
     /// The client certificate and its key, PEM; empty for none.
     public var certificate: [UInt8]
     public var privateKey: [UInt8]
     /// The HTTP proxy to connect through (`CONNECT`); `nil` to connect directly. TLS runs through the proxy to the
     /// server itself.
     public var proxy: SocketEndpoint?
-    /// Where to connect for the host names in URLs, if they are not to be looked up: addresses, or other names. The
-    /// server still has to prove the name in the URL.
+    /// DNS overrides, from a host name in a URL to an address or another name. The server's certificate must still
+    /// match the name in the URL.
     public var hosts: [String: String]
     /// Whether a failed connection attempt is repeated. The pause between attempts grows to a minute, and later
     /// requests wait for it too, so a health check would notice late that a server is back.
     public var retriesConnections = true
 
     public init(
-        authorities: [UInt8] = [], certificate: [UInt8] = [], privateKey: [UInt8] = [], proxy: SocketEndpoint? = nil,
+        caBundle: [UInt8] = [], certificate: [UInt8] = [], privateKey: [UInt8] = [], proxy: SocketEndpoint? = nil,
         hosts: [String: String] = [:]
     ) {
-        self.authorities = authorities
+        self.caBundle = caBundle
         self.certificate = certificate
         self.privateKey = privateKey
         self.proxy = proxy

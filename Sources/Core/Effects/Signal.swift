@@ -10,7 +10,7 @@ public final class Signal: Sendable {
     /// Whether the signal has been sent.
     public var isSent: Bool { waiting.withLock { $0 == nil } }
 
-    /// Lets all tasks continue that wait for the signal, now or later. Further calls have no effect.
+    /// Resumes all current and future waiters. Further calls have no effect.
     public func send() {
         for continuation in waiting.withLock({ $0.take() }) ?? [] { continuation.finish() }
     }

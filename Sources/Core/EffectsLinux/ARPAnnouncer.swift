@@ -2,10 +2,11 @@ import CorbelAPI
 public import Effects
 import SystemPackage
 
-/// Announces IPv4 addresses by gratuitous ARP: broadcasts in which an address asks for itself (RFC 5227, section 3).
+/// Announces IPv4 addresses by gratuitous ARP: broadcasts whose sender and target address are the same (RFC 5227,
+/// section 3).
 public struct ARPAnnouncer: AddressAnnouncer {
     /// The start of every packet: Ethernet and IPv4, with addresses of six and four bytes.
-    static let kind: [UInt8] = [0, 1, 8, 0, 6, 4]
+    static let header: [UInt8] = [0, 1, 8, 0, 6, 4]
 
     public init() {}
 
@@ -19,9 +20,9 @@ public struct ARPAnnouncer: AddressAnnouncer {
         }
     }
 
-    /// Returns the announcement as a request and as an answer, since some devices process only one of them.
+    /// Returns the announcement as a request and as a reply, since some devices process only one of them.
     static func packets(address: [UInt8], hardware: [UInt8]) -> [[UInt8]] {
-        [1, 2].map { kind + [0, $0] + hardware + address + hardware + address }
+        [1, 2].map { header + [0, $0] + hardware + address + hardware + address }
     }
 
     /// Returns the six bytes of a hardware address such as `02:00:5e:10:00:01`.

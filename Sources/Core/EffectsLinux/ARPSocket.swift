@@ -6,7 +6,7 @@ final class ARPSocket {
     /// `ETH_P_ARP`.
     private static let ethernetType: UInt16 = 0x0806
     /// The length of `struct sockaddr_ll`.
-    private static let placeSize = 20
+    private static let addressSize = 20
 
     private let descriptor: Int32
     /// All neighbours on the interface, as a `struct sockaddr_ll`.
@@ -16,16 +16,16 @@ final class ARPSocket {
     init(on interface: String) throws {
         let index = if_nametoindex(interface)
         guard index != 0 else { throw Errno.noSuchFileOrDirectory }
-        var place = [UInt8](repeating: 0, count: Self.placeSize)
-        place.withUnsafeMutableBytes { place in
-            place.storeBytes(of: UInt16(AF_PACKET), toByteOffset: 0, as: UInt16.self)
-            place.storeBytes(of: Self.ethernetType.bigEndian, toByteOffset: 2, as: UInt16.self)
-            place.storeBytes(of: index, toByteOffset: 4, as: UInt32.self)
+        var address = [UInt8](repeating: 0, count: Self.addressSize)
+        address.withUnsafeMutableBytes { address in
+            address.storeBytes(of: UInt16(AF_PACKET), toByteOffset: 0, as: UInt16.self)
+            address.storeBytes(of: Self.ethernetType.bigEndian, toByteOffset: 2, as: UInt16.self)
+            address.storeBytes(of: index, toByteOffset: 4, as: UInt32.self)
             // The broadcast address: six bytes of ones.
-            place[11] = 6
-            for offset in 12..<18 { place[offset] = 0xFF }
+            address[11] = 6
+            for offset in 12..<18 { address[offset] = 0xFF }
         }
-        broadcastAddress = place
+        broadcastAddress = address
         descriptor = try Errno.check { socket(AF_PACKET, Int32(SOCK_DGRAM.rawValue) | O_CLOEXEC, 0) }
     }
 
@@ -56,9 +56,9 @@ final class ARPSocket {
         return Array(packet.prefix(Int(count)))
     }
 
-    private static func withAddress<Answer>(
-        _ place: [UInt8], _ body: (UnsafePointer<sockaddr>?, socklen_t) -> Answer
-    ) -> Answer {
-        place.withUnsafeBytes { body($0.baseAddress?.assumingMemoryBound(to: sockaddr.self), socklen_t($0.count)) }
+    private static func withAddress<Value>(
+        _ address: [UInt8], _ body: (UnsafePointer<sockaddr>?, socklen_t) -> Value
+    ) -> Value {
+        address.withUnsafeBytes { body($0.baseAddress?.assumingMemoryBound(to: sockaddr.self), socklen_t($0.count)) }
     }
 }

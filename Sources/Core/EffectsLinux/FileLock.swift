@@ -13,8 +13,8 @@ public struct FileLock: Sendable {
 
         fileprivate init(_ descriptor: FileDescriptor) { self.descriptor = descriptor }
 
-        /// Unlocks the file before closing it: a child that is being started has a copy of the descriptor until its
-        /// program begins, and closing ours alone would leave the lock with it.
+        /// Unlocks the file before closing it: a child that is being started has a copy of the descriptor until it
+        /// calls `exec`, and closing ours alone would leave the lock with it.
         deinit {
             _ = flock(descriptor.rawValue, LOCK_UN)
             _ = Glibc.close(descriptor.rawValue)
@@ -30,22 +30,22 @@ public struct FileLock: Sendable {
         path = "\(directory)/\(name)"
     }
 
-    /// Takes the lock.
+    /// Acquires the lock.
     ///
     /// Throws `busy` at once if another process holds it, with a message that names the directory and, if readable,
     /// the process. Throws `notFound` if the directory does not exist.
-    public func take() throws -> Held { try EffectError.mapping("lock", directory) { Held(try acquire()) } }
+    public func acquire() throws -> Held { try EffectError.mapping("lock", directory) { Held(try openAndLock()) } }
 
-    /// Runs `body` while this process holds the lock. Throws the errors of ``take()``, and those of `body`.
+    /// Runs `body` while this process holds the lock. Throws the errors of ``acquire()``, and those of `body`.
     public func hold<Value>(
         isolation: isolated (any Actor)? = #isolation, _ body: () async throws -> sending Value
     ) async throws -> sending Value {
-        let held = try take()
+        let held = try acquire()
         defer { withExtendedLifetime(held) {} }
         return try await body()
     }
 
-    private func acquire() throws -> FileDescriptor {
+    private func openAndLock() throws -> FileDescriptor {
         let descriptor = try FileDescriptor.open(
             FilePath(path), .readWrite, options: [.create, .noFollow, .closeOnExec], permissions: [.ownerReadWrite])
         do {
@@ -56,7 +56,7 @@ public struct FileLock: Sendable {
             guard error as? Errno == .wouldBlock else { throw error }
             throw EffectError(.busy, "\(directory) is in use by \(holder)")
         }
-        // Only the message above needs the number. The agent of a host has to start even if the disk is full.
+        // Only the message above needs the PID. The agent of a host has to start even if the disk is full.
         try? descriptor.resize(to: 0)
         _ = try? descriptor.writeAll(toAbsoluteOffset: 0, Array("\(getpid())\n".utf8))
         return descriptor

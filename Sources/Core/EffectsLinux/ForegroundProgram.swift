@@ -9,8 +9,8 @@ private let runningCount = Atomic(0)
 public enum ForegroundProgram {
     static var isRunning: Bool { runningCount.load(ordering: .relaxed) > 0 }
 
-    /// Runs a program to its end, and returns its exit code as a shell reports it: 128 and the number of the signal if
-    /// one has ended it. If the task is cancelled, the program is asked to end too.
+    /// Runs a program to its end, and returns its exit code as a shell reports it: 128 plus the signal number if a
+    /// signal killed it. If the task is cancelled, the program gets SIGTERM.
     ///
     /// - Parameters:
     ///   - words: The program, which is looked up in `PATH`, and its arguments.
@@ -18,7 +18,7 @@ public enum ForegroundProgram {
     /// - Precondition: There is at least one word.
     /// - Throws: `notFound` or `permission` if the program cannot start.
     public static func run(_ words: [String], setting variables: [String: String]) async throws -> Int32 {
-        precondition(!words.isEmpty, "a command line begins with the program")
+        precondition(!words.isEmpty, "a command line starts with the program")
         var options = PlatformOptions()
         options.teardownSequence = [.gracefulShutDown(allowedDurationToNextStep: .seconds(5))]
         let isPath = words[0].contains("/")

@@ -1,12 +1,12 @@
-/// Runs work that needs a graceful shutdown: on cancellation the work is asked to end and waited for, instead of
-/// being cancelled itself.
+/// Runs work that needs a graceful shutdown: on cancellation the work is signalled to stop and gets a grace period
+/// before its own task is cancelled.
 public enum GracefulShutdown {
     /// How long the shutdown may take before the work is cancelled after all.
-    private static let patience = Duration.seconds(5)
+    public static let gracePeriod = Duration.seconds(5)
 
-    /// Runs `work` to its end. If the caller is cancelled, `end` asks the work to end.
+    /// Runs `work` to its end. If the caller is cancelled, `end` is called to stop it.
     ///
-    /// - Throws: The error of `work`, and `CancellationError` if the work ended because it was asked to.
+    /// - Throws: The error of `work`, and `CancellationError` if the caller was cancelled.
     public static func run(
         _ work: @escaping @Sendable () async throws -> Void, end: @escaping @Sendable () async -> Void
     ) async throws {
@@ -17,7 +17,7 @@ public enum GracefulShutdown {
         } onCancel: {
             Task {
                 await end()
-                try? await Task.sleep(for: patience, clock: .suspending)
+                try? await Task.sleep(for: gracePeriod, clock: .suspending)
                 task.cancel()
             }
         }

@@ -52,8 +52,8 @@ final class LinuxDevice: BlockDevice {
             var done = 0
             while done < count {
                 let step = try bytes.withUnsafeMutableBytes { buffer in
-                    let rest = UnsafeMutableRawBufferPointer(rebasing: buffer[done...])
-                    return try file.read(fromAbsoluteOffset: offset + Int64(done), into: rest)
+                    let remainder = UnsafeMutableRawBufferPointer(rebasing: buffer[done...])
+                    return try file.read(fromAbsoluteOffset: offset + Int64(done), into: remainder)
                 }
                 if step == 0 { throw Errno.ioError }
                 done += step

@@ -27,8 +27,8 @@ extension LinuxFiles {
             var done = 0
             while done < count {
                 let step = try content.withUnsafeMutableBytes { buffer in
-                    let rest = UnsafeMutableRawBufferPointer(rebasing: buffer[done...])
-                    return try descriptor.read(fromAbsoluteOffset: offset + Int64(done), into: rest)
+                    let remainder = UnsafeMutableRawBufferPointer(rebasing: buffer[done...])
+                    return try descriptor.read(fromAbsoluteOffset: offset + Int64(done), into: remainder)
                 }
                 if step == 0 { break }
                 done += step
@@ -59,19 +59,19 @@ extension LinuxFiles {
     }
 
     static func freeBytes(at path: FilePath) throws -> Int64 {
-        let figures = try fileSystem(of: path)
-        return Int64(clamping: figures.f_bavail) * Int64(clamping: figures.f_frsize)
+        let statistics = try fileSystem(of: path)
+        return Int64(clamping: statistics.f_bavail) * Int64(clamping: statistics.f_frsize)
     }
 
     static func totalBytes(at path: FilePath) throws -> Int64 {
-        let figures = try fileSystem(of: path)
-        return Int64(clamping: figures.f_blocks) * Int64(clamping: figures.f_frsize)
+        let statistics = try fileSystem(of: path)
+        return Int64(clamping: statistics.f_blocks) * Int64(clamping: statistics.f_frsize)
     }
 
     private static func fileSystem(of path: FilePath) throws -> statvfs {
-        var figures = statvfs()
-        try Errno.check { statvfs(path.string, &figures) }
-        return figures
+        var statistics = statvfs()
+        try Errno.check { statvfs(path.string, &statistics) }
+        return statistics
     }
 
     /// Returns the status of the path; `nil` if it does not exist.

@@ -35,9 +35,9 @@ public enum SignalCancellation {
 
     /// Whether the process ignores SIGHUP, because it was started with `nohup`. A trap would replace that.
     private static var outlivesTerminal: Bool {
-        var present = sigaction()
-        sigaction(SIGHUP, nil, &present)
-        let handler = unsafeBitCast(present.__sigaction_handler.sa_handler, to: Int.self)
+        var current = sigaction()
+        sigaction(SIGHUP, nil, &current)
+        let handler = unsafeBitCast(current.__sigaction_handler.sa_handler, to: Int.self)
         return handler == unsafeBitCast(SIG_IGN, to: Int.self)
     }
 }

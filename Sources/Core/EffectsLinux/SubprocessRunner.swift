@@ -1,3 +1,4 @@
+import CorbelAPI
 public import Effects
 import Glibc
 import Subprocess
@@ -36,7 +37,7 @@ public struct SubprocessRunner: CommandRunner {
             },
         ])
         guard let result else {
-            throw EffectError(.timeout, "\(command.program) did not finish within \(command.timeout)")
+            throw EffectError(.timeout, "\(command.program) did not finish within \(command.timeout.goNotation)")
         }
         return result
     }
@@ -145,8 +146,8 @@ extension EffectError {
         let isMissing = error.code == .executableNotFound || error.code == .failedToChangeWorkingDirectory
         // The library does not distinguish a missing program from one that may not be executed.
         let isPath = error.code == .executableNotFound && program.contains("/")
-        let isThere = isPath && access(program, F_OK) == 0
-        let isDenied = isThere || error.underlyingError == .permissionDenied || error.underlyingError == .notPermitted
+        let exists = isPath && access(program, F_OK) == 0
+        let isDenied = exists || error.underlyingError == .permissionDenied || error.underlyingError == .notPermitted
         let code: Code = isDenied ? .permission : isMissing ? .notFound : .ioError
         self.init(code, "cannot run \(program): \(error)")
     }

@@ -13,13 +13,13 @@ public struct SystemClock: TimeSource {
     public var countingSuspension: any TimeSource { SystemClock(countsSuspension: true) }
 
     public var now: Timestamp {
-        let reading = read(CLOCK_REALTIME)
-        return Timestamp(microseconds: Int64(reading.tv_sec) * 1_000_000 + Int64(reading.tv_nsec) / 1000)
+        let time = read(CLOCK_REALTIME)
+        return Timestamp(microseconds: Int64(time.tv_sec) * 1_000_000 + Int64(time.tv_nsec) / 1000)
     }
 
     public var uptime: Duration {
-        let reading = read(countsSuspension ? CLOCK_BOOTTIME : CLOCK_MONOTONIC)
-        return .seconds(reading.tv_sec) + .nanoseconds(reading.tv_nsec)
+        let time = read(countsSuspension ? CLOCK_BOOTTIME : CLOCK_MONOTONIC)
+        return .seconds(time.tv_sec) + .nanoseconds(time.tv_nsec)
     }
 
     /// Sleeps on the corresponding Swift clock: on Linux the suspending one is `CLOCK_MONOTONIC`, and the continuous
@@ -33,9 +33,9 @@ public struct SystemClock: TimeSource {
     }
 
     private func read(_ clock: clockid_t) -> timespec {
-        var reading = timespec()
-        let status = clock_gettime(clock, &reading)
-        precondition(status == 0, "the kernel has the clocks that POSIX asks for")
-        return reading
+        var time = timespec()
+        let status = clock_gettime(clock, &time)
+        precondition(status == 0, "clock_gettime(2) failed")
+        return time
     }
 }

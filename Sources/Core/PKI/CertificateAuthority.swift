@@ -4,12 +4,12 @@ public import Effects
 import SwiftASN1
 import X509
 
-/// Issues certificates. An authority is a value: its owner stores ``certificate`` and ``privateKey`` as files.
+/// Issues certificates. A CA is a value: its owner stores ``certificate`` and ``privateKey`` as files.
 ///
-/// The key is P-256 and leaves the process only as ``privateKey``. No certificate outlives the authority's own, and
+/// The key is P-256 and leaves the process only as ``privateKey``. No certificate outlives the CA's own, and
 /// none may issue others.
 public struct CertificateAuthority: Sendable {
-    /// How far in the past the validity of a certificate begins, for peers whose clocks are behind.
+    /// How far in the past the validity of a certificate starts, for peers whose clocks are behind.
     public static let backdating = Duration.seconds(300)
 
     public let info: CertificateInfo
@@ -17,26 +17,26 @@ public struct CertificateAuthority: Sendable {
     public let certificate: PEM
     private let key: Certificate.PrivateKey
 
-    /// Creates an authority from its stored certificate and key.
+    /// Creates a CA from its stored certificate and key.
     ///
     /// Throws `badRequest` if one of the two cannot be read, they do not belong together, or the certificate is not
-    /// that of an authority.
+    /// that of a CA.
     public init(certificate: PEM, privateKey: PEM) throws(StatusError) {
         let key = try PrivateKey(pem: privateKey)
         let info = try CertificateInfo(pem: certificate)
-        guard info.isAuthority else {
-            throw StatusError(.badRequest, "the certificate of \(info.subject.commonName) is not that of an authority")
+        guard info.isCA else {
+            throw StatusError(.badRequest, "the certificate of \(info.subject.commonName) is not that of a CA")
         }
         guard try key.publicKeyDigest == info.publicKeyDigest else {
             throw StatusError(
-                .badRequest, "the private key does not belong to the authority \(info.subject.commonName)")
+                .badRequest, "the private key does not belong to the CA \(info.subject.commonName)")
         }
         self.info = info
         self.certificate = certificate
         self.key = key.key
     }
 
-    /// Creates an authority with a new key. `random` provides the serial number.
+    /// Creates a CA with a new key. `random` provides the serial number.
     public static func selfSigned(
         commonName: String, now: Timestamp, validity: Duration = .seconds(3650 * 86_400), random: some RandomSource
     ) throws(StatusError) -> CertificateAuthority {
@@ -60,7 +60,7 @@ public struct CertificateAuthority: Sendable {
 
     /// The private key in PKCS #8, for a file that only its owner may read.
     public var privateKey: PEM {
-        get throws(StatusError) { try PEM("the authority's key", try key.serializeAsPEM()) }
+        get throws(StatusError) { try PEM("the CA's key", try key.serializeAsPEM()) }
     }
 
     /// Issues a certificate with a new key.
@@ -87,7 +87,7 @@ public struct CertificateAuthority: Sendable {
         guard info.validity.contains(now) else {
             let name = info.subject.commonName
             throw StatusError(
-                .serviceUnavailable, "the authority \(name) is valid only until \(info.validity.notAfter)")
+                .serviceUnavailable, "the CA \(name) is valid only until \(info.validity.notAfter)")
         }
         let end = min(now + validity, info.validity.notAfter)
         let extensions = try extensions(for: profile, publicKey)

@@ -4,11 +4,11 @@ import X509
 
 /// The reason why a certificate is not accepted.
 public enum CertificateRejection: Sendable, Hashable {
-    /// The issuer is another authority, or someone who pretended to be this one.
-    case notIssuedByAuthority(String)
+    /// The issuer is another CA, or someone who pretended to be this one.
+    case notIssuedByCA(String)
     case notYetValid(notBefore: Timestamp)
     case expired(notAfter: Timestamp)
-    case authorityNotValid(CertificateValidity)
+    case caNotValid(CertificateValidity)
     case wrongUsage(CertificateUsage)
     /// The certificate restricts itself in a way that this code does not support.
     case unknownCriticalExtension(String)
@@ -17,11 +17,11 @@ public enum CertificateRejection: Sendable, Hashable {
 extension CertificateRejection: CustomStringConvertible {
     public var description: String {
         switch self {
-        case .notIssuedByAuthority(let name): "the certificate is not issued by \(name)"
+        case .notIssuedByCA(let name): "the certificate is not issued by \(name)"
         case .notYetValid(let notBefore): "the certificate is not valid before \(notBefore)"
         case .expired(let notAfter): "the certificate expired at \(notAfter)"
-        case .authorityNotValid(let validity):
-            "the authority's certificate is valid from \(validity.notBefore) to \(validity.notAfter)"
+        case .caNotValid(let validity):
+            "the CA's certificate is valid from \(validity.notBefore) to \(validity.notAfter)"
         case .wrongUsage(let usage): "the certificate is not valid for \(usage.rawValue)"
         case .unknownCriticalExtension(let identifier):
             "the certificate has the unknown critical extension \(identifier)"
@@ -30,17 +30,17 @@ extension CertificateRejection: CustomStringConvertible {
 }
 
 extension CertificateInfo {
-    /// Checks a chain of two: this certificate, issued by `authority`, presented at `now` for `usage`.
+    /// Checks a chain of two: this certificate, issued by `ca`, presented at `now` for `usage`.
     ///
     /// Returns the first reason to reject it, or `nil` if it is valid. The TLS handshake checks that the holder has
     /// the private key. Checking revocation is up to the caller.
     public func rejection(
-        by authority: CertificateInfo, for usage: CertificateUsage, at now: Timestamp
+        by ca: CertificateInfo, for usage: CertificateUsage, at now: Timestamp
     ) -> CertificateRejection? {
-        guard authority.isAuthority, isSigned(by: authority) else {
-            return .notIssuedByAuthority(authority.subject.commonName)
+        guard ca.isCA, isSigned(by: ca) else {
+            return .notIssuedByCA(ca.subject.commonName)
         }
-        guard authority.validity.contains(now) else { return .authorityNotValid(authority.validity) }
+        guard ca.validity.contains(now) else { return .caNotValid(ca.validity) }
         if now < validity.notBefore { return .notYetValid(notBefore: validity.notBefore) }
         if now > validity.notAfter { return .expired(notAfter: validity.notAfter) }
         if let unknown = certificate.extensions.first(where: { $0.critical && !Self.known.contains($0.oid) }) {

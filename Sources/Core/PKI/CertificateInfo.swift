@@ -1,4 +1,5 @@
 public import CorbelAPI
+import Digests
 import SwiftASN1
 import X509
 
@@ -17,7 +18,7 @@ public struct CertificateInfo: Sendable, Hashable {
     /// The SHA-256 of the public key, as in ``SigningRequest/publicKeyDigest``.
     public let publicKeyDigest: String
     /// Whether the certificate may issue others.
-    public let isAuthority: Bool
+    public let isCA: Bool
     public let usages: [CertificateUsage]
     let certificate: Certificate
 
@@ -46,7 +47,7 @@ public struct CertificateInfo: Sendable, Hashable {
         dnsNames = fields.dnsNames
         addresses = fields.addresses
         fingerprint = fields.fingerprint
-        isAuthority = fields.isAuthority
+        isCA = fields.isCA
         usages = fields.usages
     }
 }
@@ -57,7 +58,7 @@ extension CertificateInfo {
         var dnsNames: [String] = []
         var addresses: [String] = []
         var fingerprint: String
-        var isAuthority = false
+        var isCA = false
         var usages: [CertificateUsage] = []
 
         init(_ certificate: Certificate) throws {
@@ -72,7 +73,7 @@ extension CertificateInfo {
                 }
             }
             if case .isCertificateAuthority = try certificate.extensions.basicConstraints {
-                isAuthority = try certificate.extensions.keyUsage?.keyCertSign ?? false
+                isCA = try certificate.extensions.keyUsage?.keyCertSign ?? false
             }
             let listed = try certificate.extensions.extendedKeyUsage
             usages = CertificateUsage.allCases.filter { listed?.contains($0.extendedUsage) ?? false }

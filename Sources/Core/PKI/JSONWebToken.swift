@@ -42,20 +42,20 @@ extension JSONWebToken {
     public func claims(
         from issuer: String, to audience: String, signedWith keys: JSONWebKeySet, at now: Timestamp
     ) throws(StatusError) -> JSONValue {
-        func refusal(_ problem: String) -> StatusError { StatusError(.unauthorized, "the ID token \(problem)") }
-        guard payload["iss"] == .string(issuer) else { throw refusal("was not issued by \(issuer)") }
+        func unauthorized(_ problem: String) -> StatusError { StatusError(.unauthorized, "the ID token \(problem)") }
+        guard payload["iss"] == .string(issuer) else { throw unauthorized("was not issued by \(issuer)") }
         // As in kube-apiserver, another client (`azp`) may have requested the token for this one.
         let audiences = payload["aud"]?.arrayValue ?? [payload["aud"] ?? .null]
-        guard audiences.contains(.string(audience)) else { throw refusal("is not for the client \(audience)") }
+        guard audiences.contains(.string(audience)) else { throw unauthorized("is not for the client \(audience)") }
         // Seconds as floating-point numbers, because a token may contain fractions, and numbers of any size.
         let time = (now - Timestamp(seconds: 0)) / .seconds(1)
         let tolerance = Self.tolerance / .seconds(1)
-        guard let expiry = payload["exp"]?.doubleValue else { throw refusal("has no expiry time") }
-        guard time < expiry + tolerance else { throw refusal("has expired: the hub's clock says \(now)") }
+        guard let expiry = payload["exp"]?.doubleValue else { throw unauthorized("has no expiry time") }
+        guard time < expiry + tolerance else { throw unauthorized("has expired: the hub's clock says \(now)") }
         let start = payload["nbf"].map { $0.doubleValue ?? .infinity } ?? 0
-        guard start <= time + tolerance else { throw refusal("is not valid yet: the hub's clock says \(now)") }
-        guard header["crit"] == nil else { throw refusal("requires extensions that are not supported") }
-        guard keys.verify(self) else { throw refusal("is not signed with a known key of \(issuer)") }
+        guard start <= time + tolerance else { throw unauthorized("is not valid yet: the hub's clock says \(now)") }
+        guard header["crit"] == nil else { throw unauthorized("requires extensions that are not supported") }
+        guard keys.verify(self) else { throw unauthorized("is not signed with a known key of \(issuer)") }
         return payload
     }
 }

@@ -1,5 +1,6 @@
 public import CorbelAPI
 import Crypto
+import Digests
 import SwiftASN1
 import X509
 

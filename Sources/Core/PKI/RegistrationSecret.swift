@@ -1,3 +1,4 @@
+import Digests
 public import Effects
 
 /// A token that a host registers with: `<id>.<secret>`, six and sixteen lower-case letters and digits, in the format

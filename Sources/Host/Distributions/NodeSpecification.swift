@@ -1,26 +1,11 @@
 public import CorbelAPI
 
-/// The paths of the credentials that admit a host to its cluster. The agent writes the contents of the bootstrap Secret
-/// there.
-public struct CertificatePaths: Sendable, Hashable {
-    /// The directory of the cluster's certificate authorities, and on a control-plane host of their keys.
-    public var directory = "/etc/kubernetes/pki"
-    /// A kubeconfig with a short-lived bootstrap token and the cluster's certificate authority.
-    public var discoveryKubeconfig = "/run/corbel/discovery.kubeconfig"
-
-    public init() {}
-
-    var clusterAuthority: String { directory + "/ca.crt" }
-    /// The authority that issues the hosts' certificates.
-    var hostAuthority: String { directory + "/corbel-hosts.crt" }
-    /// Both authorities, whose client certificates the API server accepts.
-    var clientAuthorities: String { directory + "/corbel-clients.crt" }
-}
-
-/// The node that a host is to be in its cluster: everything that a distribution needs to know.
+/// The desired configuration of a host's node: everything that a distribution needs to know.
 public struct NodeSpecification: Sendable, Hashable {
     /// The port of the API server on every control-plane host.
-    public static let apiServerPort = 6443
+    public static let apiServerPort = Defaults.apiServerPort
+    /// The default of ``balancerPort``.
+    public static let defaultBalancerPort = 6444
 
     public var clusterName: String
     public var nodeName: String
@@ -40,19 +25,18 @@ public struct NodeSpecification: Sendable, Hashable {
     /// Taints in the form of core/v1; `nil` leaves them to the distribution, which keeps workloads off the control
     /// plane.
     public var taints: [JSONValue]?
-    /// The authority, in PEM, that issues the certificates of the hosts' agents, for the API server to accept. Empty if
+    /// The CA, in PEM, that issues the certificates of the hosts' agents, for the API server to accept. Empty if
     /// there is none.
-    public var hostAuthority: String
+    public var hostCA: String
     /// The values of the Kubernetes layer, as a tree.
     public var values: JSONValue
-    public var certificates: CertificatePaths
 
     public init(
         clusterName: String, nodeName: String, address: String, role: HostPool.Role, kubernetesVersion: String,
-        endpointHost: String, endpointPort: Int = 6443, balancerPort: Int = 6444, podCIDR: String,
-        serviceCIDR: String, labels: [String: String] = [:],
-        taints: [JSONValue]? = nil, hostAuthority: String = "", values: JSONValue = [:],
-        certificates: CertificatePaths = CertificatePaths()
+        endpointHost: String, endpointPort: Int = Defaults.apiServerPort,
+        balancerPort: Int = NodeSpecification.defaultBalancerPort, podCIDR: String, serviceCIDR: String,
+        labels: [String: String] = [:],
+        taints: [JSONValue]? = nil, hostCA: String = "", values: JSONValue = [:]
     ) {
         self.clusterName = clusterName
         self.nodeName = nodeName
@@ -66,9 +50,8 @@ public struct NodeSpecification: Sendable, Hashable {
         self.serviceCIDR = serviceCIDR
         self.labels = labels
         self.taints = taints
-        self.hostAuthority = hostAuthority
+        self.hostCA = hostCA
         self.values = values
-        self.certificates = certificates
     }
 
     /// The errors in the specification itself.
@@ -97,7 +80,7 @@ public struct NodeSpecification: Sendable, Hashable {
         if !problems.isEmpty { throw StatusError.invalid(GroupKind("", "NodeSpecification"), nodeName, problems) }
     }
 
-    /// The address in kubeadm's kubeconfigs, so that no host depends on the address of another.
+    /// The address in the node's kubeconfigs, so that no host depends on the address of another.
     var balancer: String { "127.0.0.1:\(balancerPort)" }
 
     /// The address of a control-plane host's own API server.

@@ -4,7 +4,7 @@ import HostStateMachine
 public import Logging
 import ResourceClient
 
-/// The host agent: registers the host, carries out its tasks, reports, and monitors its health.
+/// The host agent: registers the host, runs its tasks, and reports its state and health.
 ///
 /// Only the agent has side effects on a host.
 public struct Agent: Sendable {
@@ -18,18 +18,18 @@ public struct Agent: Sendable {
         self.logger = logger
     }
 
-    /// Runs until it is cancelled, the machine goes down, or `ending` is sent. In the last case, a host that leads its
-    /// site hands over first, which takes up to five seconds.
-    public func run(until ending: Signal = Signal()) async throws {
+    /// Runs until it is cancelled, the machine goes down, or `shutdown` is sent. In the last case, a host that leads
+    /// its site hands over first, which takes up to five seconds.
+    public func run(until shutdown: Signal = Signal()) async throws {
         let isStarted = Signal()
         try await runTogether([
             {
                 let (services, facts) = try await start()
                 isStarted.send()
-                try await services.run(from: facts, until: ending)
+                try await services.run(from: facts, until: shutdown)
             },
             {
-                await ending.wait()
+                await shutdown.wait()
                 // Once the services run, they end by themselves.
                 if isStarted.isSent { await Signal().wait() }
             },
@@ -41,11 +41,15 @@ public struct Agent: Sendable {
         let record = HostRecordFiles(directory: configuration.dataDirectory, files: effects.files)
         try await record.prepare()
         let facts = try await HostFactsReader(effects: effects, record: record, address: configuration.address).facts()
-        logger.notice("booted slot \(facts.booted.rawValue)")
-        if let proxy = configuration.proxy { logger.notice("connecting to the hub through the proxy \(proxy)") }
+        logger.notice("booted", metadata: ["slot": "\(facts.booted.rawValue)"])
+        if let proxy = configuration.proxy {
+            logger.notice("connecting to the hub through a proxy", metadata: ["proxy": "\(proxy)"])
+        }
         let hub = HubLink(configuration, effects: effects, logger: logger)
         let registration = try await hub.register()
-        logger.notice("registered as \(registration.namespace)/\(registration.name)")
+        logger.notice(
+            "registered with the hub",
+            metadata: ["namespace": "\(registration.namespace)", "host": "\(registration.name)"])
         let services = AgentServices(
             configuration: configuration, effects: effects, record: record, hub: hub, registration: registration,
             logger: logger)
@@ -56,7 +60,8 @@ public struct Agent: Sendable {
     /// task that is not cancelled.
     public func releaseEndpoint() async {
         let address = HeldAddress(ownAddress: configuration.address, effects: effects, logger: logger)
-        if let failure = await address.release() { logger.warning("cannot release the site's endpoint: \(failure)") }
+        guard let failure = await address.release() else { return }
+        logger.warning("cannot release the site's endpoint", metadata: ["error": "\(failure)"])
     }
 }
 
@@ -84,7 +89,7 @@ private struct AgentServices: Sendable {
         self.logger = logger
         let directory = SiteDirectory(configuration, files: effects.files)
         let handover = SiteHandover(
-            hostName: configuration.name, leadership: SiteLeadership(), directory: directory, time: effects.realTime)
+            hostName: configuration.name, leadership: SiteLeadership(), directory: directory, time: effects.time)
         self.handover = handover
         var wrapped = effects
         wrapped.power = HandoverPower(machine: effects.power, handover: handover)
@@ -96,12 +101,12 @@ private struct AgentServices: Sendable {
         self.access = access
         link = MachineLink(
             hostName: registration.name, address: configuration.address, namespace: registration.namespace,
-            planes: { await Planes(access: access, hub: hub).inOrder() }, time: effects.time, logger: logger)
+            owners: { await OwnerClients(access: access, hub: hub).inOrder() }, time: effects.time, logger: logger)
     }
 
-    /// Runs until it is cancelled, the machine goes down, or `ending` is sent and the host has handed over.
-    func run(from facts: HostFacts, until ending: Signal) async throws {
-        let prober = APIServerProber(access: access, time: effects.realTime)
+    /// Runs until it is cancelled, the machine goes down, or `shutdown` is sent and the host has handed over.
+    func run(from facts: HostFacts, until shutdown: Signal) async throws {
+        let prober = APIServerProber(access: access, time: effects.time)
         let leader = SiteLeader(
             registration: registration, effects: effects, hub: hub, access: access,
             leadership: handover.leadership,
@@ -110,32 +115,32 @@ private struct AgentServices: Sendable {
                 directory: directory, leadership: handover.leadership, logger: logger),
             logger: logger)
         try await runTogether([
-            { try await keep("the balancer", balance) },
-            { try await keep("the probes of the API servers", prober.run) },
-            { try await keep("the site leader", leader.run) },
+            { try await supervise("balancer", balance) },
+            { try await supervise("API server prober", prober.run) },
+            { try await supervise("site leader", leader.run) },
             {
-                // The handover needs the parts above. The others stop at once: systemd ends the programs that they
-                // run, which must not count as failures.
-                try await runTogether([{ try await manageHost(from: facts) }, ending.wait])
-                if ending.isSent { await Signal().wait() }
+                // The handover needs the components above. All others stop at once, so that the programs that systemd
+                // kills do not count as failures.
+                try await runTogether([{ try await manageHost(from: facts) }, shutdown.wait])
+                if shutdown.isSent { await Signal().wait() }
             },
             {
-                await ending.wait()
+                await shutdown.wait()
                 try Task.checkCancellation()
                 try await handover.shutDown {}
             },
         ])
     }
 
-    /// Carries out tasks, reports, and answers users, until it is cancelled.
+    /// Runs tasks, reports, and handles users' requests, until it is cancelled.
     private func manageHost(from facts: HostFacts) async throws {
         let (events, continuation) = AsyncStream<HostEvent>.makeStream()
         let send: @Sendable (HostEvent) -> Void = { continuation.yield($0) }
-        // One for all, since it makes tasks and the hourly stages take turns.
+        // Shared, since its lock serializes tasks and the hourly stage.
         let executor = self.executor
         let driver = HostDriver(
             effects: effects, executor: executor, handover: handover, facts: facts,
-            report: { [link] in await link.take($0) }, deliver: { [link] in await link.deliverIfPossible() },
+            report: { [link] in await link.record($0) }, deliver: { [link] in await link.deliverIfPossible() },
             logger: logger)
         let finder = SiteFinder(
             registration: registration, effects: effects, hub: hub, directory: directory, access: access,
@@ -143,73 +148,76 @@ private struct AgentServices: Sendable {
         let importer = PivotImporter(
             registration: registration, configuration: configuration, effects: effects, hub: hub, machine: link,
             access: access, logger: logger)
-        let introduction = HostIntroduction(
+        let inventory = InventoryReporter(
             registration: registration, facts: facts, effects: effects, record: record, hub: hub)
-        let requests = HostRequests(
+        let requests = HostRequestHandler(
             configuration: configuration, bootID: facts.bootID, effects: effects, hub: hub, machine: link,
             logger: logger)
         let connections = UserConnections(
             namespace: registration.namespace, effects: effects, hub: hub, access: access, logger: logger)
-        let connect: @Sendable () async throws -> Void = { try await keep("users' connections", connections.run) }
+        let connect: @Sendable () async throws -> Void = { try await supervise("user connections", connections.run) }
         try await runTogether([
-            { try await keep("the site finder", finder.run) },
-            { try await keep("the pivot importer", importer.run) },
+            { try await supervise("site finder", finder.run) },
+            { try await supervise("pivot importer", importer.run) },
             {
                 try await ImageImport(effects: effects, logger: logger).waitUntilDone()
                 try await driver.run(events, send: send)
             },
-            { await link.deliverNews() },
-            { try await keep("the reconcile stage", executor.keepReconciling) },
-            { try await keep("the introduction", introduction.run) },
-            { try await keep("the heartbeat") { try await hub.keepAlive() } },
-            { try await keep("the answers to users", requests.run) },
+            { await link.deliverChanges() },
+            { try await supervise("reconcile stage", executor.runReconcileStage) },
+            { try await supervise("inventory reporter", inventory.run) },
+            { try await supervise("heartbeat") { try await hub.keepAlive() } },
+            { try await supervise("request handler", requests.run) },
             configuration.acceptsConnections ? connect : nil,
             {
-                try await keep("the link to the plane") {
-                    try await link.follow { spec in
+                try await supervise("machine link") {
+                    try await link.watch { spec in
                         await prepare(for: spec)
                         send(.specChanged(spec))
                     }
                 }
             },
-            { try await keep("the health checks") { try await watchHealth(send) } },
+            { try await supervise("health reader") { try await watchHealth(send) } },
             {
-                try await keep("the certificate watcher") {
+                try await supervise("certificate watcher") {
                     try await CertificateWatcher(effects: effects, record: record).run(send)
                 }
             },
             {
-                try await keep("the resource watcher") {
+                try await supervise("resource watcher") {
                     try await ResourceWatcher(effects: effects, dataDirectory: configuration.dataDirectory).run {
-                        await link.take($0)
+                        await link.record($0)
                     }
                 }
             },
         ])
     }
 
-    private func keep(_ part: String, _ body: () async throws -> Void) async throws {
-        try await keepRunning(part, time: effects.time, logger: logger, body)
+    private func supervise(_ component: String, _ body: () async throws -> Void) async throws {
+        try await keepRunning(component, time: effects.time, logger: logger, body)
     }
 
-    /// Fetches the settings of the host's task while a plane can be reached.
+    /// Fetches the settings of the host's task while the cluster's owner is reachable.
     private func prepare(for spec: HostSpec) async {
         guard let target = spec.task?.target else { return }
         do {
             try await settings.prepare(for: target)
         } catch {
-            logger.info("cannot fetch the settings of revision \(target.revision) in advance: \(error)")
+            logger.info(
+                "cannot prefetch the settings of a revision",
+                metadata: ["revision": "\(target.revision)", "error": "\(error)"])
         }
     }
 
     private var settings: SettingsReader {
         SettingsReader(
             configuration: configuration, record: record,
-            plane: { [link, hub] in
-                guard let plane = await link.plane() else { return nil }
-                // A site checked its revisions when it received them. Its API server may write numbers differently.
-                let key = plane.name == Planes.hub ? await hub.revisionKey : nil
-                return (plane.client, plane.namespace, key)
+            owner: { [link, hub] in
+                guard let owner = await link.owner() else { return nil }
+                // The site verified its revisions on receipt. Its API server may encode numbers differently, which
+                // would break the signature.
+                let key = owner.name == OwnerClients.hub ? await hub.revisionKey : nil
+                return (owner.client, owner.namespace, key)
             })
     }
 
@@ -226,77 +234,19 @@ private struct AgentServices: Sendable {
     private func balance() async throws {
         try await effects.balancer.forward(
             from: access.balancer, isVirtual: false, to: { [directory] in await directory.backends() },
-            onListening: { [logger] port in logger.info("the balancer is listening on port \(port)") })
+            onListening: { [logger] port in logger.info("the balancer is listening", metadata: ["port": "\(port)"]) })
     }
 
     private func watchHealth(_ send: @Sendable (HostEvent) -> Void) async throws {
         let reader = HealthReader(
-            effects: effects, hostName: configuration.name, address: configuration.address, hub: hub,
+            effects: effects, hostName: configuration.name, address: configuration.address,
             site: access, record: record
         )
         while true {
             let observation = await reader.read()
-            await link.take(observation)
+            await link.record(observation)
             send(.health(observation.health))
             try await effects.time.sleep(for: configuration.healthInterval)
-        }
-    }
-}
-
-/// The planes that may have the host's HostMachine: its site, once that is known, then the hub.
-struct Planes: Sendable {
-    static let hub = "hub"
-
-    let access: SiteAccess
-    let hub: HubLink
-
-    func inOrder() async -> [(name: String, client: any ResourceClient)] {
-        var planes: [(name: String, client: any ResourceClient)] = []
-        // A site whose authority cannot be read counts as unknown.
-        if let site = try? await access.host() { planes.append(("site", site)) }
-        planes.append((Self.hub, await hub.client()))
-        return planes
-    }
-}
-
-/// Reads the state of the host when the agent starts.
-struct HostFactsReader: Sendable {
-    let effects: HostEffects
-    let record: HostRecordFiles
-    let address: String
-
-    func facts() async throws -> HostFacts {
-        let booted: Slot = try await effects.slots.bootedSlot() == .a ? .a : .b
-        var slots = HostSlots()
-        slots.a = Self.content(try await effects.slots.content(of: .a))
-        slots.b = Self.content(try await effects.slots.content(of: .b))
-        let journal = try await record.journal()
-        return HostFacts(
-            booted: booted, bootID: try await effects.power.bootID(), slots: slots,
-            bootBlocks: try await bootBlocks(booted, journal), journal: journal,
-            hasEtcdMember: try await EtcdClient(effects: effects, address: address).isMember())
-    }
-
-    /// Returns the boot variables. If their partition cannot be mounted, a good system does without them after a while:
-    /// its kubelet reaches no API server without the agent.
-    private func bootBlocks(_ booted: Slot, _ journal: [UInt8]?) async throws -> BootBlocks {
-        do {
-            return BootBlocks(
-                first: try await effects.bootLoader.readCopy(0), second: try await effects.bootLoader.readCopy(1))
-        } catch let error as EffectError where error.code == .notFound {
-            let unknown = BootBlocks(first: [], second: [])
-            let failure = AgentStartFailure(
-                uptime: effects.time.uptime, booted: booted, bootBlocks: unknown, journal: journal)
-            guard failure.uptime >= AgentStartFailure.patience, !failure.restartsMachine else { throw error }
-            return unknown
-        }
-    }
-
-    private static func content(_ content: SlotState) -> SlotContent? {
-        switch content {
-        case .empty: nil
-        case .partial(let image, _): .init(version: image.version, digest: image.digest, isComplete: false)
-        case .complete(let image): .init(version: image.version, digest: image.digest, isComplete: true)
         }
     }
 }

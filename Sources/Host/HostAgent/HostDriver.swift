@@ -3,35 +3,35 @@ import Effects
 import HostStateMachine
 import Logging
 
-/// Drives `HostStateMachine`: passes it events, and carries out its actions, one batch at a time.
+/// Drives `HostStateMachine`: passes it events, and performs its actions, one batch at a time.
 ///
-/// All decisions are made by the plan. Events pass through one stream, so the plan handles them one by one.
+/// The state machine makes all decisions. Events pass through one stream, so it handles them one at a time.
 struct HostDriver: Sendable {
     let effects: HostEffects
     let executor: ActionExecutor
     let handover: SiteHandover
     let facts: HostFacts
-    /// Accepts the newest report and returns at once. Reports are level-based, and are delivered when a plane can be
-    /// reached.
+    /// Accepts the newest report and returns at once. Reports are level-based, and are delivered when the cluster's
+    /// owner is reachable.
     let report: @Sendable (HostReport) async -> Void
-    /// Returns when the newest report has reached its plane, or delivery has failed.
+    /// Returns when the newest report has been delivered, or delivery has failed.
     let deliver: @Sendable () async -> Void
     let logger: Logger
 
     /// Runs until it is cancelled or the machine reboots.
     func run(_ incoming: AsyncStream<HostEvent>, send: @escaping @Sendable (HostEvent) -> Void) async throws {
-        var plan = HostStateMachine()
+        var stateMachine = HostStateMachine()
         try await withThrowingDiscardingTaskGroup { group in
             // Cancels the batch in progress; there is at most one.
             var cancellation: Signal?
             var events = incoming.makeAsyncIterator()
             var event: HostEvent? = .started(facts)
-            var isToldToLeave = false
-            // An action that fails because the agent is shutting down is no failure of the host.
+            var isResetRequested = false
+            // An action that fails because the agent is shutting down must not count as a failure of the host.
             while let current = event, !Task.isCancelled {
-                if case .specChanged(let spec) = current { isToldToLeave = spec.task?.type == .reset }
+                if case .specChanged(let spec) = current { isResetRequested = spec.task?.type == .reset }
                 let moment = HostMoment(uptime: effects.time.uptime, now: effects.time.now)
-                let actions = plan.handle(current, at: moment)
+                let actions = stateMachine.handle(current, at: moment)
                 var batch: [HostAction] = []
                 for action in actions {
                     switch action.operation {
@@ -44,13 +44,13 @@ struct HostDriver: Sendable {
                     }
                 }
                 if !batch.isEmpty {
-                    let ending = Signal()
-                    cancellation = ending
+                    let cancelled = Signal()
+                    cancellation = cancelled
                     // After a restart, only the journal may know of the task.
-                    let isLeaving = isToldToLeave || plan.record.current?.task.type == .reset
+                    let isLeaving = isResetRequested || stateMachine.record.current?.task.type == .reset
                     group.addTask { [batch] in
                         try await runTogether([
-                            { await perform(batch, isLeavingCluster: isLeaving, send) }, ending.wait,
+                            { await perform(batch, isLeavingCluster: isLeaving, send) }, cancelled.wait,
                         ])
                     }
                 }
@@ -65,17 +65,17 @@ struct HostDriver: Sendable {
         send(.tick)
     }
 
-    /// Carries out a batch in order; the first failure drops the rest.
+    /// Performs a batch in order; the first failure drops the rest.
     private func perform(
         _ batch: [HostAction], isLeavingCluster: Bool, _ send: @escaping @Sendable (HostEvent) -> Void
     ) async {
-        var rest = batch[...]
-        // Deliver the newest report before the host goes down, and before etcd is checked: a plane may take long to
-        // answer, and the result of the check is soon stale.
+        var remaining = batch[...]
+        // Deliver the newest report before the host goes down, and before the quorum is checked: delivery may be slow,
+        // and the result of the check soon becomes stale.
         var mustDeliver = batch.last?.operation == .reboot
-        while let action = rest.popFirst() {
+        while let action = remaining.popFirst() {
             do {
-                if mustDeliver, action.operation == .confirmEtcdQuorum || action.operation == .reboot {
+                if mustDeliver, action.operation == .confirmQuorum || action.operation == .reboot {
                     mustDeliver = false
                     await deliver()
                 }
@@ -86,14 +86,14 @@ struct HostDriver: Sendable {
                         }
                     }
                 }
-                // Report before the plan learns of the result, since the plan's next report is newer.
-                if case .report(let report)? = rest.first?.operation {
-                    rest.removeFirst()
+                // Report before the state machine gets the result, since its next report is newer.
+                if case .report(let report)? = remaining.first?.operation {
+                    remaining.removeFirst()
                     await self.report(report)
                 }
                 send(.finished(action.id, result))
             } catch let failure as HostFailure {
-                logger.info("action failed: \(failure.message)")
+                logger.info("an action failed", metadata: ["error": "\(failure)"])
                 send(.failed(action.id, failure))
                 return
             } catch {

@@ -13,8 +13,6 @@ public struct HostEffects: Sendable {
     public var bootLoader: any BootLoader
     public var power: any MachinePower
     public var time: any TimeSource
-    /// The clock of certificates and leases. On a host, it is the same as ``time``.
-    public var realTime: any TimeSource
     public var balancer: any ConnectionBalancer
     public var announcer: any AddressAnnouncer
     public var random: any RandomSource
@@ -24,7 +22,7 @@ public struct HostEffects: Sendable {
     public init(
         files: any FileStore, commands: any CommandRunner, inactiveSlot: any CommandRunner,
         services: any ServiceSupervisor, slots: any SlotStore, bootLoader: any BootLoader, power: any MachinePower,
-        time: any TimeSource, realTime: any TimeSource, balancer: any ConnectionBalancer,
+        time: any TimeSource, balancer: any ConnectionBalancer,
         announcer: any AddressAnnouncer, random: any RandomSource,
         httpClient: @escaping @Sendable (ClientIdentity) throws -> any HTTPClient
     ) {
@@ -36,7 +34,6 @@ public struct HostEffects: Sendable {
         self.bootLoader = bootLoader
         self.power = power
         self.time = time
-        self.realTime = realTime
         self.balancer = balancer
         self.announcer = announcer
         self.random = random

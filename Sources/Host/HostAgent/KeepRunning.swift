@@ -1,14 +1,13 @@
 import Effects
 import Logging
 
-/// Keeps a part of the agent running until it is cancelled. A part that ends or fails restarts 5 seconds later; the
-/// other parts continue.
+/// Keeps a component of the agent running until it is cancelled. After it ends or fails, it restarts 5 seconds later.
 ///
-/// A part may fail in the same way at every start, for months. The error is then logged as a warning only once.
+/// A component may fail in the same way for months, so a repeated error is logged as a warning only once.
 func keepRunning(
-    _ part: String, time: any TimeSource, logger: Logger, _ body: () async throws -> Void
+    _ component: String, time: any TimeSource, logger: Logger, _ body: () async throws -> Void
 ) async throws {
-    var known = ""
+    var lastError = ""
     while true {
         let start = time.uptime
         do {
@@ -16,9 +15,11 @@ func keepRunning(
         } catch {
             try Task.checkCancellation()
             let message = "\(error)"
-            let isNews = message != known || time.uptime - start >= .seconds(300)
-            known = message
-            logger.log(level: isNews ? .warning : .debug, "restarting \(part) after an error: \(message)")
+            let isNew = message != lastError || time.uptime - start >= .seconds(300)
+            lastError = message
+            logger.log(
+                level: isNew ? .warning : .debug, "restarting a component",
+                metadata: ["component": "\(component)", "error": "\(message)"])
         }
         try await time.sleep(for: .seconds(5))
     }

@@ -2,7 +2,7 @@ import Effects
 import HostStateMachine
 public import Logging
 
-/// The way out of a system on trial in which the agent cannot start, and so can neither commit it nor roll it back.
+/// Ends a trial in which the agent cannot start, and so can neither commit the slot nor roll back.
 public struct TrialRecovery: Sendable {
     private let effects: HostEffects
     private let record: HostRecordFiles
@@ -32,11 +32,11 @@ public struct TrialRecovery: Sendable {
             uptime: effects.time.uptime, booted: booted.map { $0 == .a ? .a : .b },
             bootBlocks: blocks, journal: try? await record.journal())
         guard failure.restartsMachine else { return }
-        logger.error("the agent cannot start in this system, which is on trial: rebooting")
+        logger.error("rebooting: the agent cannot start, and the system is on trial")
         do {
             try await effects.power.reboot()
         } catch {
-            logger.error("the reboot failed: \(error)")
+            logger.error("cannot reboot", metadata: ["error": "\(error)"])
         }
     }
 }

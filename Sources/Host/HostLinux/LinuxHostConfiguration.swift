@@ -23,7 +23,7 @@ public struct LinuxHostConfiguration: Sendable, Hashable {
             guard let value = json[path: path] else { return standard }
             guard let text = value.stringValue, text.hasPrefix("/"), !text.hasSuffix("/"), !text.utf8.contains(0) else {
                 let field = path.joined(separator: ".")
-                problems.append(.invalid(field, value, "must be an absolute path, beginning with /"))
+                problems.append(.invalid(field, value, "must be an absolute path"))
                 return standard
             }
             return text

@@ -3,14 +3,14 @@ public import Effects
 public import Logging
 import PKI
 
-/// Writes the audit: lines in files of bounded size and number, each with the digest of the previous line.
+/// Writes the audit log: lines in files of bounded size and number, each with the digest of the previous line.
 ///
-/// ``record(_:)`` returns once the line is written: from then on it survives the end of this process, and it reaches
+/// ``record(_:)`` returns once the line is written: from then on it survives a crash of this process, and it reaches
 /// the disk within a second. Lines that arrive at the same time are written together. While lines cannot be written,
-/// ``requireWorking()`` throws, and waiting lines are written as soon as possible.
+/// ``requireWritable()`` throws, and waiting lines are written as soon as possible.
 public actor AuditLog {
     public struct Limits: Sendable {
-        /// The size in bytes at which the next file begins.
+        /// The size in bytes at which the next file starts.
         public var fileBytes: Int
         /// The oldest files are removed once the newer ones have as many bytes as this number of full ones.
         public var files: Int
@@ -22,10 +22,10 @@ public actor AuditLog {
     }
 
     /// How often written lines are made durable.
-    private static let interval = Duration.seconds(1)
-    /// The minimum time between two files that begin because of a failure. A disk that fails for days would otherwise
-    /// leave one behind every second.
-    private static let patience = Duration.seconds(60)
+    private static let syncInterval = Duration.seconds(1)
+    /// The minimum time between two file switches after a failed fsync. A disk that fails for days would otherwise
+    /// leave a new file every second.
+    private static let minSwitchInterval = Duration.seconds(60)
     /// The maximum number of lines that wait while none can be written.
     private static let waitingLimit = 10_000
     /// The number of waiting bytes from which further lines are only counted.
@@ -39,33 +39,33 @@ public actor AuditLog {
     private let logger: Logger
 
     private var head: AuditHead
-    /// How far the lines are known to be on disk.
+    /// The head that was last written to disk.
     private var writtenHead: AuditHead
-    /// Admits one writer of the head at a time, since the last one determines what stays on disk.
+    /// Serializes the writes of `head.json`, so that an older head never overwrites a newer one.
     nonisolated let headAccess = AsyncSemaphore(width: 1)
     private var current: (path: String, bytes: Int)
     /// Whether synchronising the current file has failed, so that the disk may lack some of its lines.
     private var hasSyncFailed = false
-    /// Whether the next line begins another file because of that.
+    /// Whether the next line starts a new file because of a failed fsync.
     private var mustSwitchFile = false
     /// The uptime of the last such switch.
     private var lastSwitch: Duration?
-    /// The numbers of the files' first lines, the current file last.
-    private var firsts: [Int]
+    /// The sequence number of each file's first line, oldest file first.
+    private var firstSequences: [Int]
 
     private var records: [AuditRecord] = []
     /// Chained lines that could not be written yet.
     private var unwritten: [UInt8] = []
     private var omitted = 0
     private var isWriting = false
-    /// Whether lines should have become durable while others were being written. Their writer then sees to it.
+    /// Whether a sync became due during a write. The writer then runs it.
     private var isOverdue = false
     private var waiting: [CheckedContinuation<Bool, Never>] = []
     private var failure: StatusError?
     private var rotationHasFailed = false
 
     private init(
-        _ directory: AuditDirectory, _ end: AuditTail, files: any FileStore, time: any TimeSource, limits: Limits,
+        _ directory: AuditDirectory, _ tail: AuditTail, files: any FileStore, time: any TimeSource, limits: Limits,
         logger: Logger
     ) {
         self.directory = directory
@@ -73,52 +73,52 @@ public actor AuditLog {
         self.time = time
         self.limits = limits
         self.logger = logger
-        head = end.head
-        writtenHead = end.noted ?? AuditHead(sequence: 0, digest: AuditLine.noDigest, oldest: end.head.oldest)
-        firsts = end.firsts
-        current = (directory.logPath(from: end.firsts.last ?? end.head.sequence + 1), end.bytes)
-        if firsts.isEmpty { firsts = [end.head.sequence + 1] }
+        head = tail.head
+        writtenHead = tail.storedHead ?? AuditHead(sequence: 0, digest: AuditLine.noDigest, oldest: tail.head.oldest)
+        firstSequences = tail.firstSequences
+        current = (directory.logPath(from: tail.firstSequences.last ?? tail.head.sequence + 1), tail.bytes)
+        if firstSequences.isEmpty { firstSequences = [tail.head.sequence + 1] }
     }
 
-    /// Opens the audit in a directory, which is created if necessary. If the last process left a line unfinished, or
-    /// lines were cut off since, the audit records that first.
+    /// Opens the audit log in a directory, which is created if necessary. If the last process left a line unfinished,
+    /// or the log was truncated since, the log records that first.
     public static func open(
         _ directory: AuditDirectory, files: any FileStore, time: any TimeSource, limits: Limits = Limits(),
         version: String, logger: Logger
     ) async throws -> AuditLog {
         try await files.makeDirectory(directory.path, mode: 0o700)
-        let end = try await AuditTail.find(in: directory, files: files)
-        let log = AuditLog(directory, end, files: files, time: time, limits: limits, logger: logger)
-        await log.begin(end, version: version)
+        let tail = try await AuditTail.find(in: directory, files: files)
+        let log = AuditLog(directory, tail, files: files, time: time, limits: limits, logger: logger)
+        await log.start(tail, version: version)
         return log
     }
 
-    private func begin(_ end: AuditTail, version: String) async {
-        if end.lacksFinalNewline { unwritten.append(0x0A) }
-        if let torn = end.torn {
-            if !torn.hasEnd { unwritten.append(0x0A) }
+    private func start(_ tail: AuditTail, version: String) async {
+        if tail.lacksFinalNewline { unwritten.append(0x0A) }
+        if let torn = tail.torn {
+            if !torn.hasNewline { unwritten.append(0x0A) }
             logger.warning("the last line of the audit log is incomplete; the log records this and continues")
             let details: JSONValue = ["tornBytes": JSONValue(torn.bytes), "tornDigest": .string(torn.digest)]
             records.append(AuditRecord(event: "torn", at: time.now, details))
         }
-        if let expected = end.missingUpTo {
+        if let expected = tail.missingUpTo {
             logger.error(
-                "the audit log lacks line \(expected), which was written: it was truncated, or the disk lost data")
+                "the audit log was truncated, or the disk lost data", metadata: ["missingLine": "\(expected)"])
             records.append(AuditRecord(event: "gap", at: time.now, ["expected": JSONValue(expected)]))
         }
         await record(AuditRecord(event: "started", at: time.now, ["version": .string(version)]))
     }
 
     /// Throws while lines cannot be written, so that no change goes unrecorded.
-    public func requireWorking() async throws {
+    public func requireWritable() async throws {
         guard failure != nil else { return }
         await flush()
         if let failure { throw failure }
     }
 
-    /// Writes a line. It is only counted if too many lines wait or, for a refusal, if no lines can be written.
+    /// Writes a line. It is only counted if too many lines wait or, for a denied request, if no lines can be written.
     public func record(_ record: AuditRecord) async {
-        guard records.count < Self.waitingLimit, failure == nil || !record.isRefusal else {
+        guard records.count < Self.waitingLimit, failure == nil || !record.isDenial else {
             omitted += 1
             return
         }
@@ -126,20 +126,20 @@ public actor AuditLog {
         await flush()
     }
 
-    /// Counts a line that is not written, so that a flood of refusals does not displace what matters.
+    /// Counts a line that is not written, so that a flood of denied requests does not displace other lines.
     func omit() { omitted += 1 }
 
-    /// Writes the waiting records. One caller writes for all; the next one writes those that arrive meanwhile.
+    /// Writes the waiting records as a group commit: one caller writes for all, and then hands over to the next waiter.
     private func flush() async {
         if isWriting {
-            let leads = await withCheckedContinuation { waiting.append($0) }
-            guard leads else { return }
+            let isNextWriter = await withCheckedContinuation { waiting.append($0) }
+            guard isNextWriter else { return }
         }
         isWriting = true
-        let served = waiting
+        let batch = waiting
         waiting = []
         await writeRecords()
-        for other in served { other.resume(returning: false) }
+        for other in batch { other.resume(returning: false) }
         if isOverdue { await makeDurable() }
         if waiting.isEmpty {
             isWriting = false
@@ -159,7 +159,7 @@ public actor AuditLog {
         do {
             try await files.appendLazily(current.path, bytes, mode: Self.mode)
         } catch {
-            if failure == nil { logger.error("cannot write the audit log: \(error)") }
+            if failure == nil { logger.error("cannot write the audit log", metadata: ["error": "\(error)"]) }
             let isFull = (error as? EffectError)?.code == .noSpace
             let reason = isFull ? "the hub's disk is full" : "the audit log cannot be written"
             failure = StatusError(
@@ -194,14 +194,14 @@ public actor AuditLog {
 
     // MARK: Files
 
-    /// Begins another file. If that fails, lines continue in the current one, and the next write tries again.
+    /// Starts a new file. If that fails, lines continue in the current one, and the next write tries again.
     private func tryToRotate() async {
         do {
             try await rotate()
             rotationHasFailed = false
         } catch {
             if !rotationHasFailed {
-                logger.warning("cannot start a new file of the audit log, continuing in the full one: \(error)")
+                logger.warning("cannot rotate the audit log", metadata: ["error": "\(error)"])
             }
             rotationHasFailed = true
         }
@@ -210,21 +210,21 @@ public actor AuditLog {
     private func rotate() async throws {
         try await synchronizeFile()
         let first = head.sequence + 1
-        let all = firsts + [first]
+        let all = firstSequences + [first]
         let kept = Array(all.suffix(1 + (try await keptCount())))
-        var reached = head
-        reached.oldest = kept.first ?? first
-        // Record first that the old files were removed on purpose, for whoever finds them gone.
-        try await writeHead(reached)
-        head.oldest = reached.oldest
-        firsts = kept
+        var newHead = head
+        newHead.oldest = kept.first ?? first
+        // Advance `oldest` first, so that the verifier does not report the removed files as missing.
+        try await writeHead(newHead)
+        head.oldest = newHead.oldest
+        firstSequences = kept
         current = (directory.logPath(from: first), 0)
         for sequence in all.dropLast(kept.count) { await removeOldFile(directory.logPath(from: sequence)) }
     }
 
-    /// Returns the number of files to keep besides a new one. Their bytes decide: a failing disk leaves small files
+    /// Returns the number of files to keep besides a new one. Retention is by size: a failing disk leaves small files
     /// behind, which must not displace the contents of full ones. Each counts for at least a thousandth of a full
-    /// one, so that their number is bounded; with one file a minute, the bound is reached after three weeks.
+    /// one, so that their number is bounded; with one file a minute, the bound is newHead after three weeks.
     private func keptCount() async throws -> Int {
         var sizes: [Int: Int] = [:]
         for entry in try await files.list(directory.path) {
@@ -232,18 +232,18 @@ public actor AuditLog {
         }
         var room = (limits.files - 1) * limits.fileBytes
         var count = 0
-        for first in firsts.reversed() where room > 0 {
+        for first in firstSequences.reversed() where room > 0 {
             room -= max(sizes[first] ?? 0, limits.fileBytes / 1000)
             count += 1
         }
         return count
     }
 
-    /// Continues in another file, whose first line states which lines a power failure may take.
+    /// Continues in another file, whose first line states which lines may be lost in a power failure.
     private func switchFile() {
         let range: JSONValue = ["from": JSONValue(writtenHead.sequence + 1), "to": JSONValue(head.sequence)]
         records.insert(AuditRecord(event: "unsynchronized", at: time.now, range), at: 0)
-        firsts.append(head.sequence + 1)
+        firstSequences.append(head.sequence + 1)
         current = (directory.logPath(from: head.sequence + 1), 0)
         hasSyncFailed = false
         mustSwitchFile = false
@@ -254,29 +254,29 @@ public actor AuditLog {
         do {
             try await files.remove(path)
         } catch {
-            logger.warning("cannot remove an old file of the audit log: \(error)")
+            logger.warning("cannot remove an old audit log file", metadata: ["error": "\(error)"])
         }
     }
 
-    /// Writes a head, or the last one again if that reaches further: while this call waits, another may write one.
+    /// Writes `head`, or rewrites `writtenHead` if a concurrent call has written a newer head in the meantime.
     private func writeHead(_ head: AuditHead) async throws {
         await headAccess.enter()
         defer { headAccess.leave() }
         let isOlder = (head.sequence, head.oldest) < (writtenHead.sequence, writtenHead.oldest)
-        let furthest = isOlder ? writtenHead : head
-        try await files.writeDurably(directory.headPath, furthest.json.encoded, mode: Self.mode)
-        writtenHead = furthest
+        let newest = isOlder ? writtenHead : head
+        try await files.writeDurably(directory.headPath, newest.json.encoded, mode: Self.mode)
+        writtenHead = newest
     }
 
     /// Makes written lines durable periodically, until it is cancelled.
     public func run() async throws {
         do {
             while true {
-                try await time.sleep(for: Self.interval)
+                try await time.sleep(for: Self.syncInterval)
                 await synchronize()
             }
         } catch {
-            // The next process learns only from the files which lines are in doubt, so do not wait before
+            // The next process learns only from the files which lines may be lost, so do not wait before
             // switching files.
             lastSwitch = nil
             await synchronize()
@@ -284,17 +284,17 @@ public actor AuditLog {
         }
     }
 
-    /// Makes written lines durable, and records how far they reach. While lines are being written, their writer does
-    /// so next.
+    /// Makes written lines durable, and updates the head. During a write, the sync is deferred until the write has
+    /// finished.
     public func synchronize() async {
         do {
-            if hasSyncFailed, lastSwitch.map({ time.uptime - $0 >= Self.patience }) ?? true {
+            if hasSyncFailed, lastSwitch.map({ time.uptime - $0 >= Self.minSwitchInterval }) ?? true {
                 // A disk that accepts nothing at all would not accept another file either.
                 try await writeHead(writtenHead)
                 mustSwitchFile = true
             }
         } catch {
-            return reportDelay(error)
+            return logSyncFailure(error)
         }
         if failure != nil || mustSwitchFile { await flush() }
         if isWriting { isOverdue = true } else { await makeDurable() }
@@ -302,19 +302,19 @@ public actor AuditLog {
 
     private func makeDurable() async {
         isOverdue = false
-        let reached = head
-        guard reached != writtenHead, unwritten.isEmpty else { return }
+        let newHead = head
+        guard newHead != writtenHead, unwritten.isEmpty else { return }
         do {
             try await synchronizeFile()
             // The lines were synchronised first, so everything up to the head exists.
-            if writtenHead.sequence < reached.sequence, !hasSyncFailed { try await writeHead(reached) }
+            if writtenHead.sequence < newHead.sequence, !hasSyncFailed { try await writeHead(newHead) }
         } catch {
-            reportDelay(error)
+            logSyncFailure(error)
         }
     }
 
-    private func reportDelay(_ error: any Error) {
-        logger.warning("cannot make the audit log durable yet: \(error)")
+    private func logSyncFailure(_ error: any Error) {
+        logger.warning("cannot sync the audit log; retrying", metadata: ["error": "\(error)"])
     }
 
     /// Makes the current file durable. Linux reports data that the disk did not accept only once, and may treat it as

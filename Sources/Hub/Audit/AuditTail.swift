@@ -1,57 +1,58 @@
 import CorbelAPI
+import Digests
 import Effects
-import PKI
 
-/// The end of an audit, as the next process finds it.
+/// The end of an audit log, as found at startup.
 struct AuditTail: Sendable {
     /// Bytes after the last line that do not form a line.
     struct Torn: Sendable, Hashable {
         var bytes: Int
         var digest: String
         /// Whether a newline follows them.
-        var hasEnd: Bool
+        var hasNewline: Bool
     }
 
     var head: AuditHead
-    /// How far the lines were known to be on disk.
-    var noted: AuditHead?
-    /// The numbers of the files' first lines.
-    var firsts: [Int]
+    /// The content of `head.json`.
+    var storedHead: AuditHead?
+    /// The sequence number of each file's first line.
+    var firstSequences: [Int]
     /// The length of the last file.
     var bytes = 0
     var torn: Torn?
     /// Whether the last line is complete except for its newline.
     var lacksFinalNewline = false
-    /// The last line that is known to have existed, if the audit ends before it.
+    /// The last line that is known to have existed, if the log ends before it.
     var missingUpTo: Int?
 
-    /// How much of the end of a file is searched for its last line: more than any two lines have.
+    /// How much of the end of a file is searched for its last line: more than two lines of maximum length.
     private static let tailBytes = 1 << 20
 
     static func find(in directory: AuditDirectory, files: any FileStore) async throws -> AuditTail {
-        var noted: AuditHead?
+        var storedHead: AuditHead?
         if try await files.exists(directory.headPath) {
-            noted = AuditHead(try await files.read(directory.headPath, limit: 4096))
+            storedHead = AuditHead(try await files.read(directory.headPath, limit: 4096))
         }
         let entries = try await files.list(directory.path)
-        let firsts = entries.compactMap { AuditDirectory.firstSequence(ofFile: $0.name) }.sorted()
-        let oldest = noted?.oldest ?? firsts.first ?? 1
-        var end = AuditTail(head: AuditHead(sequence: 0, digest: AuditLine.noDigest, oldest: oldest), firsts: firsts)
-        for (index, first) in firsts.enumerated().reversed() {
+        let firstSequences = entries.compactMap { AuditDirectory.firstSequence(ofFile: $0.name) }.sorted()
+        let oldest = storedHead?.oldest ?? firstSequences.first ?? 1
+        var end = AuditTail(
+            head: AuditHead(sequence: 0, digest: AuditLine.noDigest, oldest: oldest), firstSequences: firstSequences)
+        for (index, first) in firstSequences.enumerated().reversed() {
             let path = directory.logPath(from: first)
             let size = try await files.entry(at: path)?.size ?? 0
-            if index == firsts.count - 1 { end.bytes = size }
+            if index == firstSequences.count - 1 { end.bytes = size }
             let offset = max(0, size - tailBytes)
             let tail = try await files.read(path, at: Int64(offset), count: size - offset)
             // Only the file that is being written to may have a torn line.
-            if end.read(tail, isLastFile: index == firsts.count - 1) { break }
+            if end.read(tail, isLastFile: index == firstSequences.count - 1) { break }
         }
-        end.noted = noted
-        guard let noted, noted.sequence > end.head.sequence else { return end }
-        end.missingUpTo = noted.sequence
+        end.storedHead = storedHead
+        guard let storedHead, storedHead.sequence > end.head.sequence else { return end }
+        end.missingUpTo = storedHead.sequence
         // Line numbers are never reused.
-        end.head.sequence = noted.sequence
-        if end.firsts.isEmpty { end.head.digest = noted.digest }
+        end.head.sequence = storedHead.sequence
+        if end.firstSequences.isEmpty { end.head.digest = storedHead.digest }
         return end
     }
 
@@ -59,12 +60,12 @@ struct AuditTail: Sendable {
     private mutating func read(_ tail: [UInt8], isLastFile: Bool) -> Bool {
         var end = tail.endIndex
         while end > tail.startIndex {
-            let hasEnd = tail[end - 1] == 0x0A
-            let content = tail[..<(hasEnd ? end - 1 : end)]
+            let hasNewline = tail[end - 1] == 0x0A
+            let content = tail[..<(hasNewline ? end - 1 : end)]
             let start = content.lastIndex(of: 0x0A).map { $0 + 1 } ?? tail.startIndex
             // Only the very last line may lack its newline.
-            if hasEnd || isLastFile, let line = AuditLine(content[start...]) {
-                lacksFinalNewline = !hasEnd
+            if hasNewline || isLastFile, let line = AuditLine(content[start...]) {
+                lacksFinalNewline = !hasNewline
                 head.sequence = line.sequence
                 head.digest = line.digest
                 if isLastFile, end < tail.endIndex { torn = Self.torn(tail[end...]) }
@@ -77,8 +78,8 @@ struct AuditTail: Sendable {
     }
 
     private static func torn(_ bytes: ArraySlice<UInt8>) -> Torn {
-        let hasEnd = bytes.last == 0x0A
-        let content = Array(hasEnd ? bytes.dropLast() : bytes)
-        return Torn(bytes: content.count, digest: SHA256Digest.hexadecimal(of: content), hasEnd: hasEnd)
+        let hasNewline = bytes.last == 0x0A
+        let content = Array(hasNewline ? bytes.dropLast() : bytes)
+        return Torn(bytes: content.count, digest: SHA256Digest.hexadecimal(of: content), hasNewline: hasNewline)
     }
 }

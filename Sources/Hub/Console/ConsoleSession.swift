@@ -4,7 +4,7 @@ import Reports
 import ResourceClient
 import Revisions
 
-/// Reads the data of pages and carries out the actions of their buttons, with the rights of one user.
+/// Reads the data of pages and runs their actions, with the permissions of one user.
 struct ConsoleSession {
     private static let fieldManager = "corbel-console"
 
@@ -14,7 +14,7 @@ struct ConsoleSession {
 
     // MARK: Pages
 
-    /// - Parameter path: The part of the address after `/console`.
+    /// - Parameter path: The path components after `/console`.
     /// - Throws: `notFound` if there is no such page, or if its object does not exist.
     func page(_ path: [String], _ query: PageQuery) async throws -> any Page {
         switch (path.first, path.count) {
@@ -31,12 +31,12 @@ struct ConsoleSession {
     private func fleet(_ query: PageQuery) async throws -> any Page {
         do {
             let clusters = try await client.list(EdgeCluster.self, namespace: query.project)
-            let hosts = try await allowed(else: []) {
+            let hosts = try await unlessForbidden(else: []) {
                 try await client.list(EdgeHost.self, namespace: query.project)
             }
-            var wanted: [ObjectKey: ClusterUpdate] = [:]
-            for key in clusters.compactMap(\.wantedUpdate) { wanted[key] = try await find(key) }
-            return FleetPage(clusters, hosts: hosts, wanted: wanted, query: query, now: now)
+            var desiredUpdates: [ObjectKey: ClusterUpdate] = [:]
+            for key in clusters.compactMap(\.desiredUpdateKey) { desiredUpdates[key] = try await find(key) }
+            return FleetPage(clusters, hosts: hosts, desiredUpdates: desiredUpdates, query: query, now: now)
         } catch let error as StatusError where error.reason == .forbidden && query.project == nil {
             return ProjectPage(section: .clusters)
         }
@@ -64,16 +64,16 @@ struct ConsoleSession {
     private func update(namespace: String, name: String) async throws -> any Page {
         let update = try await read(ClusterUpdate.self, namespace: namespace, name: name)
         let cluster: EdgeCluster? = try await find(EdgeCluster.key(namespace: namespace, name: update.clusterName))
-        // A site's clock may be ahead of the hub's, but nothing that it reports may appear to lie in the future.
-        let now = max(now, update.newestReport ?? now)
-        guard let cluster else { return UpdatePage(update: update, site: .none, now: now) }
+        // A site's clock may be ahead of the hub's, and reported times must not appear to be in the future.
+        let now = max(now, update.latestReportTime ?? now)
+        guard let cluster else { return UpdatePage(update: update, site: .notPivoted, now: now) }
         let hosts = try await hosts(of: cluster)
         return UpdatePage(
             update: update, preflight: try await preflight(of: update, cluster, hosts),
-            site: SiteContact(cluster, hosts: hosts), now: now)
+            site: SiteConnectivity(cluster, hosts: hosts), now: now)
     }
 
-    /// Returns what would hold up an update that awaits approval; `nil` for other updates, and if the user may not
+    /// Returns what would delay an update that awaits approval; `nil` for other updates, and if the user may not
     /// see the cluster's hosts.
     private func preflight(
         of update: ClusterUpdate, _ cluster: EdgeCluster, _ hosts: [EdgeHost]
@@ -89,21 +89,21 @@ struct ConsoleSession {
             of: update, cluster: cluster, hosts: hosts, updates: updates, revisions: revisions, now: now)
     }
 
-    /// Returns the updates of a cluster, or `known` if the user may not list them.
+    /// Returns the updates of a cluster, or `fallback` if the user may not list them.
     private func updates(
-        of cluster: String, in namespace: String, else known: [ClusterUpdate]
+        of cluster: String, in namespace: String, else fallback: [ClusterUpdate]
     ) async throws -> [ClusterUpdate] {
         let options = ListOptions(namespace: namespace, ofCluster: cluster)
-        return try await allowed(else: known) {
+        return try await unlessForbidden(else: fallback) {
             try await client.list(ClusterUpdate.groupKind, options).items.map { ClusterUpdate($0) }
         }
     }
 
-    /// Returns the hosts that serve a cluster or may do so. Reads them one by one: a project may have thousands, and
-    /// a page is requested every few seconds.
+    /// Returns a cluster's members and the hosts that its pools name. Reads them one by one: a project may have
+    /// thousands, and a page is requested every few seconds.
     private func hosts(of cluster: EdgeCluster) async throws -> [EdgeHost] {
         // Released hosts stay claimed until they are reset.
-        let members = ["members", "handedBack"].flatMap { cluster.json["status", $0]?.stringList ?? [] }
+        let members = cluster.members + cluster.pendingReset
         var hosts: [EdgeHost] = []
         for name in Set(members + cluster.pools.flatMap { $0.hosts + $0.spares }).sorted() {
             let host: EdgeHost? = try await find(EdgeHost.key(namespace: cluster.namespace, name: name))
@@ -115,14 +115,16 @@ struct ConsoleSession {
     /// Returns an object that a page shows in addition to its subject; `nil` if it does not exist, or if the user may
     /// not read it.
     private func find<Kind: TypedResource>(_ key: ObjectKey) async throws -> Kind? {
-        try await allowed(else: nil) { try await client.find(Kind.self, namespace: key.namespace, name: key.name) }
+        try await unlessForbidden(else: nil) {
+            try await client.find(Kind.self, namespace: key.namespace, name: key.name)
+        }
     }
 
-    private func allowed<Value>(else nothing: Value, _ read: () async throws -> Value) async throws -> Value {
+    private func unlessForbidden<Value>(else fallback: Value, _ read: () async throws -> Value) async throws -> Value {
         do {
             return try await read()
         } catch let error as StatusError where error.reason == .forbidden {
-            return nothing
+            return fallback
         }
     }
 
@@ -130,13 +132,13 @@ struct ConsoleSession {
         Kind(json: try await client.get(Kind.key(namespace: namespace, name: name)).json)
     }
 
-    // MARK: Buttons
+    // MARK: Actions
 
-    /// Carries out the action of a button.
+    /// Runs the action of a button.
     ///
     /// - Parameter path: The path of the page, followed by the action.
-    /// - Throws: ``Refusal`` if the action is no longer possible, or not in this form.
-    func act(_ path: [String], _ form: FormFields) async throws {
+    /// - Throws: ``UserFacingError`` if the action is no longer possible, or the form does not match the object.
+    func perform(_ path: [String], _ form: FormFields) async throws {
         switch (path.first, path.count) {
         case ("updates", 4):
             let key = ClusterUpdate.key(namespace: path[1], name: path[2])
@@ -155,16 +157,16 @@ struct ConsoleSession {
     private func patch(of update: ClusterUpdate, _ action: String, _ form: FormFields) throws -> JSONValue? {
         if let action = RolloutAction(rawValue: action) {
             guard !update.isFinal else {
-                throw Refusal("the update is \(update.phase.rawValue) and can no longer be changed")
+                throw UserFacingError("the update is \(update.phase.rawValue) and can no longer be changed")
             }
             return action.patch(update)
         }
         guard action == "approve" else { throw Self.noSuchPage }
         guard form["revision"] == update.toRevision, form["plan"] == ApprovalForm.fingerprint(of: update) else {
-            throw Refusal("the change is no longer the one that was shown")
+            throw UserFacingError("the change is no longer the one that was shown")
         }
         guard update.missingDowntime == nil || form["downtime"] == "yes" else {
-            throw Refusal("the change causes downtime, which must be approved too")
+            throw UserFacingError("the change causes downtime, which must be approved too")
         }
         let approval = Approval(
             by: user, time: now, allowsDowntime: form["downtime"] == "yes",

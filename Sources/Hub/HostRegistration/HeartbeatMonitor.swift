@@ -1,21 +1,20 @@
 import ControlLoop
-import CorbelAPI
+public import CorbelAPI
 public import Effects
 public import Logging
 public import ResourceClient
 
-/// Receives heartbeats, and writes to an EdgeHost only when its reachability changes (invariant 6).
+/// Receives heartbeats, and writes to an EdgeHost only when its reachability changes.
 ///
-/// A heartbeat causes no write. Once a minute, the last-heard times of the whole fleet are checkpointed into a few
+/// A heartbeat causes no write. Once a minute, the last heartbeat times of the whole fleet are checkpointed into a few
 /// ConfigMaps, which users can read after a restart.
 ///
 /// If several processes share a store, each heartbeat of a host may reach a different one. They inform each other
-/// through the same checkpoints: a time that changes there is a heartbeat, whatever its value, so their clocks need
-/// not agree. Only the leader marks silent hosts unreachable; each process writes at once if a host is heard from
-/// again.
+/// through the same checkpoints: any change of a host's time counts as a heartbeat, so their clocks need not agree.
+/// Only the leader marks hosts unreachable; any process marks a host reachable as soon as it receives a heartbeat.
 public actor HeartbeatMonitor {
     public struct Configuration: Sendable {
-        /// The time after which a silent host is unreachable.
+        /// How long a host may miss heartbeats before it is unreachable.
         public var timeout: Duration
         public var checkInterval: Duration
         public var checkpointInterval: Duration
@@ -24,7 +23,7 @@ public actor HeartbeatMonitor {
         public var isShared: Bool
 
         public init(
-            timeout: Duration = .seconds(300), checkInterval: Duration = .seconds(5),
+            timeout: Duration = Defaults.heartbeatTimeout, checkInterval: Duration = .seconds(5),
             checkpointInterval: Duration = .seconds(60), isShared: Bool = false
         ) {
             self.timeout = timeout
@@ -34,15 +33,14 @@ public actor HeartbeatMonitor {
         }
     }
 
-    /// The relevant parts of an EdgeHost. Reading those of a large fleet at every check would be the
-    /// hub's main work.
+    /// The cached parts of an EdgeHost. Listing a large fleet at every check would dominate the hub's load.
     private struct KnownHost {
         var isApproved: Bool
         /// The status of the condition `Reachable` in the object; `nil` if it has none.
         var written: Condition.Status?
     }
 
-    /// The ConfigMaps among which the fleet is divided. A single one is full at about ten thousand hosts.
+    /// The shards of the checkpoint. A single ConfigMap would be full at about ten thousand hosts.
     private static let checkpointNames = ["corbel-heartbeats"] + (2...16).map { "corbel-heartbeats-\($0)" }
     /// How many hosts are written at a time.
     private static let concurrentWrites = 64
@@ -56,17 +54,17 @@ public actor HeartbeatMonitor {
     private var hosts: [HostIdentity: KnownHost] = [:]
     /// Changes that are not written yet: the newest one of each host.
     private var unwritten: [HostIdentity: Reachability] = [:]
-    /// When this process last heard from each host, since the last checkpoint.
-    private var heardHere: [HostIdentity: Duration] = [:]
+    /// When this process last received a heartbeat from each host, since the last checkpoint.
+    private var localHeartbeats: [HostIdentity: Duration] = [:]
     /// The content of the checkpoints when they were last read or written, by name.
     private var checkpointed: [String: [String: String]] = [:]
     private var isLeader: Bool
     /// Whether this leader has yet to check what the previous one has written.
     private var isNewLeader = false
-    /// When the store last answered a check.
-    private var lastAnswer: Duration
-    /// Whether the store did not answer the last check.
-    private var isStoreSilent = false
+    /// When the store last responded to a check.
+    private var lastStoreResponse: Duration
+    /// Whether the store failed the last check.
+    private var isStoreUnavailable = false
 
     public init(
         _ configuration: Configuration, client: any ResourceClient, time: any TimeSource, logger: Logger
@@ -77,10 +75,11 @@ public actor HeartbeatMonitor {
         self.logger = logger
         reachability = HeartbeatTracker(timeout: configuration.timeout)
         isLeader = !configuration.isShared
-        lastAnswer = time.uptime
+        lastStoreResponse = time.uptime
     }
 
-    /// Marks silent hosts unreachable until it is cancelled. Only one of several processes leads at a time.
+    /// Acts as the leader, which marks hosts unreachable, until it is cancelled. Only one of several processes leads at
+    /// a time.
     public func lead() async throws {
         isLeader = true
         isNewLeader = true
@@ -89,18 +88,18 @@ public actor HeartbeatMonitor {
     }
 
     /// Records a heartbeat that this process has received.
-    func heard(_ host: HostIdentity) async {
-        heardHere[host] = time.uptime
+    func receiveHeartbeat(from host: HostIdentity) async {
+        localHeartbeats[host] = time.uptime
         await recordHeartbeat(of: host)
     }
 
     private func recordHeartbeat(of host: HostIdentity) async {
-        guard let change = reachability.heard(host, at: time.uptime) else { return }
+        guard let change = reachability.recordHeartbeat(from: host, at: time.uptime) else { return }
         unwritten[change.host] = change.state
         await writeChange(of: change.host)
     }
 
-    /// Returns how long ago a host was last heard from; `nil` if it has not been since this process started.
+    /// Returns the age of a host's last heartbeat; `nil` if there was none since this process started.
     public func age(of host: HostIdentity) -> Duration? { reachability.age(of: host, at: time.uptime) }
 
     /// Runs until it is cancelled.
@@ -109,11 +108,11 @@ public actor HeartbeatMonitor {
         let reflector = Reflector(client: client, time: time, logger: logger)
         try await runTogether([
             {
-                try await reflector.follow(EdgeHost.groupKind) { all in
+                try await reflector.listAndWatch(EdgeHost.groupKind) { all in
                     await self.replace(with: all)
                     listing.send()
-                } change: { object, isGone in
-                    await self.take(object, isGone: isGone)
+                } change: { object, isDeleted in
+                    await self.handle(object, isDeleted: isDeleted)
                 }
             },
             {
@@ -125,16 +124,16 @@ public actor HeartbeatMonitor {
     }
 
     private func replace(with all: [Unstructured]) {
-        let gone = Set(hosts.keys).subtracting(all.map { HostIdentity(namespace: $0.namespace, name: $0.name) })
-        for host in gone { forget(host) }
-        for object in all { take(object, isGone: false) }
+        let deleted = Set(hosts.keys).subtracting(all.map { HostIdentity(namespace: $0.namespace, name: $0.name) })
+        for host in deleted { forget(host) }
+        for object in all { handle(object, isDeleted: false) }
     }
 
-    private func take(_ object: Unstructured, isGone: Bool) {
+    private func handle(_ object: Unstructured, isDeleted: Bool) {
         let identity = HostIdentity(namespace: object.namespace, name: object.name)
-        guard !isGone else { return forget(identity) }
+        guard !isDeleted else { return forget(identity) }
         let host = EdgeHost(object)
-        hosts[identity] = KnownHost(isApproved: host.isApproved, written: host.condition("Reachable")?.status)
+        hosts[identity] = KnownHost(isApproved: host.isApproved, written: host.condition(.reachable)?.status)
     }
 
     private func forget(_ host: HostIdentity) {
@@ -146,7 +145,7 @@ public actor HeartbeatMonitor {
         var nextCheckpoint = time.uptime + configuration.checkpointInterval
         while true {
             do {
-                try await expectRegistered()
+                try await trackApprovedHosts()
                 for change in reachability.expire(at: time.uptime) where isLeader {
                     unwritten[change.host] = change.state
                 }
@@ -156,50 +155,51 @@ public actor HeartbeatMonitor {
                     nextCheckpoint = time.uptime + configuration.checkpointInterval
                 }
             } catch let error as StatusError {
-                logger.warning("cannot monitor heartbeats: \(error.message); retrying")
+                logger.warning("cannot monitor heartbeats; retrying", metadata: ["error": "\(error.message)"])
             }
             try await time.sleep(for: configuration.checkInterval)
         }
     }
 
-    private func expectRegistered() async throws {
+    private func trackApprovedHosts() async throws {
         try await requireStore()
         let isNewLeader = isNewLeader
         if isNewLeader {
             // The last writes of the previous leader may not have arrived through the watch yet.
-            for object in try await client.list(EdgeHost.groupKind, ListOptions()).items { take(object, isGone: false) }
+            for object in try await client.list(EdgeHost.groupKind, ListOptions()).items {
+                handle(object, isDeleted: false)
+            }
         }
         for (identity, host) in hosts where host.isApproved {
             reachability.expect(identity, at: time.uptime)
             let state = reachability.state(of: identity)
-            // Another process may have heard from a host that is unreachable here, so that is written only once. Any
-            // other state is written again if the object differs: an older one may have been stored last.
+            // `.unreachable` is written only once, because another process may have received a heartbeat since. Other
+            // states are rewritten if the object differs, because an older write may have been stored last.
             guard isLeader, state != .unreachable || host.written == nil || isNewLeader else { continue }
-            // After a start, the object may still have the state from before: it becomes unknown until there is news.
-            // Only a silent host stays unreachable until it is heard from; otherwise, its silence would seem to begin
-            // with every start.
+            // After a restart of the hub, a host is Unknown until its next heartbeat. An unreachable host keeps its
+            // condition, so that `lastTransitionTime` remains the start of its outage.
             if state == .unknown, host.written == .isFalse { continue }
             if host.written != state.condition(timeout: configuration.timeout).status { unwritten[identity] = state }
         }
         if isNewLeader { self.isNewLeader = false }
     }
 
-    /// Throws while the store does not answer. Heartbeats are refused then, so that time counts against no host:
+    /// Throws while the store is unavailable. Heartbeats fail then, so that period is excluded from the timeout:
     /// otherwise, the whole fleet would be unreachable after a long outage of the store.
     private func requireStore() async throws {
         do {
             _ = try await client.exists(Namespace.key(name: "kube-system"))
         } catch {
-            isStoreSilent = true
+            isStoreUnavailable = true
             throw error
         }
-        if isStoreSilent { reachability.leaveOut(from: lastAnswer, to: time.uptime) }
-        isStoreSilent = false
-        lastAnswer = time.uptime
+        if isStoreUnavailable { reachability.excludePeriod(from: lastStoreResponse, to: time.uptime) }
+        isStoreUnavailable = false
+        lastStoreResponse = time.uptime
     }
 
     /// Writes many hosts at a time, because the store makes concurrent writes durable together: after the failure of a
-    /// region, thousands of hosts are silent.
+    /// region, thousands of hosts are unreachable.
     private func writeChanges() async {
         let changed = unwritten.keys.sorted()
         await withTaskGroup(of: Void.self) { group in
@@ -217,7 +217,9 @@ public actor HeartbeatMonitor {
             try await write(state, of: host)
             if unwritten[host] == state { unwritten[host] = nil }
         } catch {
-            logger.warning("cannot record the reachability of \(host.name): \(error); retrying")
+            logger.warning(
+                "cannot record reachability; retrying",
+                metadata: ["host": "\(host.namespace)/\(host.name)", "error": "\(error)"])
         }
     }
 
@@ -227,7 +229,7 @@ public actor HeartbeatMonitor {
             return
         }
         let before = edgeHost
-        edgeHost.set(state.condition(timeout: configuration.timeout), now: time.now)
+        edgeHost.record(state, timeout: configuration.timeout, heartbeatAge: age(of: host), now: time.now)
         if edgeHost != before { _ = try await client.updateStatus(edgeHost, by: "heartbeats") }
     }
 
@@ -241,25 +243,25 @@ public actor HeartbeatMonitor {
 
     /// Adds the heartbeats received here to the checkpoint, and reads those of other processes from it.
     private func checkpoint(in name: String) async throws {
-        let heard = heardHere.filter { Self.checkpointName(of: $0.key) == name }
+        let received = localHeartbeats.filter { Self.checkpointName(of: $0.key) == name }
         // Entries from before this process started are checked once.
         let isClean = checkpointed[name]?.keys.allSatisfy { belongs($0, in: name) } ?? false
-        if heard.isEmpty, isClean, !configuration.isShared { return }
-        let present = try await client.find(ConfigMap.self, namespace: "kube-system", name: name)
-        if configuration.isShared, let present { await readHeartbeats(in: present.data, of: name) }
-        checkpointed[name] = present?.data ?? [:]
-        var new = present ?? ConfigMap(namespace: "kube-system", name: name)
-        for (host, moment) in heard { new.data[host.checkpointKey] = (time.now - (time.uptime - moment)).rfc3339 }
-        // Hosts that no longer exist would stay forever.
+        if received.isEmpty, isClean, !configuration.isShared { return }
+        let stored = try await client.find(ConfigMap.self, namespace: "kube-system", name: name)
+        if configuration.isShared, let stored { await readHeartbeats(in: stored.data, of: name) }
+        checkpointed[name] = stored?.data ?? [:]
+        var new = stored ?? ConfigMap(namespace: "kube-system", name: name)
+        for (host, uptime) in received { new.data[host.checkpointKey] = (time.now - (time.uptime - uptime)).rfc3339 }
+        // Remove the entries of deleted hosts.
         new.data = new.data.filter { belongs($0.key, in: name) }
-        if heard.isEmpty, new.data == checkpointed[name] { return }
-        if present == nil {
+        if received.isEmpty, new.data == checkpointed[name] { return }
+        if stored == nil {
             _ = try await client.create(new, by: "heartbeats")
         } else {
             _ = try await client.update(new, by: "heartbeats")
         }
         checkpointed[name] = new.data
-        heardHere = heardHere.filter { heard[$0.key] != $0.value }
+        localHeartbeats = localHeartbeats.filter { received[$0.key] != $0.value }
     }
 
     private func belongs(_ key: String, in name: String) -> Bool {
@@ -284,7 +286,7 @@ extension HostIdentity {
     fileprivate var checkpointKey: String { "\(namespace)_\(name)" }
 
     fileprivate init?(checkpointKey key: String) {
-        guard let border = key.firstIndex(of: "_") else { return nil }
-        self.init(namespace: String(key[..<border]), name: String(key[key.index(after: border)...]))
+        guard let separator = key.firstIndex(of: "_") else { return nil }
+        self.init(namespace: String(key[..<separator]), name: String(key[key.index(after: separator)...]))
     }
 }

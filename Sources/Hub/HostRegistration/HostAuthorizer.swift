@@ -8,7 +8,7 @@ import ResourceClient
 /// until a pivot has moved them to the site; read the bootstrap Secret of its machine; and read the cluster that has
 /// claimed it, with its revisions and updates. A control-plane host acts for its site: it may write the status of the
 /// cluster, its revisions and its updates, read the user data for the site's hosts and the Secrets that supply the
-/// cluster's variables, and answer certificate requests to the site. Everything else is forbidden.
+/// cluster's variables, and sign the site's CertificateSigningRequests. Everything else is forbidden.
 public struct HostAuthorizer: Authorizer {
     /// Reads objects as the server itself. Decisions about a host depend on its EdgeHost and its cluster.
     private let reader: @Sendable (ObjectKey) async throws -> Unstructured?
@@ -29,16 +29,16 @@ public struct HostAuthorizer: Authorizer {
         let isRequest = attributes.resource == CertificateSigningRequest.definition.groupResource
         guard attributes.namespace == (isRequest ? "" : host.namespace) else { return false }
         do {
-            let facts = try await facts(of: host, attributes)
-            return HostPermissions.allows(attributes, host, facts)
+            let context = try await context(of: host, attributes)
+            return HostPermissions.allows(attributes, host, context)
         } catch {
-            // Deny access if the facts cannot be read.
+            // Deny access if the objects cannot be read.
             return false
         }
     }
 
     /// Access to paths that name no resource comes from roles, for hosts as for all other users.
-    public func decide(_ attributes: PathAttributes) async -> AuthorizationDecision { .refused }
+    public func decide(_ attributes: PathAttributes) async -> AuthorizationDecision { .denied }
 
     public func rules(of user: UserInfo, in namespace: String) -> RuleList {
         RuleList([], isIncomplete: HostIdentity(user) != nil)
@@ -63,17 +63,24 @@ public struct HostAuthorizer: Authorizer {
         case HostMachine.groupKind: return await !isStaleCopy(object, host)
         case EdgeCluster.groupKind: return edgeHost.consumerCluster == object.name
         case ClusterRevision.groupKind, ClusterUpdate.groupKind:
-            guard let cluster = object.spec["clusterName"]?.stringValue else { return false }
+            guard let cluster = Self.clusterName(of: object) else { return false }
             return edgeHost.consumerCluster == cluster
         default: return true
         }
     }
 
+    /// Returns the cluster of a ClusterRevision or a ClusterUpdate; `nil` if it names none.
+    private static func clusterName(of object: Unstructured) -> String? {
+        let isUpdate = object.hasKind(ClusterUpdate.groupKind)
+        let name = isUpdate ? ClusterUpdate(object).clusterName : ClusterRevision(object).clusterName
+        return name.isEmpty ? nil : name
+    }
+
     /// Whether an object may be a stale copy that a committed pivot has left here, or a backup has brought back. A
-    /// host that its site has reset since then would take it for an order to provision the cluster again.
+    /// host that its site has reset since then would follow it and provision the cluster again.
     private func isStaleCopy(_ object: Unstructured, _ host: HostIdentity) async -> Bool {
         do {
-            // A host that was handed back has a machine without a cluster.
+            // The HostMachine of a pending reset has no cluster label.
             let cluster = try await cluster(of: host, object.label(WellKnown.clusterName))
             return cluster.map { $0.isAtSite || isRestored($0) } ?? false
         } catch {
@@ -82,7 +89,7 @@ public struct HostAuthorizer: Authorizer {
         }
     }
 
-    /// Returns whether a host may see a certificate request: only the hosts that answer it may.
+    /// Returns whether a host may see a certificate request: only the control-plane hosts of its site may.
     private func maySee(_ request: CertificateSigningRequest, _ host: HostIdentity, _ user: UserInfo) async -> Bool {
         do {
             guard let cluster = try await activeHost(host, user)?.consumerCluster,
@@ -90,7 +97,7 @@ public struct HostAuthorizer: Authorizer {
             else { return false }
             return try await isControlPlane(host, of: cluster)
         } catch {
-            // Hide the request if the facts cannot be read.
+            // Hide the request if the objects cannot be read.
             return false
         }
     }
@@ -104,7 +111,7 @@ public struct HostAuthorizer: Authorizer {
         return try await reader(EdgeCluster.key(namespace: host.namespace, name: name)).map(EdgeCluster.init(_:))
     }
 
-    /// Returns the EdgeHost of a user; `nil` if it may not take part.
+    /// Returns the EdgeHost of a user; `nil` if it is not authorized.
     private func edgeHost(of host: HostIdentity, _ user: UserInfo) async -> EdgeHost? {
         do {
             return try await activeHost(host, user)
@@ -122,103 +129,47 @@ public struct HostAuthorizer: Authorizer {
         return edgeHost
     }
 
-    private func facts(of host: HostIdentity, _ attributes: RequestAttributes) async throws -> HostPermissions.Facts {
-        var facts = HostPermissions.Facts()
-        guard let edgeHost = try await activeHost(host, attributes.user) else { return facts }
-        facts.isActive = true
-        facts.cluster = edgeHost.consumerCluster
+    private func context(of host: HostIdentity, _ attributes: RequestAttributes) async throws -> HostPermissions.Context
+    {
+        var context = HostPermissions.Context()
+        guard let edgeHost = try await activeHost(host, attributes.user) else { return context }
+        context.isActive = true
+        context.cluster = edgeHost.consumerCluster
         if let cluster = try await cluster(of: host, edgeHost.consumerCluster) {
-            facts.isControlPlane = cluster.isOfControlPlane(host.name)
-            facts.mayReport = isRestored(cluster) ? cluster.mayReport(host.name) : facts.isControlPlane
-            facts.variableSecrets = cluster.variableSecretNames
+            context.isControlPlane = cluster.isOfControlPlane(host.name)
+            context.mayReport = isRestored(cluster) ? cluster.mayReport(host.name) : context.isControlPlane
+            context.variableSecrets = cluster.variableSecretNames
         }
         if attributes.resource == HostMachine.definition.groupResource, !attributes.name.isEmpty {
             let key = HostMachine.key(namespace: host.namespace, name: attributes.name)
             if let machine = try await reader(key), HostMachine(machine).hostName == host.name {
-                facts.namedMachineIsOwn = await !isStaleCopy(machine, host)
+                context.namedMachineIsOwn = await !isStaleCopy(machine, host)
             }
         }
         if attributes.resource == CertificateSigningRequest.definition.groupResource, !attributes.name.isEmpty {
             let object = try await reader(CertificateSigningRequest.key(name: attributes.name))
             let request = object.map { CertificateSigningRequest($0) }
-            let isAnswered = facts.cluster.map { request?.isForSite(ofCluster: $0, in: host.namespace) ?? false }
-            facts.namedObjectCluster = isAnswered == true ? facts.cluster : nil
+            let isForOwnSite = context.cluster.map { request?.isForSite(ofCluster: $0, in: host.namespace) ?? false }
+            context.namedObjectCluster = isForOwnSite == true ? context.cluster : nil
         }
         if attributes.resource == Secret.definition.groupResource, !attributes.name.isEmpty {
             let secret = try await reader(Secret.key(namespace: host.namespace, name: attributes.name))
-            facts.namedObjectCluster = secret?.label(WellKnown.clusterName)
+            context.namedObjectCluster = secret?.label(WellKnown.clusterName)
         }
         for resource in [ClusterRevision.definition, ClusterUpdate.definition]
         where attributes.resource == resource.groupResource && !attributes.name.isEmpty {
             let key = ObjectKey(resource.groupKind, namespace: host.namespace, name: attributes.name)
             let object = try await reader(key)
-            // A site that looks for a missing object has to be told that it is missing.
-            facts.namedObjectCluster = object == nil ? facts.cluster : object?.spec["clusterName"]?.stringValue
+            // A request for a missing object must get NotFound instead of Forbidden.
+            context.namedObjectCluster = object == nil ? context.cluster : object.flatMap(Self.clusterName(of:))
         }
-        return facts
+        return context
     }
 }
 
 extension EdgeHost {
-    /// Whether the host is approved and not revoked, and the user has a certificate of this very EdgeHost.
+    /// Whether the host is approved and not revoked, and the user has a certificate of this EdgeHost's UID.
     public func isAuthorized(as user: UserInfo) -> Bool {
-        isApproved && !isRevoked && HostIdentity.isUser(user, hostWithUID: uid)
-    }
-}
-
-/// The permissions of a host, as a pure function of what is known about it.
-///
-/// A host can only list machines and certificate requests. To find its own among the revisions of a project, which may
-/// have gigabytes, the server would have to decode all of them, and a single stolen host could keep it busy.
-enum HostPermissions {
-    struct Facts: Sendable {
-        /// Whether the host is approved and not revoked, and the request comes with its certificate.
-        var isActive = false
-        /// The EdgeCluster that has claimed the host.
-        var cluster: String?
-        var isControlPlane = false
-        /// Whether the host may report what the site runs.
-        var mayReport = false
-        /// The Secrets that supply the cluster's sensitive variables.
-        var variableSecrets: [String] = []
-        /// Whether the HostMachine in the request is the host's own, and not a stale copy.
-        var namedMachineIsOwn = false
-        /// The cluster of the ClusterRevision, ClusterUpdate, CertificateSigningRequest or Secret in the request.
-        var namedObjectCluster: String?
-    }
-
-    private static let reading: Set<String> = ["get", "list", "watch"]
-    private static let changing: Set<String> = ["update", "patch"]
-
-    static func allows(_ request: RequestAttributes, _ host: HostIdentity, _ facts: Facts) -> Bool {
-        guard facts.isActive else { return false }
-        let isCollection = request.name.isEmpty
-        let writesStatus = changing.contains(request.verb) && request.subresource == "status"
-        let reads = reading.contains(request.verb)
-        switch request.resource {
-        case EdgeHost.definition.groupResource: return request.name == host.name && (reads || writesStatus)
-        case HostMachine.definition.groupResource:
-            guard !isCollection else { return reads }
-            return facts.namedMachineIsOwn && (reads || writesStatus)
-        case EdgeCluster.definition.groupResource:
-            guard !isCollection, let cluster = facts.cluster, request.name == cluster else { return false }
-            return reads || (writesStatus && facts.mayReport)
-        case ClusterRevision.definition.groupResource, ClusterUpdate.definition.groupResource:
-            guard facts.cluster != nil, facts.namedObjectCluster == facts.cluster else { return false }
-            return reads || (writesStatus && facts.mayReport)
-        case CertificateSigningRequest.definition.groupResource:
-            guard facts.isControlPlane, let cluster = facts.cluster else { return false }
-            let looks = ["get", "list"].contains(request.verb) && request.subresource.isEmpty
-            return isCollection ? looks : facts.namedObjectCluster == cluster && (looks || writesStatus)
-        case Secret.definition.groupResource:
-            guard let cluster = facts.cluster else { return false }
-            let forSite = facts.variableSecrets + [EdgeCluster.userDataDocumentName(cluster)]
-            let isForSite = facts.isControlPlane && forSite.contains(request.name)
-            // A host of another cluster may have a Machine, and therefore a Secret, of the same name.
-            let name = ObjectName.bootstrapSecret(ObjectName.machine(host.name, of: cluster))
-            let isOwn = request.name == name && facts.namedObjectCluster == cluster
-            return request.verb == "get" && (isForSite || isOwn)
-        default: return false
-        }
+        self.isApproved && !self.isRevoked && HostIdentity.isUser(user, hostWithUID: uid)
     }
 }

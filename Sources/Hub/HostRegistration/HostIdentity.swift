@@ -17,7 +17,7 @@ public struct HostIdentity: Sendable, Hashable, Comparable {
         self.name = name
     }
 
-    /// Creates the identity of the host behind a user; returns `nil` if the user is not a host.
+    /// Creates the identity of the host that a user authenticates as; returns `nil` if the user is not a host.
     public init?(_ user: UserInfo) {
         guard user.groups.contains(Self.group), let host = EdgeHost.key(userName: user.name) else { return nil }
         self.init(namespace: host.namespace, name: host.name)
@@ -39,7 +39,7 @@ public struct HostIdentity: Sendable, Hashable, Comparable {
     /// Returns the organizations in the certificate of the EdgeHost with this UID.
     static func groups(ofUID uid: String) -> [String] { [group, uidPrefix + uid] }
 
-    /// Returns whether the certificate behind a user was issued to the EdgeHost with this UID.
+    /// Returns whether a user's certificate was issued to the EdgeHost with this UID.
     static func isUser(_ user: UserInfo, hostWithUID uid: String) -> Bool { user.groups.contains(uidPrefix + uid) }
 
     /// Returns the user that the EdgeHost with this UID authenticates as.

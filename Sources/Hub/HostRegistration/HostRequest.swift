@@ -1,21 +1,21 @@
 public import CorbelAPI
 
-/// What a user asks of one host: its logs, or a restart.
+/// A user's request to one host, for its logs or for a restart.
 ///
 /// A request is an annotation of the EdgeHost. The host receives it with its next heartbeat, for which the hub reads
 /// the EdgeHost anyway. So it also reaches a host whose cluster is down, or that has none.
 ///
-///     corbel.dev/logs     {"id", "expires", "sinceSeconds", "answer"?}
-///     corbel.dev/restart  {"id", "expires", "bootID", "answer"?}
+///     corbel.dev/logs     {"id", "expires", "sinceSeconds", "response"?}
+///     corbel.dev/restart  {"id", "expires", "bootID", "response"?}
 public struct HostRequest: Sendable {
-    /// The kinds of requests. A host carries out one of each at a time.
+    /// The kinds of requests. A host runs one of each at a time.
     public enum Kind: String, Sendable, CaseIterable {
         case logs, restart
 
         fileprivate var annotation: String { "corbel.dev/\(rawValue)" }
 
-        /// How many bytes of an answer are kept. A Secret can contain 1 MiB.
-        var answerLimit: Int { self == .logs ? 1_000_000 : 1000 }
+        /// How many bytes of a response are kept. A Secret can contain 1 MiB.
+        var responseLimit: Int { self == .logs ? 1_000_000 : 1000 }
     }
 
     public let kind: Kind
@@ -24,14 +24,13 @@ public struct HostRequest: Sendable {
     /// Creates a request for the logs of the last `time`.
     ///
     /// - Parameters:
-    ///   - id: A random text.
-    ///   - expires: When the hub stops passing the request on.
+    ///   - id: A random string.
+    ///   - expires: When the hub stops delivering the request.
     public static func logs(of time: Duration, id: String, expires: Timestamp) -> HostRequest {
         HostRequest(.logs, id, expires, "sinceSeconds", .integer(time.components.seconds))
     }
 
-    /// Creates a request to restart a host that is still in the given boot. However often the host receives it, it
-    /// restarts only once, and not at all if it has restarted in the meantime.
+    /// Creates a request to restart a host if its boot ID is still `bootID`. This makes the request idempotent.
     public static func restart(endingBoot bootID: String, id: String, expires: Timestamp) -> HostRequest {
         HostRequest(.restart, id, expires, "bootID", .string(bootID))
     }
@@ -49,21 +48,21 @@ public struct HostRequest: Sendable {
         self.json = json
     }
 
-    /// Tells the request from earlier and later ones.
+    /// Distinguishes the request from earlier and later ones.
     public var id: String { json["id"]?.stringValue ?? "" }
 
-    /// Whether the host no longer receives the request. One that returns after days must not restart by surprise.
+    /// Whether the request is no longer delivered. A host that reconnects after days must not restart unexpectedly.
     func hasExpired(at now: Timestamp) -> Bool {
         json["expires"]?.stringValue.flatMap(Timestamp.init(rfc3339:)).map { $0 <= now } ?? true
     }
 
-    /// Why the host does not restart; empty if it has sent its logs. `nil` until it has answered.
-    public internal(set) var answer: String? {
-        get { json["answer"]?.stringValue }
-        set { json["answer"] = newValue.map { .string($0) } }
+    /// The host's response: why it cannot restart, or empty once it has sent its logs. `nil` while it is pending.
+    public internal(set) var response: String? {
+        get { json["response"]?.stringValue }
+        set { json["response"] = newValue.map { .string($0) } }
     }
 
-    /// The merge patch that writes the request into its EdgeHost, in place of an earlier one of its kind.
+    /// The merge patch that writes the request into its EdgeHost, replacing an earlier one of its kind.
     public var patch: JSONValue { ["metadata": ["annotations": [kind.annotation: .string(json.encodedText)]]] }
 
     /// The merge patch that removes the request from its EdgeHost.

@@ -21,17 +21,18 @@ public struct HostRequestCleaner: Sendable {
     /// Runs until it is cancelled.
     public func run() async throws {
         try await runPeriodically(
-            to: "remove old requests to hosts", every: Self.interval, time: time, logger: logger, pass)
+            to: "remove expired host requests", every: Self.interval, time: time, logger: logger, removeExpired)
     }
 
-    /// Runs one round.
-    func pass() async throws {
+    func removeExpired() async throws {
         for host in try await client.list(EdgeHost.self) {
             for request in HostRequest.Kind.allCases.compactMap(host.request) where request.hasExpired(at: time.now) {
                 do {
                     try await remove(request, from: host)
                 } catch let error as StatusError {
-                    logger.warning("cannot remove an old request to the host \(host.name) yet: \(error.message)")
+                    logger.warning(
+                        "cannot remove an expired host request",
+                        metadata: ["host": "\(host.namespace)/\(host.name)", "error": "\(error.message)"])
                 }
             }
         }

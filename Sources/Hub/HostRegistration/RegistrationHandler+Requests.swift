@@ -3,35 +3,35 @@ import CorbelAPI
 import Effects
 import ResourceClient
 
-/// Users' requests to hosts, and the answers.
+/// Users' requests to hosts, and their responses.
 extension RegistrationHandler {
-    /// Returns the requests that a host has yet to answer.
-    func openRequests(to host: EdgeHost) -> [HostRequest] {
-        HostRequest.Kind.allCases.compactMap(host.request).filter { $0.answer == nil && !$0.hasExpired(at: time.now) }
+    /// Returns the requests that a host has not responded to.
+    func pendingRequests(to host: EdgeHost) -> [HostRequest] {
+        HostRequest.Kind.allCases.compactMap(host.request).filter { $0.response == nil && !$0.hasExpired(at: time.now) }
     }
 
-    /// Takes a host's answer to the request that it was sent.
-    func answer(_ body: JSONValue, _ user: UserInfo) async throws -> APIResponse {
-        let (_, host) = try await registered(user)
+    /// Records a host's response to a pending request.
+    func receiveResponse(_ body: JSONValue, _ user: UserInfo) async throws -> APIResponse {
+        let (_, host) = try await authorizedHost(of: user)
         guard let id = body["id"]?.stringValue, let sent = body["text"]?.stringValue else {
             throw StatusError(.badRequest, "id and text: both are required")
         }
-        // A stolen host cannot store anything that no user has asked for.
-        guard var request = openRequests(to: host).first(where: { $0.id == id }) else {
-            throw StatusError(.conflict, "id: no request \"\(id.prefix(80))\" to this host awaits an answer")
+        // A stolen host cannot store anything that no user has requested.
+        guard var request = pendingRequests(to: host).first(where: { $0.id == id }) else {
+            throw StatusError(.conflict, "id: no request \"\(id.prefix(80))\" to this host is pending")
         }
-        let text = String(decoding: sent.utf8.prefix(request.kind.answerLimit), as: UTF8.self)
+        let text = String(decoding: sent.utf8.prefix(request.kind.responseLimit), as: UTF8.self)
         switch request.kind {
         case .logs:
             try await store(text, of: host, user)
-            request.answer = ""
-        case .restart: request.answer = text
+            request.response = ""
+        case .restart: request.response = text
         }
         try await client.replace(request, of: host, by: request.patch)
         return .document(.init(body: JSONValue.object([:]).encoded))
     }
 
-    /// Stores a host's logs in place of its earlier ones. They are in a Secret because programs may log anything.
+    /// Stores a host's logs and replaces its earlier ones. They are in a Secret because programs may log anything.
     private func store(_ logs: String, of host: EdgeHost, _ user: UserInfo) async throws {
         var secret = Secret(namespace: host.namespace, name: host.logsKey.name)
         secret.type = EdgeHost.logsType
@@ -43,7 +43,7 @@ extension RegistrationHandler {
 }
 
 extension ResourceClient {
-    /// Patches the EdgeHost, unless another request has taken the place of this one.
+    /// Patches the EdgeHost, unless another request has replaced this one.
     func replace(_ request: HostRequest, of host: EdgeHost, by patch: JSONValue) async throws {
         _ = try await amend(host.key, by: "registration") { current in
             EdgeHost(current).request(request.kind)?.id == request.id ? patch : nil

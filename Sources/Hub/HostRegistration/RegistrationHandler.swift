@@ -10,20 +10,22 @@ public import ResourceClient
 ///                                          "certificate"?}
 ///     POST /registration/v1alpha1/renew   {"signingRequest"}           with the certificate to renew
 ///     POST /registration/v1alpha1/heartbeat  {}                        with the host's certificate
-///     POST /registration/v1alpha1/answer  {"id", "text"}               with the host's certificate
+///     POST /registration/v1alpha1/response  {"id", "text"}             with the host's certificate
 ///
-/// The first two give an approved host {"state", "namespace", "name", "certificate", "authority", "revisionKey"}. The
+/// The first two give an approved host {"state", "namespace", "name", "certificate", "caBundle", "revisionKey"}. The
 /// host keeps the first `revisionKey` that it receives, and accepts only revisions that are signed with it. A heartbeat
-/// returns {"state", "requests"?: {"logs"?, "restart"?, "connect"?}}: each ``HostRequest``, until the host has answered
-/// it, and {"cluster"} while users want connections to the host's cluster (``SiteConnectionHandler``).
+/// returns {"state", "requests"?: {"logs"?, "restart"?, "connect"?}}: each ``HostRequest``, until the host has
+/// responded, and {"cluster"} while users request connections to the host's cluster (``SiteConnectionHandler``).
 ///
 /// A token approves the host that presents it, unless the token says otherwise, and determines its namespace. The
-/// host may keep using the token after it has expired or was deleted, and is known by its key once it has neither token
-/// nor certificate. A new host without a token must have been announced by creating its EdgeHost, and waits until that
-/// is approved. So does a host that presents a certificate of this hub but has no EdgeHost: either the hub was
-/// restored from a backup that is older than the host, or the EdgeHost was deleted. An EdgeHost belongs to the key that
-/// its spec approves, or otherwise to the first that registered as it; any other key is refused for as long as the
-/// EdgeHost exists.
+/// host may keep using the token after it has expired or was deleted, and its key identifies it if it has neither token
+/// nor certificate.
+///
+/// A new host without a token needs a pre-created EdgeHost, and waits for approval. A host that has a certificate of
+/// this hub but no EdgeHost, after a deletion or a restore of the hub, also waits for approval.
+///
+/// An EdgeHost belongs to the key in `spec.signingRequestDigest`, or else to the first key that registered. Other keys
+/// are rejected while the EdgeHost exists.
 public struct RegistrationHandler: RequestHandler {
     public static let pathPrefix = "/registration/v1alpha1/"
 
@@ -31,17 +33,16 @@ public struct RegistrationHandler: RequestHandler {
     public static let certificateValidity = Duration.seconds(30 * 86_400)
 
     let client: any ResourceClient
-    let authority: CertificateAuthority
+    let ca: CertificateAuthority
     let time: any TimeSource
     let random: any RandomSource
     let monitor: HeartbeatMonitor
     let budget: HostWriteBudget
     private let revisionKey: PEM
     private let connections: SiteConnections
-    /// Admits one use of a token at a time. If a thousand hosts are switched on together, each would otherwise have to
-    /// try again whenever another one was faster.
+    /// Serializes the updates of tokens. A thousand hosts that boot together would otherwise retry on conflicts.
     private let tokenAccess = AsyncSemaphore(width: 1)
-    /// Admits a few searches through all namespaces at a time. Each costs a read for every namespace, and any client
+    /// Limits concurrent searches through all namespaces. Each costs a read for every namespace, and any client
     /// may cause one.
     private let searchAccess = AsyncSemaphore(width: 4)
 
@@ -49,11 +50,11 @@ public struct RegistrationHandler: RequestHandler {
     ///   - client: A client that acts as the server itself.
     ///   - revisionKey: The public part of the key that signs revisions.
     public init(
-        client: any ResourceClient, authority: CertificateAuthority, time: any TimeSource, random: any RandomSource,
+        client: any ResourceClient, ca: CertificateAuthority, time: any TimeSource, random: any RandomSource,
         monitor: HeartbeatMonitor, budget: HostWriteBudget, revisionKey: PEM, connections: SiteConnections
     ) {
         self.client = client
-        self.authority = authority
+        self.ca = ca
         self.time = time
         self.random = random
         self.monitor = monitor
@@ -77,7 +78,7 @@ public struct RegistrationHandler: RequestHandler {
             case "hosts": return try await register(body)
             case "renew": return try await renew(body, request.user)
             case "heartbeat": return try await heartbeat(request.user)
-            case "answer": return try await answer(body, request.user)
+            case "response": return try await receiveResponse(body, request.user)
             default: throw StatusError(.notFound, "the server could not find the requested resource")
             }
         } catch let error as StatusError {
@@ -105,10 +106,10 @@ public struct RegistrationHandler: RequestHandler {
         if let text = body["token"]?.stringValue {
             host = try await registerByToken(text, name, signingRequest)
         } else {
-            host = try await registerAnnounced(name, signingRequest, body)
+            host = try await registerWithoutToken(name, signingRequest, body)
         }
         if host.isApproved { return try await issue(signingRequest, to: host, body) }
-        return Self.waiting(try await note(signingRequest, body, on: host), signingRequest)
+        return Self.pendingApproval(try await recordStatus(signingRequest, body, on: host), signingRequest)
     }
 
     private static func signingRequest(in body: JSONValue) throws -> SigningRequest {
@@ -133,39 +134,39 @@ public struct RegistrationHandler: RequestHandler {
     }
 
     private func registerByToken(_ text: String, _ name: String, _ request: SigningRequest) async throws -> EdgeHost {
-        guard let token = try await token(behind: text) else {
+        guard let token = try await token(withSecret: text) else {
             // A token may be deleted while its hosts wait for approval. Their keys identify them.
             guard let known = try await host(registeredAs: name, with: request) else {
-                throw StatusError(.unauthorized, "token: is unknown; ask for a new one")
+                throw StatusError(.unauthorized, "token: is unknown; request a new one")
             }
             try check(request, for: known)
             return known
         }
-        guard let present = try await client.find(EdgeHost.self, namespace: token.namespace, name: name) else {
+        guard let existing = try await client.find(EdgeHost.self, namespace: token.namespace, name: name) else {
             try checkValidity(of: token)
             return try await create(name, request, from: token)
         }
-        try check(request, for: present)
+        try check(request, for: existing)
         // A host that registers again because a response was lost does not count as another use, and decisions made
-        // about it in the meantime stand.
-        if present.isRegistered(with: request) { return present }
+        // about it in the meantime remain.
+        if existing.isRegistered(with: request) { return existing }
         do {
             try checkValidity(of: token)
             // Nothing is counted either if the key was approved before, by an operator or by this handler just before
             // a crash.
-            if present.expectedKeyDigest == nil { try await use(token) }
+            if existing.expectedKeyDigest == nil { try await use(token) }
         } catch let error as StatusError where error.reason == .unauthorized {
-            // The host was announced: it waits for approval, as it would without a token.
-            try requireKnownKey(of: present, request)
-            return present
+            // The EdgeHost was pre-created: it waits for approval, as it would without a token.
+            try requireKnownKey(of: existing, request)
+            return existing
         }
-        var host = try await approve(present, by: token)
-        host.json["status", "registrationToken"] = .string(token.name)
+        var host = try await approve(existing, by: token)
+        host.registrationToken = token.name
         return host
     }
 
-    /// Takes a use of a token before the host exists: a token never registers more hosts than it may, and a crash in
-    /// between costs a use.
+    /// Counts a use of a token before the EdgeHost is created, so that `maxUses` is never exceeded. A crash in between
+    /// wastes a use.
     private func use(_ token: RegistrationToken) async throws {
         await tokenAccess.enter()
         defer { tokenAccess.leave() }
@@ -173,14 +174,14 @@ public struct RegistrationHandler: RequestHandler {
             var token = RegistrationToken(try await client.get(token.key))
             try checkValidity(of: token)
             try checkUses(of: token)
-            // Whoever may write the status may have set any number, and an overflow would end the hub.
+            // A user may have written any number to the status, and an overflow would crash the hub.
             token.uses = min(token.uses, .max - 1) + 1
-            token.json["status", "lastUsed"] = .string(time.now.rfc3339)
+            token.lastUsed = time.now
             do {
                 _ = try await client.updateStatus(token, by: "registration")
                 return
             } catch let error as StatusError where error.reason == .conflict {
-                // A user or another hub was faster. Whoever is first succeeds, so this ends.
+                // A user or another hub has written first. One writer always succeeds, so the loop ends.
                 continue
             }
         }
@@ -196,9 +197,9 @@ public struct RegistrationHandler: RequestHandler {
     /// Returns the token with this secret, even if it has expired: hosts that registered with it in time keep using it.
     /// Every unknown secret gets the same response, so that guessing reveals nothing about existing tokens.
     ///
-    /// Whoever knows a token can create another one with the same secret in a project of their own. Only the oldest
+    /// Anyone who knows a token can create another one with the same secret in a project of their own. Only the oldest
     /// counts, so that nobody diverts new hosts to another project.
-    private func token(behind text: String) async throws -> RegistrationToken? {
+    private func token(withSecret text: String) async throws -> RegistrationToken? {
         guard let secret = RegistrationSecret(text) else { return nil }
         let tokens = try await client.list(RegistrationToken.self).filter {
             $0.name == secret.id && secret.matches(secretDigest: $0.secretDigest ?? "")
@@ -207,7 +208,7 @@ public struct RegistrationHandler: RequestHandler {
     }
 
     /// Returns the EdgeHost that a key has registered as, in any namespace, because only the token determined which.
-    /// Returns `nil` if there are several, since nothing tells them apart.
+    /// Returns `nil` if there are several, since the match is ambiguous.
     private func host(registeredAs name: String, with request: SigningRequest) async throws -> EdgeHost? {
         await searchAccess.enter()
         defer { searchAccess.leave() }
@@ -220,9 +221,9 @@ public struct RegistrationHandler: RequestHandler {
         return known.count == 1 ? known.first : nil
     }
 
-    /// Returns the error for a new host whose token admits no more hosts. Its disk may have been made months ago, and
-    /// nobody at the machine can give it another token, so the error also names the way that needs none.
-    private static func refusal(of token: RegistrationToken, _ reason: String) -> StatusError {
+    /// Returns the error for a new host whose token admits no more hosts. The token may be baked into the host's
+    /// disk, so the error also explains how to register without one.
+    private static func tokenError(for token: RegistrationToken, _ reason: String) -> StatusError {
         StatusError(
             .unauthorized,
             "token: \(token.name) \(reason); ask the hub's administrator for a new one, or for an EdgeHost with "
@@ -230,15 +231,15 @@ public struct RegistrationHandler: RequestHandler {
     }
 
     private func checkValidity(of token: RegistrationToken) throws {
-        if token.isRevoked { throw Self.refusal(of: token, "was revoked") }
+        if token.isRevoked { throw Self.tokenError(for: token, "was revoked") }
         guard let expires = token.expires, time.now < expires else {
-            throw Self.refusal(of: token, "expired" + (token.expires.map { " at \($0)" } ?? ""))
+            throw Self.tokenError(for: token, "expired" + (token.expires.map { " at \($0)" } ?? ""))
         }
     }
 
     private func checkUses(of token: RegistrationToken) throws {
         guard let limit = token.maxUses, token.uses >= limit else { return }
-        throw Self.refusal(of: token, "has registered \(token.uses) hosts, but may register only \(limit)")
+        throw Self.tokenError(for: token, "has registered \(token.uses) hosts, but may register only \(limit)")
     }
 
     /// Creates the EdgeHost with its key from the start: without one, an approved EdgeHost would accept any key.
@@ -247,28 +248,27 @@ public struct RegistrationHandler: RequestHandler {
     ) async throws -> EdgeHost {
         var host = EdgeHost(namespace: token.namespace, name: name)
         host.isApproved = token.approves
-        host.json["spec", "signingRequestDigest"] = .string(request.publicKeyDigest)
-        host.labels = token.json["spec", "hostLabels"]?.stringMap ?? [:]
-        let status: JSONValue = ["registrationToken": .string(token.name)]
-        host.json["status"] = status
-        // First, because a host that is told to wait registers again, which must not cost another use.
+        host.signingRequestDigest = request.publicKeyDigest
+        host.labels = token.hostLabels
+        host.registrationToken = token.name
+        // Check the budget first: a throttled host registers again, which must not count as another use.
         try budget.spend(on: host)
         try await use(token)
         host = try await client.create(host, by: "registration")
         // A new object is stored without a status.
-        host.json["status"] = status
+        host.registrationToken = token.name
         return host
     }
 
-    private func registerAnnounced(
+    private func registerWithoutToken(
         _ name: String, _ request: SigningRequest, _ body: JSONValue
     ) async throws -> EdgeHost {
         let namespace = body["namespace"]?.stringValue ?? "default"
         var known = try await client.find(EdgeHost.self, namespace: namespace, name: name)
         if known == nil, try isCertified(request, as: HostIdentity(namespace: namespace, name: name), body) {
-            var forgotten = EdgeHost(namespace: namespace, name: name)
-            forgotten.json["spec", "signingRequestDigest"] = .string(request.publicKeyDigest)
-            known = try await client.create(forgotten, by: "registration")
+            var recreated = EdgeHost(namespace: namespace, name: name)
+            recreated.signingRequestDigest = request.publicKeyDigest
+            known = try await client.create(recreated, by: "registration")
         }
         if known?.accepts(request) != true {
             // A host that has lost its certificate does not know which namespace its token determined.
@@ -304,7 +304,7 @@ public struct RegistrationHandler: RequestHandler {
         let certificate = try CertificateInfo(pem: PEM(text: text))
         return certificate.publicKeyDigest == request.publicKeyDigest
             && certificate.subject.commonName == identity.commonName
-            && certificate.rejection(by: authority.info, for: .clientAuthentication, at: time.now) == nil
+            && certificate.rejection(by: ca.info, for: .clientAuthentication, at: time.now) == nil
     }
 
     /// Checks whether a key may register as an existing EdgeHost: it has to be the first, or the expected one.
@@ -324,22 +324,20 @@ public struct RegistrationHandler: RequestHandler {
     }
 
     /// Records what the host reports about itself, and the expiry time of its certificate if it gets one.
-    private func note(
+    private func recordStatus(
         _ request: SigningRequest, _ body: JSONValue, on host: EdgeHost, certifiedUntil end: Timestamp? = nil
     ) async throws -> EdgeHost {
         var host = host
         let before = host
-        host.json["status", "publicKeyDigest"] = .string(request.publicKeyDigest)
-        if let end { host.json["status", "certificateExpires"] = .string(end.rfc3339) }
-        if let address = body["address"]?.stringValue {
-            host.json["status", "address"] = .string(String(address.prefix(253)))
-        }
+        host.publicKeyDigest = request.publicKeyDigest
+        if let end { host.certificateExpiry = end }
+        if let address = body["address"]?.stringValue { host.address = String(address.prefix(253)) }
         guard host != before else { return host }
         try budget.spend(on: host)
         return try await client.updateStatus(host, by: "registration")
     }
 
-    private static func waiting(_ host: EdgeHost, _ request: SigningRequest) -> APIResponse {
+    private static func pendingApproval(_ host: EdgeHost, _ request: SigningRequest) -> APIResponse {
         let message =
             "the EdgeHost \(host.namespace)/\(host.name) requires approval; compare the key before you approve it"
         let json: JSONValue = [
@@ -352,15 +350,15 @@ public struct RegistrationHandler: RequestHandler {
     /// Issues a certificate. The EdgeHost records the key first: from then on, the key identifies the host.
     private func issue(_ request: SigningRequest, to host: EdgeHost, _ body: JSONValue) async throws -> APIResponse {
         let identity = HostIdentity(namespace: host.namespace, name: host.name)
-        let certificate = try authority.sign(
+        let certificate = try ca.sign(
             request, as: .client(identity.commonName, organizations: HostIdentity.groups(ofUID: host.uid)),
             now: time.now,
             validity: Self.certificateValidity, random: random)
         let end = try CertificateInfo(pem: certificate).validity.notAfter
-        _ = try await note(request, body, on: host, certifiedUntil: end)
+        _ = try await recordStatus(request, body, on: host, certifiedUntil: end)
         let json: JSONValue = [
             "state": "Approved", "namespace": .string(host.namespace), "name": .string(host.name),
-            "certificate": .string(certificate.text), "authority": .string(authority.certificate.text),
+            "certificate": .string(certificate.text), "caBundle": .string(ca.certificate.text),
             "revisionKey": .string(revisionKey.text),
         ]
         return .document(.init(status: 201, body: json.encoded))
@@ -369,27 +367,27 @@ public struct RegistrationHandler: RequestHandler {
     // MARK: Registered hosts
 
     /// Issues a new certificate to a host that has a valid one. The key may be new: the old certificate
-    /// vouches for it.
+    /// authenticates the request.
     private func renew(_ body: JSONValue, _ user: UserInfo) async throws -> APIResponse {
-        let (_, host) = try await registered(user)
+        let (_, host) = try await authorizedHost(of: user)
         let request = try Self.signingRequest(in: body)
         return try await issue(request, to: host, [:])
     }
 
     private func heartbeat(_ user: UserInfo) async throws -> APIResponse {
-        let (identity, host) = try await registered(user)
-        await monitor.heard(identity)
-        var answer: JSONValue = ["state": "Approved"]
-        for request in openRequests(to: host) { answer["requests", request.kind.rawValue] = request.json }
+        let (identity, host) = try await authorizedHost(of: user)
+        await monitor.receiveHeartbeat(from: identity)
+        var response: JSONValue = ["state": "Approved"]
+        for request in pendingRequests(to: host) { response["requests", request.kind.rawValue] = request.json }
         if let cluster = host.consumerCluster,
-            connections.areWanted(by: EdgeCluster.key(namespace: host.namespace, name: cluster))
+            connections.hasDemand(for: EdgeCluster.key(namespace: host.namespace, name: cluster))
         {
-            answer["requests", "connect"] = ["cluster": .string(cluster)]
+            response["requests", "connect"] = ["cluster": .string(cluster)]
         }
-        return .document(.init(body: answer.encoded))
+        return .document(.init(body: response.encoded))
     }
 
-    func registered(_ user: UserInfo) async throws -> (HostIdentity, EdgeHost) {
+    func authorizedHost(of user: UserInfo) async throws -> (HostIdentity, EdgeHost) {
         guard let identity = HostIdentity(user) else {
             throw StatusError(.unauthorized, "this request requires the certificate of a registered host")
         }
@@ -411,12 +409,11 @@ public struct RegistrationHandler: RequestHandler {
 }
 
 extension EdgeHost {
-    /// The key that may register as this host: the one that has its certificate. Before there is one, it
-    /// is the approved key, since any client may have registered first; if none was approved, it is the
-    /// first that registered.
+    /// The digest of the key that may register as this host. Once a certificate is issued, that is the certified key.
+    /// Until then, the approved key takes precedence over the first key that registered, which could be anyone's.
     fileprivate var expectedKeyDigest: String? {
-        let approved = json["spec", "signingRequestDigest"]?.stringValue
-        return certificateExpiry == nil ? approved ?? registeredKeyDigest : registeredKeyDigest ?? approved
+        let approved = self.signingRequestDigest
+        return self.certificateExpiry == nil ? approved ?? self.publicKeyDigest : self.publicKeyDigest ?? approved
     }
 
     /// Whether this key may register as the host.
@@ -424,10 +421,8 @@ extension EdgeHost {
         expectedKeyDigest.map { $0 == request.publicKeyDigest } ?? true
     }
 
-    private var registeredKeyDigest: String? { json["status", "publicKeyDigest"]?.stringValue }
-
     /// Whether this key has registered before.
     fileprivate func isRegistered(with request: SigningRequest) -> Bool {
-        registeredKeyDigest == request.publicKeyDigest
+        self.publicKeyDigest == request.publicKeyDigest
     }
 }

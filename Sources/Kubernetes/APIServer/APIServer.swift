@@ -45,7 +45,7 @@ public final class APIServer: Sendable {
     let discovery: Discovery
     let openAPI: OpenAPIDocuments
     let watchTimers: WatchTimers
-    /// Serves the read-only kinds, whose objects are not in the store; `nil` in that server itself.
+    /// Serves the read-only kinds, whose objects are not in the store; `nil` if this is the server for those kinds.
     private let builtInObjectServer: APIServer?
 
     public init(
@@ -81,8 +81,8 @@ public final class APIServer: Sendable {
         builtInObjectServer = nil
     }
 
-    /// Ends watches that reach their time limit and sends bookmarks, until it is cancelled. Requests are answered
-    /// without it too, but watches then last for as long as their clients keep them open.
+    /// Ends watches that reach their time limit and sends bookmarks, until it is cancelled. The server also works
+    /// without this task, but watches then have no timeout.
     public func run() async throws { try await watchTimers.run() }
 
     private func server(of definition: ResourceDefinition) -> APIServer {
@@ -98,10 +98,10 @@ public final class APIServer: Sendable {
             var request = request
             request.readYAML = configuration.readYAML
             try request.checkTimeout()
-            let answer = try await route(request)
-            return request.wantsIndentation ? try answer.indented() : answer
-        } catch let refusal as MethodNotAllowed {
-            return refusal.response
+            let response = try await route(request)
+            return request.wantsIndentation ? try response.indented() : response
+        } catch let error as MethodNotAllowed {
+            return error.response
         } catch let error as StatusError {
             return .failure(error)
         } catch is CancellationError {
@@ -119,8 +119,8 @@ public final class APIServer: Sendable {
         case "openapi":
             try await authorizePath(request)
             guard ["GET", "HEAD"].contains(request.method) else { throw MethodNotAllowed.readOnly }
-            guard let answer = try openAPI.answer(request) else { throw Self.noSuchPath }
-            return answer
+            guard let response = try openAPI.response(to: request) else { throw Self.noSuchPath }
+            return response
         case "version" where segments.count == 1:
             try await authorizePath(request)
             return try document(request, ServerVersion(corbel: configuration.version).json)
@@ -174,13 +174,13 @@ public final class APIServer: Sendable {
             throw Self.noSuchPath
         }
         guard ProtobufBody.supports(definition), let view = ProtobufView(request) else {
-            return try await answer(request, path, definition)
+            return try await respond(to: request, path, definition)
         }
-        return try view.shown(try await answer(view.request, path, definition))
+        return try view.encode(try await respond(to: view.request, path, definition))
     }
 
-    private func answer(
-        _ request: APIRequest, _ path: ResourcePath, _ definition: ResourceDefinition
+    private func respond(
+        to request: APIRequest, _ path: ResourcePath, _ definition: ResourceDefinition
     ) async throws -> APIResponse {
         if definition.group == APIGroup.events {
             return try await EventView(server: self, request: request, path: path).respond()
@@ -197,7 +197,7 @@ public final class APIServer: Sendable {
         return .json(json)
     }
 
-    /// Responds with aggregated discovery if the client asks for it, and with legacy discovery otherwise.
+    /// Responds with aggregated discovery if the client accepts it, and with legacy discovery otherwise.
     private func discoveryRoot(_ request: APIRequest, core: Bool) async throws -> APIResponse {
         try await authorizePath(request)
         let wantsAggregated = MediaType.list(request.accept).contains {

@@ -2,7 +2,8 @@ import APIMachinery
 import CorbelAPI
 import ResourceStore
 
-/// Responds to a list: in one piece, or as a stream if the list is long. Only a part of it is in memory at a time.
+/// Responds to a list: as a single document, or as a stream if the list is long. Only a part of it is in memory at a
+/// time.
 struct ListResponse: Sendable {
     let service: ResourceService
     let query: ListQuery
@@ -11,30 +12,30 @@ struct ListResponse: Sendable {
 
     func respond() async throws -> APIResponse {
         if query.limit > 0 {
-            // Without the decoded objects, which take up many times as much memory.
+            // Drop the decoded objects, which use many times as much memory as their entries.
             let page = try await service.page(query, visibility) { SelectedEntries.Element(entry: $0.entry) }
             var text = ListText(form, query.definition, metadata: page.metadata)
             try text.add(page.items)
-            return .document(.init(body: text.ended()))
+            return .document(.init(body: text.finish()))
         }
         var entries = try await SelectedEntries(query, visibility, in: service)
         let page = ListPage(items: try await entries.next(), revision: entries.revision ?? .initial)
         var text = ListText(form, query.definition, metadata: page.metadata)
         try text.add(page.items)
-        if entries.isAtEnd { return .document(.init(body: text.ended())) }
+        if entries.isAtEnd { return .document(.init(body: text.finish())) }
         return .stream(contentType: "application/json") { [entries, text] writer in
-            var rest = entries
+            var remaining = entries
             var text = text
-            while !rest.isAtEnd {
+            while !remaining.isAtEnd {
                 // Read the next part while the client receives this one.
-                let entries = rest
-                async let step = entries.step()
-                try await writer.write([text.taken()])
-                let (elements, following) = try await step
+                let entries = remaining
+                async let nextBatch = entries.nextBatch()
+                try await writer.write([text.drain()])
+                let (elements, following) = try await nextBatch
                 try text.add(elements)
-                rest = following
+                remaining = following
             }
-            try await writer.write([text.ended()])
+            try await writer.write([text.finish()])
         }
     }
 }
@@ -96,12 +97,12 @@ private struct ListText: Sendable {
     }
 
     /// Returns the text added since the last call.
-    mutating func taken() -> [UInt8] {
+    mutating func drain() -> [UInt8] {
         defer { bytes = [] }
         return bytes
     }
 
-    consuming func ended() -> [UInt8] {
+    consuming func finish() -> [UInt8] {
         bytes += [UInt8(ascii: "]"), UInt8(ascii: "}")]
         return bytes
     }

@@ -4,7 +4,7 @@ import Effects
 import ResourceClient
 import ResourceStore
 
-/// Carries out one request on a resource: decodes, authorizes, calls the service, encodes.
+/// Handles one request on a resource: decodes, authorizes, calls the service, encodes.
 struct ResourceHandler: Sendable {
     let server: APIServer
     let request: APIRequest
@@ -29,12 +29,12 @@ struct ResourceHandler: Sendable {
         try requireScope(verb)
         var authorized = self
         authorized.visibility = try await server.authorize(attributes(verb), selecting: selectedFields)
-        // Check this before writing anything, since the response could not be sent.
+        // Check `Accept` first, so that nothing is written if no response can be sent.
         _ = try Representation.negotiate(request.accept)
-        return try await authorized.carryOut(verb)
+        return try await authorized.route(verb)
     }
 
-    private func carryOut(_ verb: String) async throws -> APIResponse {
+    private func route(_ verb: String) async throws -> APIResponse {
         switch path.subresource {
         case "": return try await respond(to: verb)
         case "status" where definition.hasStatus: return try await respond(to: verb)
@@ -50,11 +50,11 @@ struct ResourceHandler: Sendable {
     private func verb() throws -> String {
         if let verb = try verb(of: request.method) { return verb }
         let methods = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE"]
-        var refusal = MethodNotAllowed(allowed: try methods.filter { try verb(of: $0) != nil })
+        var error = MethodNotAllowed(allowed: try methods.filter { try verb(of: $0) != nil })
         if definition.isReadOnly {
-            refusal.message = "\(definition.groupResource) is read-only: its objects are built into this server"
+            error.message = "\(definition.groupResource) is read-only: its objects are built into this server"
         }
-        throw refusal
+        throw error
     }
 
     /// Returns the verb that a method stands for here; `nil` if the method is not supported.
@@ -76,8 +76,8 @@ struct ResourceHandler: Sendable {
 
     /// Requires a namespace for namespaced resources, except to list and watch across namespaces.
     private func requireScope(_ verb: String) throws {
-        let reachesAcross = ["list", "watch"].contains(verb)
-        if definition.isNamespaced == path.namespace.isEmpty, !(definition.isNamespaced && reachesAcross) {
+        let allowsAllNamespaces = ["list", "watch"].contains(verb)
+        if definition.isNamespaced == path.namespace.isEmpty, !(definition.isNamespaced && allowsAllNamespaces) {
             throw APIServer.noSuchPath
         }
     }
@@ -104,10 +104,10 @@ struct ResourceHandler: Sendable {
         case "watch": return try await WatchHandler(self).respond()
         case "create":
             var context = try context()
-            return try answer(try await service.create(try body(&context), in: target, context))
+            return try response(for: try await service.create(try body(&context), in: target, context))
         case "update":
             var context = try context()
-            return try answer(try await service.update(try body(&context), at: target, context))
+            return try response(for: try await service.update(try body(&context), at: target, context))
         case "patch": return try await patch()
         case "delete": return try await delete()
         default: return try await deleteCollection()
@@ -119,19 +119,19 @@ struct ResourceHandler: Sendable {
     private func get() async throws -> APIResponse {
         let entry = try await service.entry(target)
         let wantsObject = try Representation.negotiate(request.accept) == .object
-        if wantsObject && visibility.isEverything { return try current(entry) }
+        if wantsObject && visibility.isEverything { return try conditionalResponse(for: entry) }
         let object = try entry.decoded()
         guard await visibility.shows(object) else { throw target.notFound }
-        return try wantsObject ? current(entry) : answer(object)
+        return try wantsObject ? conditionalResponse(for: entry) : response(for: object)
     }
 
     /// Returns the object, or a 304 response if the client already has its current revision (`If-None-Match`).
     /// Kubernetes always sends the object. Sites, however, poll their clusters every few seconds, over links that may
     /// be slow and expensive.
-    private func current(_ entry: StoreEntry) throws -> APIResponse {
+    private func conditionalResponse(for entry: StoreEntry) throws -> APIResponse {
         var document = APIResponse.Document(body: try entry.served())
         document.entityTag = entry.revision.resourceVersion
-        return .document(document.unless(knownAs: request.ifNoneMatch))
+        return .document(document.conditional(ifNoneMatch: request.ifNoneMatch))
     }
 
     private func list() async throws -> APIResponse {
@@ -169,10 +169,10 @@ struct ResourceHandler: Sendable {
         // An apply may create the object, which requires permission to create it.
         if type == .apply {
             let create = attributes("create")
-            if await !server.configuration.authorizer.allows(create) { context.createRefusal = create.refusal }
+            if await !server.configuration.authorizer.allows(create) { context.createError = create.forbiddenError }
         }
         let patch = try request.document(&context.duplicateFields)
-        return try answer(try await service.patch(patch, type, at: target, context))
+        return try response(for: try await service.patch(patch, type, at: target, context))
     }
 
     private func patchType() throws -> PatchType {
@@ -197,7 +197,7 @@ struct ResourceHandler: Sendable {
             if try await service.removeUnreadable(target, isDryRun: context.isDryRun) { return Self.success }
         }
         let result = try await service.delete(target, try deleteOptions(), context)
-        if !result.isRemoved { return try answer(result) }
+        if !result.isRemoved { return try response(for: result) }
         var details: JSONValue = [
             "name": .string(path.name), "kind": .string(definition.plural), "uid": .string(result.object.uid),
         ]
@@ -206,10 +206,10 @@ struct ResourceHandler: Sendable {
     }
 
     /// The maximum number of objects that the response to the deletion of a collection contains.
-    private static let deletedPage = 500
+    private static let deletedPageSize = 500
 
-    /// Deletes the objects step by step, so that only one step is in memory at a time. Responds with the first of them,
-    /// as they were, and with the token for the others.
+    /// Deletes the objects in batches, so that only one batch is in memory at a time. Responds with the first page of
+    /// the deleted objects and a continue token for the rest.
     private func deleteCollection() async throws -> APIResponse {
         var query = try query()
         query.limit = 0
@@ -222,13 +222,13 @@ struct ResourceHandler: Sendable {
                 do {
                     _ = try await service.delete(each, options, context)
                 } catch let error as StatusError where error.reason == .notFound {
-                    continue  // Another client was faster: the object is gone, as requested.
+                    continue  // Another client has deleted the object.
                 }
             }
         } while !entries.isAtEnd
         query.continuation = Continuation(revision: entries.revision, after: query.continuation?.after ?? "")
         (query.resourceVersion, query.acceptsAnyRevision, query.match) = (nil, false, nil)
-        query.limit = Self.deletedPage
+        query.limit = Self.deletedPageSize
         return try await ListResponse(service: service, query: query, visibility: visibility).respond()
     }
 
@@ -258,7 +258,7 @@ struct ResourceHandler: Sendable {
         }
     }
 
-    // MARK: Bodies and answers
+    // MARK: Bodies and responses
 
     private func context(isApply: Bool = false) throws -> WriteContext {
         let parameters = try WriteParameters(request, isApply: isApply)
@@ -271,22 +271,22 @@ struct ResourceHandler: Sendable {
         definition.completingType(of: Unstructured(json: try request.document(&context.duplicateFields)))
     }
 
-    private func answer(_ result: WriteResult) throws -> APIResponse {
+    private func response(for result: WriteResult) throws -> APIResponse {
         let status = result.isCreated ? 201 : 200
         if let entry = result.entry, try Representation.negotiate(request.accept) == .object {
-            return try answer(entry, status: status, warnings: result.warnings)
+            return try response(for: entry, status: status, warnings: result.warnings)
         }
-        return try answer(result.object, status: status, warnings: result.warnings)
+        return try response(for: result.object, status: status, warnings: result.warnings)
     }
 
     /// Responds with the stored bytes of the object.
-    private func answer(_ entry: StoreEntry, status: Int = 200, warnings: [String] = []) throws -> APIResponse {
+    private func response(for entry: StoreEntry, status: Int = 200, warnings: [String] = []) throws -> APIResponse {
         var document = APIResponse.Document(status: status, body: try entry.served(), warnings: warnings)
         document.objectName = entry.name
         return .document(document)
     }
 
-    private func answer(_ object: Unstructured, status: Int = 200, warnings: [String] = []) throws -> APIResponse {
+    private func response(for object: Unstructured, status: Int = 200, warnings: [String] = []) throws -> APIResponse {
         let json: JSONValue
         switch try Representation.negotiate(request.accept) {
         case .object: json = object.json

@@ -5,23 +5,23 @@ extension ControllerStateMachine {
     mutating func enqueue(_ changes: [CacheChange], now: Timestamp) {
         for change in changes {
             let key = change.object.key
-            var verdicts = ChangeVerdicts(change)
+            var matcher = ChangeMatcher(change)
             for (index, own, others) in primaries[key.kind] ?? []
-            where verdicts.matches(own) || verdicts.matches(others) && !isOwnWrite(change) {
+            where matcher.matches(own) || matcher.matches(others) && !isOwnWrite(change) {
                 wake(key, of: index, now: now)
             }
-            for (index, watch) in watches[key.kind] ?? [] where verdicts.matches(watch.predicate) {
+            for (index, watch) in watches[key.kind] ?? [] where matcher.matches(watch.predicate) {
                 for woken in objects(affectedBy: change, watch) { wake(woken, of: index, now: now) }
             }
         }
     }
 
-    /// Whether one of the reconcilers made the change. This is unknown until the write is answered; until then the
-    /// change counts as foreign.
+    /// Whether one of the reconcilers made the change. This is unknown until the write's response arrives; until then
+    /// the change counts as foreign.
     private func isOwnWrite(_ change: CacheChange) -> Bool {
         guard let new = change.new else { return false }
         let written = InformerCache.Expectation.version(new.key, new.resourceVersion)
-        return resting.values.contains { $0.expectations.contains(written) }
+        return awaitingCache.values.contains { $0.expectations.contains(written) }
     }
 
     /// Queues a key immediately, or for the end of its reconciler's batch period.
@@ -30,8 +30,8 @@ extension ControllerStateMachine {
         if period > .zero { queues[index].add(key, at: now + period) } else { queues[index].add(key) }
     }
 
-    /// Returns the primary objects that a change affects, by the old and the new state of the changed object, since
-    /// the change may have removed its reference to them.
+    /// Returns the primary objects that a change affects. Both the old and the new object are mapped, because the
+    /// change may have removed a reference.
     private func objects(affectedBy change: CacheChange, _ watch: WatchedKind) -> [ObjectKey] {
         let now = change.new.map { watch.affects($0, cache.snapshot) } ?? []
         let before = change.old.map { watch.affects($0, cache.snapshot) } ?? []
@@ -62,7 +62,7 @@ extension ControllerStateMachine {
                 actions += decide(key, of: index, now: now, wallClock: wallClock)
             }
         }
-        // A wait may have woken a reconciler that this pass has already served.
+        // A wait may have woken a reconciler that this pass has already visited.
         hasMoreToDecide = queues.contains { $0.count > 0 }
         return actions
     }
@@ -72,18 +72,18 @@ extension ControllerStateMachine {
     ) -> [Action] {
         let reconciler = reconcilers[index]
         let workKey = WorkKey(reconciler.name, key)
-        guard resting[workKey] == nil else {
-            // `wakeRested` queues the key again once the cache has caught up with the key's own writes.
-            resting[workKey]?.wasWoken = true
+        guard awaitingCache[workKey] == nil else {
+            // `endFulfilledCacheWaits` queues the key again once the cache has caught up with the key's own writes.
+            awaitingCache[workKey]?.wasWoken = true
             queues[index].done(key)
             return []
         }
         let outcome = reconciler.reconcile(key, in: cache.snapshot, now: wallClock)
-        var actions = note(outcome.waits, of: workKey, now: now)
+        var actions = record(outcome.waits, of: workKey, now: now)
         let refusals = cache.snapshot.waits.refusals(to: reconciler.name, at: key)
         if !refusals.isEmpty {
-            let wanted = Set(outcome.mutations.compactMap(\.target))
-            actions += note(refusals.filter { wanted.contains($0.target) }, to: workKey, now: now)
+            let targets = Set(outcome.mutations.compactMap(\.target))
+            actions += record(refusals.filter { targets.contains($0.target) }, to: workKey, now: now)
         }
         if let delay = outcome.requeueAfter { queues[index].add(key, at: now + delay) }
         guard !outcome.mutations.isEmpty else {
@@ -98,7 +98,7 @@ extension ControllerStateMachine {
 
     /// Returns the writes that the reconcilers would request if all of them ran now for every cached object. Empty if
     /// they have converged and none missed a wake-up.
-    public func wanted(wallClock: Timestamp) -> [(key: WorkKey, mutations: [Mutation])] {
+    public func pendingMutations(wallClock: Timestamp) -> [(key: WorkKey, mutations: [Mutation])] {
         reconcilers.flatMap { reconciler in
             cache.snapshot.list(reconciler.primary).compactMap { object in
                 let mutations = reconciler.reconcile(object.key, in: cache.snapshot, now: wallClock).mutations
@@ -107,16 +107,16 @@ extension ControllerStateMachine {
         }
     }
 
-    private mutating func note(_ new: [Wait], of key: WorkKey, now: Timestamp) -> [Action] {
-        cache.snapshot.note(new, of: key.reconciler, at: key.key) ? tellWaits(of: key, now: now) : []
+    private mutating func record(_ new: [Wait], of key: WorkKey, now: Timestamp) -> [Action] {
+        cache.snapshot.record(new, of: key.reconciler, at: key.key) ? publishWaits(of: key, now: now) : []
     }
 
     /// Records permanently refused writes. They count as waits, so that users see them outside the log too.
-    mutating func note(_ refusals: [RefusedWrite], to key: WorkKey, now: Timestamp) -> [Action] {
-        cache.snapshot.note(refusals, to: key.reconciler, at: key.key) ? tellWaits(of: key, now: now) : []
+    mutating func record(_ refusals: [RefusedWrite], to key: WorkKey, now: Timestamp) -> [Action] {
+        cache.snapshot.record(refusals, to: key.reconciler, at: key.key) ? publishWaits(of: key, now: now) : []
     }
 
-    private mutating func tellWaits(of key: WorkKey, now: Timestamp) -> [Action] {
+    private mutating func publishWaits(of key: WorkKey, now: Timestamp) -> [Action] {
         for index in reconcilers.indices where reconcilers[index].name != key.reconciler {
             for woken in reconcilers[index].objectsToWake(forWaitsAt: key.key, in: cache.snapshot) {
                 wake(woken, of: index, now: now)

@@ -1,6 +1,6 @@
 public import CorbelAPI
 
-/// The controllers of one plane as a state machine over a shared cache: events in, work out.
+/// The controllers of the hub or of one site, as a state machine over a shared cache: events in, work out.
 ///
 /// The machine owns the cache, a queue per reconciler, and the state of writes in flight. Its shell lists, watches,
 /// writes and keeps time, but makes no decisions.
@@ -9,13 +9,13 @@ public import CorbelAPI
 ///     listed, watched, read     the cache changes; affected keys are queued
 ///     watched(expired)          the kind is listed again; decisions continue on the cached state
 ///     tick                      delayed keys that are due are queued; kinds that lag are listed again
-///     performed                 the key rests until the cache has its writes; failures are retried after a backoff
+///     performed                 the key waits until the cache has its writes; failures are retried after a backoff
 ///
 /// After each batch of events, the machine takes keys from the queues if every kind is synced and there is room for
 /// more work in flight.
 public struct ControllerStateMachine: Sendable {
-    /// The maximum number of keys to reconcile per call of `handle`. The rest follows with the next tick, which is due
-    /// immediately.
+    /// The maximum number of keys to reconcile per call of `handle`. The remaining keys follow with the next tick,
+    /// which is due immediately.
     static let maxDecisionsPerEvent = 256
     static let backoff = Backoff()
     /// How long the cache may lag behind one of the machine's writes before the kind is listed again.
@@ -50,13 +50,13 @@ public struct ControllerStateMachine: Sendable {
 
         /// Returns the next write after these results of the previous ones, or `nil` if the work has finished.
         public func next(after results: [WriteResult]) -> Mutation? {
-            guard results.count < mutations.count, results.last != .unanswered else { return nil }
+            guard results.count < mutations.count, results.last != .noResponse else { return nil }
             let next = mutations[results.count]
-            let isHeldUp = zip(mutations, results).contains { intent, result in
-                guard case .failed(let error) = result, !intent.toleratesError(error) else { return false }
-                return !(intent.isIndependent && next.isIndependent)
+            let isBlocked = zip(mutations, results).contains { mutation, result in
+                guard case .failed(let error) = result, !mutation.toleratesError(error) else { return false }
+                return !(mutation.isIndependent && next.isIndependent)
             }
-            return isHeldUp ? nil : next
+            return isBlocked ? nil : next
         }
     }
 
@@ -66,8 +66,8 @@ public struct ControllerStateMachine: Sendable {
         case done(Unstructured?)
         /// The server refused the write, and nothing was written.
         case failed(StatusError)
-        /// The server did not answer, so the write may have succeeded. The object is read again.
-        case unanswered
+        /// There was no response, so the write may have succeeded. The object is read again.
+        case noResponse
     }
 
     public enum Event: Sendable {
@@ -75,7 +75,7 @@ public struct ControllerStateMachine: Sendable {
         case watched(GroupKind, WatchEvent)
         /// The results of the work's writes, in order, up to the write that ended the work.
         case performed(WorkKey, [WriteResult])
-        /// The answer to `read`; `nil` if the object does not exist. The shell retries a read that fails.
+        /// The response to `read`; `nil` if the object does not exist. The shell retries a read that fails.
         case read(ObjectKey, Unstructured?)
         case tick
     }
@@ -92,8 +92,8 @@ public struct ControllerStateMachine: Sendable {
     /// The maximum number of keys with writes in flight.
     let maxInFlight: Int
     let reconcilers: [any Reconciler]
-    /// For each kind, the indices of the reconcilers whose primary kind it is. `watches` has those that it wakes for
-    /// objects of another kind.
+    /// For each kind, the reconcilers that have it as their primary kind. `watches` has the reconcilers that watch it
+    /// as a secondary kind.
     let primaries: [GroupKind: [(reconciler: Int, own: ChangePredicate, others: ChangePredicate)]]
     let batchPeriods: [Duration]
     let watches: [GroupKind: [(reconciler: Int, watch: WatchedKind)]]
@@ -106,21 +106,22 @@ public struct ControllerStateMachine: Sendable {
     var listing: Set<GroupKind>
     var queues: [WorkQueue]
     var inFlight: [WorkKey: Work] = [:]
-    /// Keys that rest until the cache has seen their own writes.
-    var resting: [WorkKey: Rest] = [:]
+    /// The keys that are not reconciled until the cache has seen their own writes.
+    var awaitingCache: [WorkKey: CacheWait] = [:]
     var failures: [WorkKey: Int] = [:]
     var hasMoreToDecide = false
     /// How far the wall clock was ahead of the monotonic one at the last events.
     private var clockOffset: Duration?
-    /// How much the wall clock may deviate between two calls of `handle` before it counts as set.
+    /// How much the wall clock may deviate between two calls of `handle` before it counts as stepped.
     private static let clockTolerance = Duration.seconds(30)
 
-    struct Rest: Sendable, Hashable {
+    /// The state of a key whose writes the cache has not seen yet, like the expectations of Kubernetes' controllers.
+    struct CacheWait: Sendable, Hashable {
         var expectations: Set<InformerCache.Expectation>
         var since: Timestamp
-        /// Whether to reconcile the key again after the rest.
+        /// Whether to reconcile the key again when the wait ends.
         var wasWoken: Bool
-        /// The kinds whose next list was requested before the rest began, and may lack the key's writes.
+        /// The kinds whose next list was requested before the wait started, and may lack the key's writes.
         var outdatedLists: Set<GroupKind>
     }
 
@@ -146,7 +147,7 @@ public struct ControllerStateMachine: Sendable {
 
     /// Returns when the next `tick` is due, on the same clock as `handle`, or `nil` if only events can bring work.
     public func nextWake(now: Timestamp) -> Timestamp? {
-        let lagging = resting.values.map(\.since).min().map { $0 + Self.cacheLagLimit }
+        let lagging = awaitingCache.values.map(\.since).min().map { $0 + Self.cacheLagLimit }
         // Before every kind is listed, and while there is no room for more work in flight, only events bring work.
         guard hasSynced, inFlight.count < maxInFlight else { return lagging }
         if hasMoreToDecide { return now }
@@ -167,18 +168,18 @@ public struct ControllerStateMachine: Sendable {
     public mutating func handle(
         _ events: some Sequence<Event>, now: Timestamp, wallClock: Timestamp, random: Double
     ) -> [Action] {
-        watchClock(now: now, wallClock: wallClock)
+        detectClockStep(now: now, wallClock: wallClock)
         var actions: [Action] = []
-        for event in events { actions += take(event, now: now, random: random) }
-        wakeRested(now: now)
+        for event in events { actions += apply(event, now: now, random: random) }
+        endFulfilledCacheWaits(now: now)
         refillOverflowedQueues()
         return actions + decide(now: now, wallClock: wallClock)
     }
 
-    private mutating func watchClock(now: Timestamp, wallClock: Timestamp) {
+    private mutating func detectClockStep(now: Timestamp, wallClock: Timestamp) {
         let (before, offset) = (clockOffset, wallClock - now)
         clockOffset = offset
-        // Even a small step back may lead to before `watchedSince`, which would not count until the clock is past it.
+        // Even a small backward step can put the clock before `watchedSince`, which must never be in the future.
         if let before, let since = cache.snapshot.watchedSince, since <= wallClock,
             offset > before - Self.clockTolerance, offset < before + Self.clockTolerance
         {
@@ -187,7 +188,7 @@ public struct ControllerStateMachine: Sendable {
         cache.snapshot.watchedSince = wallClock
     }
 
-    private mutating func take(_ event: Event, now: Timestamp, random: Double) -> [Action] {
+    private mutating func apply(_ event: Event, now: Timestamp, random: Double) -> [Action] {
         switch event {
         case .listed(let kind, let objects, let version):
             enqueue(cache.replace(kind, with: objects, resourceVersion: version), now: now)
@@ -197,7 +198,7 @@ public struct ControllerStateMachine: Sendable {
         case .watched(let kind, .expired): return requestLists(of: [kind])
         case .watched(let kind, let event): enqueue(cache.apply(event, of: kind).map { [$0] } ?? [], now: now)
         case .performed(let key, let results): return finish(key, results, now: now, random: random)
-        case .read(let key, let object): takeRead(key, object, now: now)
+        case .read(let key, let object): handleRead(key, object, now: now)
         case .tick: return relistLaggingKinds(now: now)
         }
         return []

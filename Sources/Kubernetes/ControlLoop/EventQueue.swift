@@ -1,20 +1,21 @@
 public import CorbelAPI
 
-/// Events by due time, in a binary heap. Events due at the same moment happen in the order in which they were planned.
+/// Events by due time, in a binary heap. Events due at the same moment happen in the order in which they were
+/// scheduled.
 ///
 /// Its methods are inlinable so that they are specialised for the simulator's events.
 public struct EventQueue<Event: Sendable>: Sendable {
     @usableFromInline var heap: [(moment: Timestamp, number: UInt64, event: Event)] = []
-    @usableFromInline var planned: UInt64 = 0
+    @usableFromInline var scheduled: UInt64 = 0
 
     public init() {}
 
     /// When the next event is due.
     @inlinable public var next: Timestamp? { heap.isEmpty ? nil : heap[0].moment }
 
-    @inlinable public mutating func plan(_ event: Event, at moment: Timestamp) {
-        planned += 1
-        heap.append((moment, planned, event))
+    @inlinable public mutating func schedule(_ event: Event, at moment: Timestamp) {
+        scheduled += 1
+        heap.append((moment, scheduled, event))
         var child = heap.count - 1
         while child > 0, isBefore(child, (child - 1) / 2) {
             heap.swapAt(child, (child - 1) / 2)
@@ -28,16 +29,16 @@ public struct EventQueue<Event: Sendable>: Sendable {
     }
 
     /// Removes and returns the next event.
-    @inlinable public mutating func take() -> (moment: Timestamp, event: Event)? {
+    @inlinable public mutating func popFirst() -> (moment: Timestamp, event: Event)? {
         if heap.isEmpty { return nil }
         // An event is large, so it is moved and not copied.
         heap.swapAt(0, heap.count - 1)
         let first = heap.removeLast()
-        sink()
+        siftDown()
         return (first.moment, first.event)
     }
 
-    @inlinable mutating func sink() {
+    @inlinable mutating func siftDown() {
         var parent = 0
         while true {
             let left = 2 * parent + 1

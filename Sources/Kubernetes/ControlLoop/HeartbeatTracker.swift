@@ -3,11 +3,12 @@ public import CorbelAPI
 /// Tracks which hosts have sent a heartbeat in time. A pure state machine whose caller measures the time.
 ///
 /// Times are uptime, so a jump of the wall clock makes no host unreachable. After a start, a host is unknown until it
-/// is heard from or a full timeout has passed.
+/// sends a heartbeat or a full timeout has passed.
 ///
-///     unknown ──heard──▶ reachable ──timeout──▶ unreachable
-///        └──────────timeout after the start──────────▲ │
-///     reachable ◀──────────────heard───────────────────┘
+///     state         event                    next
+///     any           heartbeat                reachable
+///     reachable     timeout                  unreachable
+///     unknown       timeout since the start  unreachable
 public struct HeartbeatTracker<Host: Hashable & Comparable & Sendable>: Sendable {
     /// A change in the state of a host.
     public struct Change: Sendable, Hashable {
@@ -16,7 +17,7 @@ public struct HeartbeatTracker<Host: Hashable & Comparable & Sendable>: Sendable
     }
 
     private struct Record: Sendable {
-        var lastHeard: Duration?
+        var lastHeartbeat: Duration?
         var state: Reachability
         /// When the timeout started: at the last heartbeat, or when the host was first expected.
         var since: Duration
@@ -37,50 +38,64 @@ public struct HeartbeatTracker<Host: Hashable & Comparable & Sendable>: Sendable
     public mutating func forget(_ host: Host) { records[host] = nil }
 
     /// Records a heartbeat. Returns a change only if the state changes, so that most heartbeats cost no write.
-    public mutating func heard(_ host: Host, at moment: Duration) -> Change? {
+    public mutating func recordHeartbeat(from host: Host, at moment: Duration) -> Change? {
         let before = records[host]?.state
-        records[host] = Record(lastHeard: moment, state: .reachable, since: moment)
+        records[host] = Record(lastHeartbeat: moment, state: .reachable, since: moment)
         return before == .reachable ? nil : Change(host: host, state: .reachable)
     }
 
-    /// Leaves out a period in which no heartbeat could arrive: it does not count towards any host's timeout.
-    public mutating func leaveOut(from start: Duration, to end: Duration) {
+    /// Excludes a period in which no heartbeat could arrive: it does not count towards any host's timeout.
+    public mutating func excludePeriod(from start: Duration, to end: Duration) {
         for (host, record) in records { records[host]?.since = min(record.since + (end - start), end) }
     }
 
     /// Marks every host whose timeout has passed as unreachable, and returns these hosts in order.
     public mutating func expire(at moment: Duration) -> [Change] {
-        let silent = records.filter { $0.value.state != .unreachable && moment - $0.value.since >= timeout }.keys
-        for host in silent { records[host]?.state = .unreachable }
-        return silent.sorted().map { Change(host: $0, state: .unreachable) }
+        let expired = records.filter { $0.value.state != .unreachable && moment - $0.value.since >= timeout }.keys
+        for host in expired { records[host]?.state = .unreachable }
+        return expired.sorted().map { Change(host: $0, state: .unreachable) }
     }
 
     public func state(of host: Host) -> Reachability { records[host]?.state ?? .unknown }
 
     /// Returns the time since the host's last heartbeat, or `nil` if there was none since the start.
     public func age(of host: Host, at moment: Duration) -> Duration? {
-        records[host]?.lastHeard.map { moment - $0 }
+        records[host]?.lastHeartbeat.map { moment - $0 }
     }
 }
 
-/// Whether a host has been heard from in time.
+/// Whether a host's heartbeats arrive in time.
 public enum Reachability: String, Sendable, Hashable {
     case unknown, reachable, unreachable
 
     /// Returns the `Reachable` condition for an EdgeHost's status.
     public func condition(timeout: Duration) -> Condition {
-        let limit = timeout.components.seconds
+        let limit = timeout.goNotation
         return switch self {
         case .reachable:
-            Condition("Reachable", .isTrue, reason: "HeartbeatReceived", message: "The host has been heard from.")
+            Condition(.reachable, .isTrue, reason: .heartbeatReceived, message: "The host is sending heartbeats.")
         case .unknown:
             Condition(
-                "Reachable", .unknown, reason: "NotHeardSinceStart",
-                message: "The hub started less than \(limit) s ago and has not heard from the host since.")
+                .reachable, .unknown, reason: .noHeartbeatSinceStart,
+                message: "The hub started less than \(limit) ago and has received no heartbeat yet.")
         case .unreachable:
             Condition(
-                "Reachable", .isFalse, reason: "HeartbeatMissing",
-                message: "The host has not been heard from for \(limit) s or more.")
+                .reachable, .isFalse, reason: .heartbeatMissing,
+                message: "The host has sent no heartbeat for \(limit) or more.")
         }
+    }
+}
+
+extension EdgeHost {
+    /// Sets the condition `Reachable`, and `lastHeartbeatTime` when the host becomes unreachable.
+    ///
+    /// - Parameter heartbeatAge: The time since the host's last heartbeat; `nil` if this process has received none.
+    public mutating func record(_ state: Reachability, timeout: Duration, heartbeatAge: Duration?, now: Timestamp) {
+        if state == .reachable {
+            self.lastHeartbeatTime = nil
+        } else if state == .unreachable, condition(.reachable)?.status != .isFalse {
+            self.lastHeartbeatTime = heartbeatAge.map { now - $0 }
+        }
+        set(state.condition(timeout: timeout), now: now)
     }
 }

@@ -26,23 +26,23 @@ public struct CacheChange: Sendable, Hashable {
 
 /// A local copy of the kinds that controllers read, kept current by one list and watch per kind.
 ///
-/// Resource versions are opaque, except that two versions of one plane are ordered if both are decimal numbers. Both
-/// kube-apiserver and Corbel's API server guarantee this (KEP-5504 "comparable resource version").
+/// Resource versions are opaque, except that two versions of one API server are ordered if both are decimal numbers.
+/// Both kube-apiserver and Corbel's API server guarantee this (KEP-5504 "comparable resource version").
 public struct InformerCache: Sendable {
     /// What the cache must have seen before the next decision.
     public enum Expectation: Sendable, Hashable {
-        /// The effect of one of the machine's writes, which the server answered with this resourceVersion.
+        /// The effect of one of the machine's writes, for which the server returned this resourceVersion.
         case version(ObjectKey, String)
         /// The removal of the object with this UID, or its marking for deletion.
         case deletion(ObjectKey, uid: String)
-        /// A read of an object after a write that was never answered.
-        case reading(ObjectKey)
+        /// A read of an object after a write that got no response.
+        case read(ObjectKey)
         /// A list of the kind that was requested after a write.
         case list(GroupKind)
 
         var kind: GroupKind {
             switch self {
-            case .version(let key, _), .deletion(let key, _), .reading(let key): key.kind
+            case .version(let key, _), .deletion(let key, _), .read(let key): key.kind
             case .list(let kind): kind
             }
         }
@@ -89,7 +89,7 @@ public struct InformerCache: Sendable {
 
     /// Applies the result of a read, which may be ahead of the watch or behind it. If the list or watch has passed the
     /// object's version and the cache lacks the object, it was deleted after the read.
-    public mutating func take(read object: Unstructured) -> CacheChange? {
+    public mutating func apply(read object: Unstructured) -> CacheChange? {
         let key = object.key
         if snapshot[key]?.uid != object.uid, let reached = progress[key.kind],
             ResourceVersion.isAtLeast(reached, object.resourceVersion)
@@ -108,7 +108,7 @@ public struct InformerCache: Sendable {
         case .deletion(let key, let uid):
             guard let object = snapshot[key], object.uid == uid else { return true }
             return object.isDeleting
-        case .reading, .list:
+        case .read, .list:
             return false
         }
     }
@@ -140,7 +140,7 @@ public struct InformerCache: Sendable {
     }
 }
 
-/// Comparison of the resource versions of one plane.
+/// Comparison of the resource versions of one API server.
 public enum ResourceVersion {
     /// Whether `version` is known to be older. Versions that are not numbers have no order.
     public static func isOlder(_ version: String, than other: String) -> Bool {

@@ -8,7 +8,7 @@ public import CorbelAPI
 ///
 ///     state       event                          next        action
 ///     waiting     tick, attempt due              reading     read
-///     waiting     vacated                        reading     read
+///     waiting     leaseReleased                  reading     read
 ///     reading     lease held by another, alive   waiting     -
 ///     reading     lease free, own or expired     writing     write (create or update with its resourceVersion)
 ///     writing     written                        leading     startLeading with the lease's transitions, once
@@ -56,10 +56,10 @@ public struct LeaderElection: Sendable {
         case read(Lease?)
         /// The lease as the server stored it after the last `write`.
         case written(Lease)
-        /// The last `read` or `write` failed, or was never answered.
+        /// The last `read` or `write` failed, or got no response.
         case failed(StatusError)
         /// A watch has shown that the holder has released the lease, so the next attempt is due at once.
-        case vacated
+        case leaseReleased
         /// The process is about to exit and releases the lease, so that another candidate can take it immediately.
         case release
     }
@@ -101,23 +101,23 @@ public struct LeaderElection: Sendable {
 
     /// When the last request times out and counts as `failed`. A leader has to stop by then, and a lease that was
     /// requested that long ago starts no term.
-    public var answerDue: Timestamp { (isLeading ? lastRenewal : requestStarted) + configuration.renewDeadline }
+    public var responseDeadline: Timestamp { (isLeading ? lastRenewal : requestStarted) + configuration.renewDeadline }
 
     /// Handles an event and returns the resulting actions. `random` lies in 0..<1 and spreads the attempts of
     /// several candidates.
     public mutating func handle(_ event: Event, now: Timestamp, wallClock: Timestamp, random: Double) -> [Action] {
         precondition((0..<1).contains(random), "random must be in 0..<1")
-        if hasEnded { return giveBack(after: event, wallClock: wallClock) }
+        if hasEnded { return continueRelease(after: event, wallClock: wallClock) }
         if case .release = event { return release() }
         var actions = stepDownIfOverdue(now: now)
         switch event {
         case .tick: actions += attempt(now: now, wallClock: wallClock, random: random)
-        case .vacated:
+        case .leaseReleased:
             nextAttempt = now
             actions += attempt(now: now, wallClock: wallClock, random: random)
-        case .read(let lease): actions += take(read: lease, now: now, wallClock: wallClock)
-        case .written(let lease): actions += take(written: lease, now: now)
-        case .failed: takeFailure()
+        case .read(let lease): actions += handleRead(lease, now: now, wallClock: wallClock)
+        case .written(let lease): actions += handleWrite(lease, now: now)
+        case .failed: handleFailure()
         case .release: break
         }
         return actions
@@ -125,7 +125,7 @@ public struct LeaderElection: Sendable {
 
     private mutating func stepDownIfOverdue(now: Timestamp) -> [Action] {
         guard isLeading, now - lastRenewal >= configuration.renewDeadline else { return [] }
-        return stop("the lease was not renewed within \(configuration.renewDeadline)")
+        return stop("the lease was not renewed within \(configuration.renewDeadline.goNotation)")
     }
 
     private mutating func stop(_ reason: String) -> [Action] {
@@ -148,7 +148,7 @@ public struct LeaderElection: Sendable {
         return [.read(configuration.lease)]
     }
 
-    private mutating func take(read lease: Lease?, now: Timestamp, wallClock: Timestamp) -> [Action] {
+    private mutating func handleRead(_ lease: Lease?, now: Timestamp, wallClock: Timestamp) -> [Action] {
         guard request == .reading else { return [] }
         request = .none
         observe(lease, now: now)
@@ -178,7 +178,7 @@ public struct LeaderElection: Sendable {
         !lease.holder.isEmpty && now - observedAt < max(lease.duration, configuration.leaseDuration)
     }
 
-    private mutating func take(written lease: Lease, now: Timestamp) -> [Action] {
+    private mutating func handleWrite(_ lease: Lease, now: Timestamp) -> [Action] {
         guard request == .writing else { return [] }
         request = .none
         observe(lease, now: now)
@@ -190,7 +190,7 @@ public struct LeaderElection: Sendable {
         return [.startLeading(transitions: lease.transitions)]
     }
 
-    private mutating func takeFailure() {
+    private mutating func handleFailure() {
         request = .none
         isObservationFresh = false
     }
@@ -202,8 +202,8 @@ public struct LeaderElection: Sendable {
         return request == .writing ? [.read(configuration.lease)] : []
     }
 
-    private mutating func giveBack(after event: Event, wallClock: Timestamp) -> [Action] {
-        // The server may carry out the interrupted write only after the read.
+    private mutating func continueRelease(after event: Event, wallClock: Timestamp) -> [Action] {
+        // The server may apply the interrupted write only after the read.
         if case .failed(let error) = event, error.reason == .conflict, releaseRetries > 0 {
             releaseRetries -= 1
             return [.read(configuration.lease)]

@@ -13,8 +13,8 @@ public enum Mutation: Sendable, Hashable {
     /// Deletes whichever object has this name, for kinds that are not watched. Succeeds once the object is gone, and
     /// fails with a conflict while finalizers hold it.
     case remove(ObjectKey)
-    /// Requests the eviction of exactly this pod (`policy/v1` Eviction), which a PodDisruptionBudget may refuse. The
-    /// answer 429 is not a failure: the pod still exists, and the reconciler sees that.
+    /// Requests the eviction of exactly this pod (`policy/v1` Eviction), which a PodDisruptionBudget may refuse. Status
+    /// 429 is not a failure: the pod still exists, and the reconciler sees that.
     case evict(ObjectKey, uid: String)
     /// Server-side apply of a manifest. It carries no resourceVersion: it asserts the fields that `fieldManager` owns
     /// and takes them over from any other manager (`force`).
@@ -68,11 +68,10 @@ public struct EventDraft: Sendable, Hashable {
     }
 }
 
-/// Why a reconcile could not finish: what it waits for, on which object, since when, and what ends the wait. Invariant 9
-/// requires all four.
+/// Why a reconcile could not finish: what it waits for, on which object, since when, and what ends the wait. Every wait
+/// shown to users has all four.
 public struct Wait: Sendable, Hashable {
-    /// What the reconciler waits for, in CamelCase, such as `HostBooting`.
-    public var reason: String
+    public var reason: WaitReason
     /// What the reconciler waits for, as a sentence.
     public var message: String
     /// The object that the reconciler waits for.
@@ -82,8 +81,9 @@ public struct Wait: Sendable, Hashable {
     /// What would end the wait, as a sentence that a user can act on.
     public var unblockedBy: String
 
-    public init(_ reason: String, _ message: String, on: ObjectKey? = nil, since: Timestamp? = nil, unblockedBy: String)
-    {
+    public init(
+        _ reason: WaitReason, _ message: String, on: ObjectKey? = nil, since: Timestamp? = nil, unblockedBy: String
+    ) {
         self.reason = reason
         self.message = message
         self.on = on
@@ -115,17 +115,17 @@ public struct Outcome: Sendable, Hashable {
 }
 
 /// The changes to objects of a kind that can change a decision. Creations and deletions always count, except with
-/// `matching`, whose closure judges them too.
+/// `matching`, whose closure is also called for those.
 public enum ChangePredicate: Sendable {
     case any
     /// All changes except those to these fields of the status and to metadata that only the server writes.
     case ignoring(status: [String])
     /// Changes to the desired state, and to the parts of the status that the closure returns.
-    case intent(andStatus: @Sendable (Unstructured) -> [JSONValue?])
+    case spec(andStatus: @Sendable (Unstructured) -> [JSONValue?])
     case matching(@Sendable (CacheChange) -> Bool)
 
-    /// Changes to the desired state: everything but the status.
-    public static let intent = ChangePredicate.intent { _ in [] }
+    /// Changes to the desired state: the spec, the metadata and every other field but the status.
+    public static let spec = ChangePredicate.spec { _ in [] }
 }
 
 /// Another kind whose changes wake a reconciler.

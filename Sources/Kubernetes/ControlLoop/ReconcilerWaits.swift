@@ -3,7 +3,7 @@ public import CorbelAPI
 /// The waits of each reconciler, by object.
 public struct ReconcilerWaits: Sendable {
     private var waits: [String: [ObjectKey: [Wait]]] = [:]
-    /// The writes that the server refused, among those that each reconciler last requested.
+    /// The writes that the server refused, out of those that each reconciler last requested.
     private var refusals: [String: [ObjectKey: [RefusedWrite]]] = [:]
 
     /// Returns the waits of a reconciler, sorted by object.
@@ -31,13 +31,13 @@ public struct ReconcilerWaits: Sendable {
 
     public var hasRefusals: Bool { refusals.contains { !$0.value.isEmpty } }
 
-    mutating func note(_ new: [Wait], of reconciler: String, at key: ObjectKey) -> Bool {
+    mutating func record(_ new: [Wait], of reconciler: String, at key: ObjectKey) -> Bool {
         guard waits[reconciler]?[key] ?? [] != new else { return false }
         waits[reconciler, default: [:]][key] = new.isEmpty ? nil : new
         return true
     }
 
-    mutating func note(_ new: [RefusedWrite], to reconciler: String, at key: ObjectKey) -> Bool {
+    mutating func record(_ new: [RefusedWrite], to reconciler: String, at key: ObjectKey) -> Bool {
         guard refusals(to: reconciler, at: key) != new else { return false }
         refusals[reconciler, default: [:]][key] = new.isEmpty ? nil : new
         return true
@@ -50,7 +50,7 @@ public struct RefusedWrite: Sendable, Hashable {
     public var target: ObjectKey
     /// The wait for the server to accept the write, with the server's message.
     public var wait: Wait
-    /// Whether the only objection is that the write changes immutable fields of the existing object.
+    /// Whether the only error is that the write changes immutable fields of the existing object.
     public var violatesImmutability: Bool
 
     public init(of target: ObjectKey, _ wait: Wait, violatesImmutability: Bool = false) {
@@ -59,9 +59,9 @@ public struct RefusedWrite: Sendable, Hashable {
         self.violatesImmutability = violatesImmutability
     }
 
-    /// Returns `nil` if the server may soon answer differently.
-    init?(of intent: Mutation, because error: StatusError) {
-        guard let target = intent.target, let wait = Wait(refusalOf: intent, because: error) else { return nil }
+    /// Returns `nil` if the error is transient.
+    init?(of mutation: Mutation, because error: StatusError) {
+        guard let target = mutation.target, let wait = Wait(refusalOf: mutation, because: error) else { return nil }
         let violatesImmutability =
             error.reason == .invalid && !error.causes.isEmpty
             && error.causes.allSatisfy { $0.message.hasSuffix("field is immutable") }
@@ -78,15 +78,12 @@ extension StatusError {
 }
 
 extension Wait {
-    /// The maximum length of a server's message, since some repeat the whole object.
-    private static let messageLimit = 1000
-
-    /// Creates the wait for the server to accept a write that it refuses permanently. Returns `nil` if the server may
-    /// soon answer differently.
-    public init?(refusalOf intent: Mutation, because error: StatusError) {
-        guard let target = intent.target else { return nil }
+    /// Creates the wait for the server to accept a write that it refuses permanently. Returns `nil` if the error is
+    /// transient.
+    public init?(refusalOf mutation: Mutation, because error: StatusError) {
+        guard let target = mutation.target else { return nil }
         let isRefusedAsWell =
-            switch intent {
+            switch mutation {
             case .create: error.reason == .notFound
             // The server reports a field missing from the schema and an unreachable webhook as internal errors.
             case .applyManifest: error.reason == .notFound || error.reason == .internalError
@@ -95,24 +92,9 @@ extension Wait {
             }
         guard error.isPermanent || isRefusedAsWell else { return nil }
         self.init(
-            "WriteRefused",
-            "the API server rejects \(target): \(Self.objection(to: intent, error).prefix(Self.messageLimit))",
+            .writeRefused,
+            "the API server rejects \(target): \(mutation.redactedMessage(of: error))",
             on: target,
             unblockedBy: "the problem in the message is corrected; the write is retried automatically")
-    }
-
-    /// Returns the server's message. For a manifest it leaves out the refused values, which the server repeats and
-    /// which may contain secrets.
-    private static func objection(to intent: Mutation, _ error: StatusError) -> String {
-        guard case .applyManifest = intent else { return error.message }
-        // `.spec.port: expected numeric (int or float), got …`, a line for each field
-        if error.causes.isEmpty {
-            return error.message.split(separator: "\n").map { line in
-                String(line[..<(line.firstRange(of: ", got ")?.lowerBound ?? line.endIndex)])
-            }.joined(separator: "\n")
-        }
-        // `Invalid value: …: field is immutable`
-        return error.causes.map { "\($0.field): \($0.message.split(separator: ": ").last ?? "")" }
-            .joined(separator: "; ")
     }
 }

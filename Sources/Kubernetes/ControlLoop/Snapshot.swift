@@ -5,10 +5,10 @@ public import CorbelAPI
 /// A snapshot is a value: it costs nothing to pass on, and does not change during a decision.
 public struct Snapshot: Sendable {
     private var kinds: [GroupKind: SortedObjects]
-    /// The latest waits of the reconcilers of the plane.
+    /// The latest waits of all reconcilers.
     public internal(set) var waits = ReconcilerWaits()
-    /// Since when the process has watched the plane by a wall clock that was not set meanwhile; `nil` if always.
-    /// Earlier times do not tell how long something has lasted.
+    /// The start of this process, or the last step of its wall clock; `nil` if there is no such limit. A duration
+    /// measured from an earlier timestamp is unreliable.
     public var watchedSince: Timestamp?
 
     public init(_ objects: some Sequence<Unstructured> = []) {
@@ -24,13 +24,13 @@ public struct Snapshot: Sendable {
     }
 
     /// Records what a reconciler waits for at one of its objects. Returns `false` if nothing has changed.
-    public mutating func note(_ new: [Wait], of reconciler: String, at key: ObjectKey) -> Bool {
-        waits.note(new, of: reconciler, at: key)
+    public mutating func record(_ new: [Wait], of reconciler: String, at key: ObjectKey) -> Bool {
+        waits.record(new, of: reconciler, at: key)
     }
 
-    /// Records what the server refuses to a reconciler at one of its objects. Returns `false` if nothing has changed.
-    public mutating func note(_ refusals: [RefusedWrite], to reconciler: String, at key: ObjectKey) -> Bool {
-        waits.note(refusals, to: reconciler, at: key)
+    /// Records a reconciler's refused writes for one of its objects. Returns `false` if nothing has changed.
+    public mutating func record(_ refusals: [RefusedWrite], to reconciler: String, at key: ObjectKey) -> Bool {
+        waits.record(refusals, to: reconciler, at: key)
     }
 
     public mutating func remove(_ key: ObjectKey) { kinds[key.kind]?.remove(namespace: key.namespace, name: key.name) }
@@ -59,7 +59,7 @@ public struct Snapshot: Sendable {
 
 /// Objects of one kind, sorted by namespace and name, since most operations are reads and need that order.
 private struct SortedObjects: Sendable {
-    private struct Place: Sendable {
+    private struct Key: Sendable {
         var namespace: String
         var name: String
 
@@ -68,24 +68,24 @@ private struct SortedObjects: Sendable {
         }
     }
 
-    private var places: [Place] = []
-    /// The objects at those places, in an array of their own so that listing all of them copies nothing.
+    private var keys: [Key] = []
+    /// The objects with those keys, in an array of their own so that listing all of them copies nothing.
     private var objects: [Unstructured] = []
 
-    /// Returns the index of the first place that is not before the key.
+    /// Returns the index of the first key that is not before the given one.
     private func position(_ namespace: String, _ name: String) -> Int {
-        var (low, high) = (0, places.count)
+        var (low, high) = (0, keys.count)
         // Lists arrive sorted, so a new object usually goes last.
-        if let last = places.last, last.isBefore(namespace, name) { return high }
+        if let last = keys.last, last.isBefore(namespace, name) { return high }
         while low < high {
             let middle = (low + high) / 2
-            if places[middle].isBefore(namespace, name) { low = middle + 1 } else { high = middle }
+            if keys[middle].isBefore(namespace, name) { low = middle + 1 } else { high = middle }
         }
         return low
     }
 
     private func holds(_ index: Int, _ namespace: String, _ name: String) -> Bool {
-        index < places.count && places[index].name == name && places[index].namespace == namespace
+        index < keys.count && keys[index].name == name && keys[index].namespace == namespace
     }
 
     func find(namespace: String, name: String) -> Unstructured? {
@@ -98,7 +98,7 @@ private struct SortedObjects: Sendable {
         if holds(index, namespace, name) {
             objects[index] = object
         } else {
-            places.insert(Place(namespace: namespace, name: name), at: index)
+            keys.insert(Key(namespace: namespace, name: name), at: index)
             objects.insert(object, at: index)
         }
     }
@@ -106,17 +106,17 @@ private struct SortedObjects: Sendable {
     mutating func remove(namespace: String, name: String) {
         let index = position(namespace, name)
         guard holds(index, namespace, name) else { return }
-        places.remove(at: index)
+        keys.remove(at: index)
         objects.remove(at: index)
     }
 
     /// Returns all objects, or those of one namespace.
     func objects(in namespace: String?) -> [Unstructured] {
-        guard let namespace, let first = places.first, let last = places.last else { return objects }
-        // Many planes have only one namespace.
+        guard let namespace, let first = keys.first, let last = keys.last else { return objects }
+        // A site usually has only one namespace.
         if first.namespace == namespace, last.namespace == namespace { return objects }
         let start = position(namespace, "")
-        let end = places[start...].firstIndex { $0.namespace != namespace } ?? places.endIndex
+        let end = keys[start...].firstIndex { $0.namespace != namespace } ?? keys.endIndex
         return Array(objects[start..<end])
     }
 }

@@ -51,7 +51,7 @@ public struct WorkQueue: Sendable {
     /// Returns the next key to process. The caller calls `done` when it has finished.
     public mutating func next(now: Timestamp) -> ObjectKey? {
         if let due = nextDue, due <= now {
-            for key in delayed.takeDue(now: now) { add(key) }
+            for key in delayed.removeDue(now: now) { add(key) }
         }
         guard let key = waiting.removeFirst() else { return nil }
         processing[key] = false
@@ -115,15 +115,15 @@ private struct DelayQueue: Sendable {
     func contains(_ key: ObjectKey) -> Bool { moments[key] != nil }
 
     mutating func add(_ key: ObjectKey, at moment: Timestamp) {
-        if let present = moments[key], present <= moment { return }
+        if let current = moments[key], current <= moment { return }
         moments[key] = moment
-        events.plan(key, at: moment)
+        events.schedule(key, at: moment)
     }
 
     /// Returns the due keys by time. Orders equal times by key, so that the order never depends on that of the calls.
-    mutating func takeDue(now: Timestamp) -> [ObjectKey] {
+    mutating func removeDue(now: Timestamp) -> [ObjectKey] {
         var due: [(moment: Timestamp, key: ObjectKey)] = []
-        while let next = events.next, next <= now, let (moment, key) = events.take() {
+        while let next = events.next, next <= now, let (moment, key) = events.popFirst() {
             guard moments[key] == moment else { continue }
             moments[key] = nil
             due.append((moment, key))

@@ -8,13 +8,13 @@ import Synchronization
 
 import enum ResourceClient.WatchEvent
 
-/// Carries out the actions of `ControllerStateMachine`, and reports every outcome as an event.
+/// Performs the actions of `ControllerStateMachine`, and reports every outcome as an event.
 struct ActionPerformer: Sendable {
     let client: any ResourceClient
     let time: any TimeSource
     let random: any RandomSource
     let events: EventRecorder
-    let logger: Logger
+    var logger: Logger
     let report: @Sendable (ControllerStateMachine.Event) -> Void
 
     private static let unservedKindInterval = Duration.seconds(30)
@@ -41,28 +41,39 @@ struct ActionPerformer: Sendable {
         reflectors = Reflectors(report: report)
     }
 
+    /// Returns a performer that adds `metadata` to everything that it logs.
+    func logging(_ metadata: Logger.Metadata) -> ActionPerformer {
+        var performer = self
+        for (key, value) in metadata { performer.logger[metadataKey: key] = value }
+        return performer
+    }
+
     func perform(_ action: ControllerStateMachine.Action) async throws {
         switch action {
         case .list(let kind):
             guard let reflector = reflectors.replace(kind) else { return }
             try await reflector.run {
-                try await follow(kind) { reflectors.tell($0, of: kind, by: reflector) }
+                try await listAndWatch(kind) { reflectors.report($0, of: kind, by: reflector) }
             }
         case .read(let key): try await read(key)
-        case .perform(let work): report(.performed(work.key, try await carryOut(work)))
-        case .waits(let key, let waits):
-            for wait in waits { logger.debug("\(key.reconciler) \(key.key) is waiting: \(wait.message)") }
+        case .perform(let work): report(.performed(work.key, try await run(work)))
+        case .waits(_, let waits):
+            for wait in waits {
+                logger.debug(
+                    "reconciler is waiting",
+                    metadata: ["reason": "\(wait.reason.rawValue)", "detail": "\(wait.message)"])
+            }
         }
     }
 
     // MARK: Reading
 
-    /// Lists a kind and follows its changes until the server no longer has the current revision. The machine then
+    /// Lists a kind and watches it until the server no longer has the current revision. The machine then
     /// requests a new list.
-    private func follow(_ kind: GroupKind, _ tell: (ControllerStateMachine.Event) -> Void) async throws {
-        let list = try await retrying("list \(kind)") { try await listOrNothing(kind) }
+    private func listAndWatch(_ kind: GroupKind, _ emit: (ControllerStateMachine.Event) -> Void) async throws {
+        let list = try await retrying("list", of: "\(kind)") { try await listIfServed(kind) }
         let listed = time.uptime
-        tell(.listed(kind, list.items, resourceVersion: list.resourceVersion))
+        emit(.listed(kind, list.items, resourceVersion: list.resourceVersion))
         var revision = list.resourceVersion
         var failures = 0
         while true {
@@ -70,21 +81,21 @@ struct ActionPerformer: Sendable {
                 var options = ListOptions()
                 options.resourceVersion = revision
                 for try await event in try await client.watch(kind, options) {
-                    revision = pass(on: event, of: kind, tell)
+                    revision = forward(event, of: kind, emit)
                     failures = 0
                 }
                 try await time.sleep(for: .milliseconds(100))
             } catch let error as StatusError where error.reason == .expired || error.reason == .gone {
                 try await backOffAfterExpiry(of: kind, heldFor: time.uptime - listed)
-                tell(.watched(kind, .expired))
+                emit(.watched(kind, .expired))
                 return
             } catch let error as StatusError where error.reason == .notFound {
                 // A kind that is not served now may be served later.
                 try await time.sleep(for: Self.unservedKindInterval)
-                tell(.watched(kind, .expired))
+                emit(.watched(kind, .expired))
                 return
             } catch let error as StatusError {
-                logger.debug("watch \(kind): \(error.message)")
+                logFailedRead("watch", of: "\(kind)", error)
                 try await pause(after: &failures)
             }
         }
@@ -99,7 +110,7 @@ struct ActionPerformer: Sendable {
     }
 
     /// Treats a kind that the server does not serve yet as an empty list: a site's kinds arrive with the pivot.
-    private func listOrNothing(_ kind: GroupKind) async throws -> ResourceList {
+    private func listIfServed(_ kind: GroupKind) async throws -> ResourceList {
         do {
             return try await list(kind)
         } catch let error as StatusError where error.reason == .notFound {
@@ -122,28 +133,28 @@ struct ActionPerformer: Sendable {
     }
 
     /// Reports an event and returns its revision.
-    private func pass(
-        on event: WatchEvent, of kind: GroupKind, _ tell: (ControllerStateMachine.Event) -> Void
+    private func forward(
+        _ event: WatchEvent, of kind: GroupKind, _ emit: (ControllerStateMachine.Event) -> Void
     ) -> String {
         switch event {
         case .added(let object), .modified(let object):
-            tell(.watched(kind, .stored(sharedLayers.sharing(object))))
+            emit(.watched(kind, .stored(sharedLayers.sharing(object))))
             return object.resourceVersion
         case .deleted(let object):
-            tell(.watched(kind, .deleted(object)))
+            emit(.watched(kind, .deleted(object)))
             return object.resourceVersion
         case .bookmark(let revision):
-            tell(.watched(kind, .bookmark(resourceVersion: revision)))
+            emit(.watched(kind, .bookmark(resourceVersion: revision)))
             return revision
         }
     }
 
     private func read(_ key: ObjectKey) async throws {
-        let object = try await retrying("get \(key)") { try await client.find(key) }
+        let object = try await retrying("get", of: "\(key)") { try await client.find(key) }
         report(.read(key, object.map(sharedLayers.sharing)))
     }
 
-    /// Reads objects of kinds that are not watched, again and again, until it is cancelled.
+    /// Polls objects of unwatched kinds until the task is cancelled.
     ///
     /// - Parameter keys: Returns the objects that are needed now.
     func poll(_ keys: @Sendable () -> Set<ObjectKey>) async throws {
@@ -154,7 +165,7 @@ struct ActionPerformer: Sendable {
             for kind in known.union(needed.keys) {
                 var objects: [Unstructured] = []
                 for key in needed[kind] ?? [] {
-                    if let object = try await look(at: key) { objects.append(object) }
+                    if let object = try await pollOnce(key) { objects.append(object) }
                 }
                 report(.listed(kind, objects, resourceVersion: ""))
             }
@@ -163,33 +174,39 @@ struct ActionPerformer: Sendable {
         }
     }
 
-    /// Returns an object that is only looked at. One that cannot be read counts as missing, since nothing is known
+    /// Returns a polled object. An object that cannot be read counts as missing, since nothing is known
     /// about its current state.
-    private func look(at key: ObjectKey) async throws -> Unstructured? {
+    private func pollOnce(_ key: ObjectKey) async throws -> Unstructured? {
         do {
             var object = try await client.get(key)
-            // By these labels, reconcilers recognise the objects that they maintain.
+            // Reconcilers recognise their own objects by Corbel's labels, so a polled object must have none.
             object.labels = object.labels.filter { !$0.key.hasPrefix(APIGroup.corbel + "/") }
-            // The cache would take an object without a version, such as a ComponentStatus, for unchanged.
+            // The cache would treat an object without a resourceVersion, such as a ComponentStatus, as unchanged.
             if object.resourceVersion.isEmpty { object.resourceVersion = "\(time.uptime)" }
             return object
         } catch let error as StatusError {
-            logger.debug("get \(key): \(error.message)")
+            logFailedRead("get", of: "\(key)", error)
             return nil
         }
     }
 
-    /// Repeats a read until the server answers it.
-    private func retrying<Answer>(_ what: String, _ body: () async throws -> Answer) async throws -> Answer {
+    /// Retries a read with backoff until it succeeds.
+    private func retrying<Value>(
+        _ verb: String, of target: String, _ body: () async throws -> Value
+    ) async throws -> Value {
         var failures = 0
         while true {
             do {
                 return try await body()
             } catch let error as StatusError {
-                logger.debug("\(what): \(error.message)")
+                logFailedRead(verb, of: target, error)
                 try await pause(after: &failures)
             }
         }
+    }
+
+    private func logFailedRead(_ verb: String, of target: String, _ error: StatusError) {
+        logger.debug("read failed", metadata: ["verb": "\(verb)", "target": "\(target)", "error": "\(error.message)"])
     }
 
     private func pause(after failures: inout Int) async throws {
@@ -199,45 +216,48 @@ struct ActionPerformer: Sendable {
 
     // MARK: Writing
 
-    private func carryOut(_ work: ControllerStateMachine.Work) async throws -> [ControllerStateMachine.WriteResult] {
+    private func run(_ work: ControllerStateMachine.Work) async throws -> [ControllerStateMachine.WriteResult] {
         var results: [ControllerStateMachine.WriteResult] = []
-        while let intent = work.next(after: results) {
-            results.append(try await carryOut(intent, by: work.key.reconciler))
+        while let mutation = work.next(after: results) {
+            results.append(try await attempt(mutation, by: work.key.reconciler))
         }
         return results
     }
 
-    private func carryOut(_ intent: Mutation, by reconciler: String) async throws -> ControllerStateMachine.WriteResult {
+    private func attempt(_ mutation: Mutation, by reconciler: String) async throws -> ControllerStateMachine.WriteResult
+    {
         do {
-            let stored = try await write(intent, by: reconciler)
-            if case .applyManifest(let manifest, _) = intent { refusedManifests.note(nil, of: manifest.key) }
+            let stored = try await write(mutation, by: reconciler)
+            if case .applyManifest(let manifest, _) = mutation { refusedManifests.record(nil, of: manifest.key) }
             return .done(stored)
         } catch let error as StatusError {
-            log(error, of: intent, by: reconciler)
-            return error.isServerResponse ? .failed(error) : .unanswered
+            log(error, of: mutation)
+            return error.isServerResponse ? .failed(error) : .noResponse
         }
     }
 
-    private func log(_ error: StatusError, of intent: Mutation, by reconciler: String) {
-        guard case .applyManifest(let manifest, _) = intent, error.isServerResponse else {
-            return logger.log(level: error.isPermanent ? .warning : .debug, "\(reconciler): \(error.message)")
+    private func log(_ error: StatusError, of mutation: Mutation) {
+        let message = mutation.redactedMessage(of: error)
+        var isWarning = error.isPermanent
+        if case .applyManifest(let manifest, _) = mutation, error.isServerResponse {
+            isWarning = refusedManifests.record(message, of: manifest.key)
         }
-        let isNews = refusedManifests.note(error.message, of: manifest.key)
-        logger.log(
-            level: isNews ? .warning : .debug, "\(reconciler): \(manifest.key) cannot be applied: \(error.message)")
+        var metadata: Logger.Metadata = ["error": .string(message)]
+        if let target = mutation.target { metadata["target"] = "\(target)" }
+        logger.log(level: isWarning ? .warning : .debug, "write failed", metadata: metadata)
     }
 
-    private func write(_ intent: Mutation, by reconciler: String) async throws -> Unstructured? {
-        if case .event(let event) = intent {
+    private func write(_ mutation: Mutation, by reconciler: String) async throws -> Unstructured? {
+        if case .event(let event) = mutation {
             await events.record(event)
             return nil
         }
-        return try await MutationWriter(client: client, manager: reconciler).write(intent)
+        return try await MutationWriter(client: client, manager: reconciler).write(mutation)
     }
 }
 
-/// The reasons why manifests were refused at the last attempt. A layer is retried again and again, but a persistent
-/// cause is reported once.
+/// The reasons why manifests were refused at the last attempt. A layer is retried indefinitely, but each cause is
+/// logged as a warning only once.
 private final class RefusedManifests: Sendable {
     private let causes = Mutex<[ObjectKey: String]>([:])
 
@@ -245,7 +265,7 @@ private final class RefusedManifests: Sendable {
     ///
     /// - Returns: Whether the outcome differs from the previous one.
     @discardableResult
-    func note(_ cause: String?, of manifest: ObjectKey) -> Bool {
+    func record(_ cause: String?, of manifest: ObjectKey) -> Bool {
         causes.withLock { causes in
             defer { causes[manifest] = cause }
             return causes[manifest] != cause
@@ -254,6 +274,6 @@ private final class RefusedManifests: Sendable {
 }
 
 extension StatusError {
-    /// Whether the server has answered, which means that nothing was written.
+    /// Whether the error is a response of the server, which means that nothing was written.
     fileprivate var isServerResponse: Bool { reason != .timeout && reason != .serviceUnavailable }
 }

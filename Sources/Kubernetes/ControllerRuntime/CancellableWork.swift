@@ -3,15 +3,15 @@ import Effects
 /// Work that ends by itself or on request, in which case its task is cancelled.
 final class CancellableWork: Sendable {
     private let ending = Signal()
-    private let over = Signal()
+    private let finished = Signal()
 
     /// Whether the work has ended, in either way.
-    var isOver: Bool { over.isSent }
+    var isFinished: Bool { finished.isSent }
 
     /// Returns once the work has ended. Throws the error of the work if it ended by itself, and a `CancellationError`
     /// if the caller is cancelled.
     func run(_ work: @escaping @Sendable () async throws -> Void) async throws {
-        defer { over.send() }
+        defer { finished.send() }
         try await runTogether([work, ending.wait])
         try Task.checkCancellation()
     }
@@ -19,5 +19,5 @@ final class CancellableWork: Sendable {
     func end() { ending.send() }
 
     /// Returns once the work has ended or the calling task is cancelled.
-    func waitUntilOver() async { await over.wait() }
+    func waitUntilFinished() async { await finished.wait() }
 }

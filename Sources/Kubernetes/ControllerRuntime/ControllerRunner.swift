@@ -6,8 +6,8 @@ public import Logging
 public import ResourceClient
 import Synchronization
 
-/// Runs the reconcilers of one plane: lists and watches what they read, carries out their mutations, and reports the
-/// outcomes to them.
+/// Runs the reconcilers of the hub or of one site: lists and watches what they read, sends their mutations, and reports
+/// the outcomes to them.
 ///
 /// It makes no decisions. `ControllerStateMachine`, a pure state machine, makes all of them, and this is its
 /// asynchronous shell. All events pass through one inbox, so the machine sees them in a single order. Events that
@@ -24,7 +24,7 @@ public struct ControllerRunner: Sendable {
     /// - Parameters:
     ///   - name: The component that events name as their source, and as the owner of their fields.
     ///   - unwatched: Returns the objects that the reconcilers currently need although they do not watch their kinds.
-    ///     The runner reads them again and again, which wakes no reconciler.
+    ///     The runner polls them, which wakes no reconciler.
     public init(
         client: any ResourceClient, reconcilers: [any Reconciler], time: any TimeSource, random: any RandomSource,
         name: String, logger: Logger, reading unwatched: (@Sendable (Snapshot) -> Set<ObjectKey>)? = nil
@@ -45,9 +45,10 @@ public struct ControllerRunner: Sendable {
         let performer = ActionPerformer(
             client: client, time: time, random: random, events: events, logger: logger,
             report: { inbox.add($0) })
-        let perform: @Sendable (ControllerStateMachine.Action) async throws -> Void = { action in
+        let perform: @Sendable (ControllerStateMachine.Action, Logger.Metadata) async throws -> Void = {
+            action, metadata in
             do {
-                try await performer.perform(action)
+                try await performer.logging(metadata).perform(action)
             } catch {
                 // An error cancels the group's children, but not the loop that waits for their events.
                 inbox.close()
@@ -64,13 +65,16 @@ public struct ControllerRunner: Sendable {
                     try await performer.poll(keys)
                 }
             }
-            for action in machine.start() { group.addTask { try await perform(action) } }
-            for await _ in inbox.news {
-                let events = inbox.takeAll()
-                if events.contains(where: \.isTick) { alarm.rang() }
+            for action in machine.start() { group.addTask { try await perform(action, [:]) } }
+            for await _ in inbox.wakeups {
+                let events = inbox.drain()
+                if events.contains(where: \.isTick) { alarm.clear() }
                 let actions = machine.handle(
                     events, now: time.moment, wallClock: time.now, random: random.fraction())
-                for action in actions { group.addTask { try await perform(action) } }
+                for action in actions {
+                    let metadata = action.logMetadata(in: machine.cache.snapshot)
+                    group.addTask { try await perform(action, metadata) }
+                }
                 if let unwatched {
                     let objects = unwatched(machine.cache.snapshot).filter { !machine.kinds.contains($0.kind) }
                     needed.withLock { $0 = objects }
@@ -92,16 +96,16 @@ private final class EventInbox: Sendable {
     private let events = Mutex<[ControllerStateMachine.Event]>([])
     private let continuation: AsyncStream<Void>.Continuation
     /// Signals that there are events, once for any number of them.
-    let news: AsyncStream<Void>
+    let wakeups: AsyncStream<Void>
 
-    init() { (news, continuation) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1)) }
+    init() { (wakeups, continuation) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1)) }
 
     func add(_ event: ControllerStateMachine.Event) {
         events.withLock { $0.append(event) }
         continuation.yield()
     }
 
-    func takeAll() -> [ControllerStateMachine.Event] {
+    func drain() -> [ControllerStateMachine.Event] {
         events.withLock { held in
             defer { held = [] }
             return held
@@ -116,7 +120,7 @@ private final class EventInbox: Sendable {
 private struct Alarm {
     private var due: Timestamp?
 
-    mutating func rang() { due = nil }
+    mutating func clear() { due = nil }
 
     /// Returns how long a new sleeper has to sleep, or `nil` if none is needed.
     mutating func set(to wake: Timestamp?, now: Timestamp) -> Duration? {

@@ -24,10 +24,10 @@ struct EventRecorder: Sendable {
         let namespace = event.about.namespace.isEmpty ? "default" : event.about.namespace
         let digest = StableHash.of("\(event.about) \(event.uid) \(event.reason) \(event.message)".utf8)
         let name = "\(event.about.name).\(String(digest, radix: 16))"
-        if var present = try await client.find(Event.self, namespace: namespace, name: name) {
-            present.json["count"] = JSONValue((present.json["count"]?.intValue ?? 1) + 1)
-            present.json["lastTimestamp"] = .string(time.now.rfc3339)
-            _ = try await client.update(present, by: component)
+        if var existing = try await client.find(Event.self, namespace: namespace, name: name) {
+            existing.json["count"] = JSONValue((existing.json["count"]?.intValue ?? 1) + 1)
+            existing.json["lastTimestamp"] = .string(time.now.rfc3339)
+            _ = try await client.update(existing, by: component)
             return
         }
         var new = Event(namespace: namespace, name: name)

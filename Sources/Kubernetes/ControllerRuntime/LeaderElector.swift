@@ -28,7 +28,7 @@ public struct LeaderElector: Sendable {
 
     /// Runs until it is cancelled, or `ending` is sent. Whenever this process becomes the leader, `lead` is started
     /// with the number of the lease's transitions, and it is cancelled as soon as this process no longer leads. If
-    /// `lead` ends before its term does, this method ends too, and throws its error, if any. A term begins only once
+    /// `lead` ends before its term does, this method ends too, and throws its error, if any. A term starts only once
     /// the work of the last one has ended.
     ///
     /// Once the work has ended, the lease is released at once. After a cancellation or an error, the lease expires
@@ -38,7 +38,7 @@ public struct LeaderElector: Sendable {
         until ending: Signal? = nil, _ lead: @escaping @Sendable (_ transitions: Int) async throws -> Void
     ) async throws {
         let candidate = Candidate(configuration)
-        try await runTogether([{ try await stand(as: candidate, lead) }, ending?.wait])
+        try await runTogether([{ try await campaign(as: candidate, lead) }, ending?.wait])
         try Task.checkCancellation()
         try await release(as: candidate)
     }
@@ -46,10 +46,10 @@ public struct LeaderElector: Sendable {
     private func release(as candidate: Candidate) async throws {
         var event = LeaderElection.Event.release
         while let request = handle(event, as: candidate).first(where: \.isRequest) {
-            event = try await answer(to: request)
+            event = try await send(request)
         }
         if case .failed(let error) = event {
-            logger.info("cannot release the lease, which will expire: \(error.message)")
+            logger.info("cannot release the lease; it will expire", metadata: ["error": "\(error.message)"])
         }
     }
 
@@ -59,14 +59,14 @@ public struct LeaderElector: Sendable {
         }
     }
 
-    private func stand(
+    private func campaign(
         as candidate: Candidate, _ lead: @escaping @Sendable (_ transitions: Int) async throws -> Void
     ) async throws {
         var term: CancellableWork?
         var pending: [LeaderElection.Event] = [.tick]
         try await withThrowingDiscardingTaskGroup { group in
             // An error of a child cancels the group's children, but not this loop.
-            while !Task.isCancelled, term?.isOver != true {
+            while !Task.isCancelled, term?.isFinished != true {
                 var last = LeaderElection.Event.tick
                 while let event = pending.first {
                     last = pending.removeFirst()
@@ -75,15 +75,15 @@ public struct LeaderElector: Sendable {
                         case .startLeading(let transitions):
                             let started = CancellableWork()
                             term = started
-                            logger.info("leading, after \(transitions) transitions of the lease")
+                            logger.info("started leading", metadata: ["leaseTransitions": "\(transitions)"])
                             group.addTask { try await started.run { try await lead(transitions) } }
                         case .stopLeading(let reason):
-                            logger.info("no longer leading: \(reason)")
+                            logger.info("stopped leading", metadata: ["reason": "\(reason)"])
                             term?.end()
                             // Two terms must not overlap. If the work takes long to end, another process can lead.
-                            await term?.waitUntilOver()
+                            await term?.waitUntilFinished()
                             term = nil
-                        case .read, .write: pending.append(try await answerInTime(to: action, for: candidate))
+                        case .read, .write: pending.append(try await sendWithDeadline(action, for: candidate))
                         }
                     }
                 }
@@ -103,7 +103,7 @@ public struct LeaderElector: Sendable {
         guard case .read(let lease?) = last else { return try await tick() }
         let release: @Sendable () async throws -> LeaderElection.Event = {
             // Without a watch, the next attempt finds the released lease.
-            if (try? await watchForRelease(of: lease)) == true { return .vacated }
+            if (try? await watchForRelease(of: lease)) == true { return .leaseReleased }
             await Signal().wait()
             throw CancellationError()
         }
@@ -123,12 +123,12 @@ public struct LeaderElector: Sendable {
 
     /// Returns the response to a request, or a failure as soon as a response would be of no use: a leader that kept
     /// waiting would lead while another one may. A later response is discarded.
-    private func answerInTime(
-        to action: LeaderElection.Action, for candidate: Candidate
+    private func sendWithDeadline(
+        _ action: LeaderElection.Action, for candidate: Candidate
     ) async throws -> LeaderElection.Event {
-        let due = candidate.election.withLock(\.answerDue)
+        let due = candidate.election.withLock(\.responseDeadline)
         return try await firstResult(of: [
-            { try await answer(to: action) },
+            { try await send(action) },
             {
                 try await time.sleep(for: max(.zero, due - time.moment))
                 return .failed(StatusError(.timeout, "the request for the lease timed out"))
@@ -136,7 +136,7 @@ public struct LeaderElector: Sendable {
         ])
     }
 
-    private func answer(to action: LeaderElection.Action) async throws -> LeaderElection.Event {
+    private func send(_ action: LeaderElection.Action) async throws -> LeaderElection.Event {
         do {
             switch action {
             case .read(let key):

@@ -3,7 +3,7 @@ public import ControlLoop
 public import CorbelAPI
 public import ResourceClient
 
-/// Carries out single mutations with a client.
+/// Sends single mutations to an API server.
 public struct MutationWriter: Sendable {
     private let client: any ResourceClient
     private let manager: String
@@ -14,11 +14,11 @@ public struct MutationWriter: Sendable {
         self.manager = manager
     }
 
-    /// Carries out an intent and returns the stored object, if the intent stores one. Events are ignored.
+    /// Sends a mutation, and returns the stored object if there is one. Events are ignored.
     @discardableResult
-    public func write(_ intent: Mutation) async throws -> Unstructured? {
+    public func write(_ mutation: Mutation) async throws -> Unstructured? {
         let options = WriteOptions(fieldManager: manager)
-        switch intent {
+        switch mutation {
         case .create(let object): return try await client.create(object, options)
         case .update(let object): return try await client.update(object, subresource: nil, options)
         case .updateStatus(let object): return try await client.update(object, subresource: .status, options)

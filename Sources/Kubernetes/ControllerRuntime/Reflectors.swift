@@ -2,30 +2,30 @@ import ControlLoop
 import CorbelAPI
 import Synchronization
 
-/// The reflectors that list and watch the kinds, one for each kind. A new reflector takes the place of the previous
+/// The reflectors that list and watch the kinds, one for each kind. A new reflector replaces the previous
 /// one, so that a slow server does not accumulate watches.
 final class Reflectors: Sendable {
-    private struct Place {
+    private struct Entry {
         var reflector: CancellableWork
         var isListing = true
         /// The number of consecutive watches that have expired soon after their list.
         var expiries = 0
     }
 
-    private let places = Mutex<[GroupKind: Place]>([:])
-    private let report: @Sendable (ControllerStateMachine.Event) -> Void
+    private let entries = Mutex<[GroupKind: Entry]>([:])
+    private let handler: @Sendable (ControllerStateMachine.Event) -> Void
 
-    init(report: @escaping @Sendable (ControllerStateMachine.Event) -> Void) { self.report = report }
+    init(report: @escaping @Sendable (ControllerStateMachine.Event) -> Void) { self.handler = report }
 
-    /// Ends the reflector of a kind and returns the one to run in its place. Returns `nil` while the present one is
+    /// Ends the reflector of a kind and returns its replacement. Returns `nil` while the current one is
     /// still listing: a list that takes long would otherwise be restarted again and again, and never complete.
     func replace(_ kind: GroupKind) -> CancellableWork? {
-        let change = places.withLock { places -> (old: CancellableWork?, new: CancellableWork)? in
-            let place = places[kind]
-            guard place?.isListing != true else { return nil }
+        let change = entries.withLock { entries -> (old: CancellableWork?, new: CancellableWork)? in
+            let entry = entries[kind]
+            guard entry?.isListing != true else { return nil }
             let new = CancellableWork()
-            places[kind] = Place(reflector: new, expiries: place?.expiries ?? 0)
-            return (place?.reflector, new)
+            entries[kind] = Entry(reflector: new, expiries: entry?.expiries ?? 0)
+            return (entry?.reflector, new)
         }
         change?.old?.end()
         return change?.new
@@ -33,11 +33,11 @@ final class Reflectors: Sendable {
 
     /// Reports an event of a reflector, unless the reflector has been replaced. A late event about an object that the
     /// newer list lacks would bring the object back permanently, since its deletion would never be reported.
-    func tell(_ event: ControllerStateMachine.Event, of kind: GroupKind, by reflector: CancellableWork) {
-        places.withLock { places in
-            guard places[kind]?.reflector === reflector else { return }
-            if case .listed = event { places[kind]?.isListing = false }
-            report(event)
+    func report(_ event: ControllerStateMachine.Event, of kind: GroupKind, by reflector: CancellableWork) {
+        entries.withLock { entries in
+            guard entries[kind]?.reflector === reflector else { return }
+            if case .listed = event { entries[kind]?.isListing = false }
+            handler(event)
         }
     }
 
@@ -45,9 +45,9 @@ final class Reflectors: Sendable {
     ///
     /// - Parameter isSoon: Whether the watch expired soon after its list. One that lasted restarts the count.
     func countExpiry(of kind: GroupKind, isSoon: Bool) -> Int {
-        places.withLock { places in
-            let before = isSoon ? places[kind]?.expiries ?? 0 : 0
-            places[kind]?.expiries = before + 1
+        entries.withLock { entries in
+            let before = isSoon ? entries[kind]?.expiries ?? 0 : 0
+            entries[kind]?.expiries = before + 1
             return before
         }
     }

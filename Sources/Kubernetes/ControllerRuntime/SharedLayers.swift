@@ -1,21 +1,21 @@
 import CorbelAPI
 import Synchronization
 
-/// Lets objects share the parts of their layers that are equal.
+/// Interns the contents of `spec.layers`, so that cached ClusterRevisions share the storage of equal parts.
 ///
 /// The cache has every revision of every cluster, each with all of its manifests. Most of these are the same in the
 /// revisions before it, and in those of other clusters with the same profiles.
 final class SharedLayers: Sendable {
-    /// The number of parts at which sharing starts anew, so that parts which no revision has any more are released.
+    /// The number of parts at which the table is cleared, so that parts of deleted revisions are released.
     private static let limit = 10_000
 
     private let parts = Mutex<Set<JSONValue>>([])
 
-    /// Returns the same object, with the parts of `spec.layers` that earlier objects had too.
+    /// Returns an equal object whose `spec.layers` shares storage with earlier objects.
     func sharing(_ object: Unstructured) -> Unstructured {
         guard let layers = object.spec["layers"]?.arrayValue else { return object }
         var shared = object
-        // A value that equals the present one would not be written.
+        // Assigning an equal value is skipped, so the field is removed first.
         shared.json["spec", "layers"] = nil
         shared.json["spec", "layers"] = parts.withLock { parts in
             .array(layers.map { Self.sharing($0, &parts) })

@@ -1,20 +1,21 @@
 import Logging
 import Synchronization
 
-/// Limits the open connections of each client, so that none takes up all that ``ConnectionLimit`` allows.
+/// Limits the open connections of each client, so that no single client exhausts ``ConnectionLimit``.
 ///
 /// Behind a load balancer, a whole fleet has one address until its hosts have presented their certificates, and all of
-/// them connect at once when a hub starts. An address therefore gets as many connections as it leaves free: half of
-/// them, or a third if another address takes as many. A certificate belongs to one host or user, and gets a sixteenth.
+/// them connect at once when a hub starts. An address may therefore have as many connections as remain free: half of
+/// the limit, or a third if a second address does the same. A certificate identifies one host or user, who may have a
+/// sixteenth of the limit.
 final class ClientConnections: Sendable {
     private struct Count {
         var open = 0
-        /// Whether the log has reported that the client is at its limit.
+        /// Whether the warning about this client has been logged.
         var isLogged = false
     }
 
     private struct State {
-        var counts: [RequestBudget.Client: Count] = [:]
+        var counts: [MemoryBudget.Client: Count] = [:]
         /// The number of open connections of all clients.
         var open = 0
     }
@@ -32,8 +33,8 @@ final class ClientConnections: Sendable {
     /// Adds a connection, unless its client has too many.
     ///
     /// - Returns: Whether the connection was added.
-    func add(_ client: RequestBudget.Client) -> Bool {
-        let (isAdded, excess) = state.withLock { state -> (Bool, Int?) in
+    func add(_ client: MemoryBudget.Client) -> Bool {
+        let (isAdded, countToLog) = state.withLock { state -> (Bool, Int?) in
             let count = state.counts[client] ?? Count()
             guard count.open < (client.hasCertificate ? limit / 16 : limit - state.open) else {
                 state.counts[client]?.isLogged = true
@@ -43,13 +44,15 @@ final class ClientConnections: Sendable {
             state.open += 1
             return (true, nil)
         }
-        if let excess {
-            logger.warning("\(client.name) has \(excess) open connections, which is its limit: further ones are closed")
+        if let countToLog {
+            logger.warning(
+                "client is at its connection limit; closing its new connections",
+                metadata: ["client": "\(client.name)", "connections": "\(countToLog)"])
         }
         return isAdded
     }
 
-    func remove(_ client: RequestBudget.Client) {
+    func remove(_ client: MemoryBudget.Client) {
         state.withLock { state in
             state.open -= 1
             state.counts[client]?.open -= 1

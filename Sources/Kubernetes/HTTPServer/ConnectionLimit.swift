@@ -1,12 +1,12 @@
 import HummingbirdCore
 import Logging
 
-/// A limit on open connections. Further clients wait in the system's queue until a connection closes.
+/// A limit on open connections. Further clients wait in the listen backlog until a connection closes.
 struct ConnectionLimit: AvailableConnectionsDelegate {
     private let limit: Int
     private let logger: Logger
     private var count = 0
-    /// Whether the log reports the limit already. While connections come and go at the limit, it is reported once.
+    /// Whether the warning has been logged. It is not repeated until `count` has fallen below 90% of the limit.
     private var isLogged = false
 
     init(_ limit: Int, logger: Logger) {
@@ -18,7 +18,7 @@ struct ConnectionLimit: AvailableConnectionsDelegate {
         count += 1
         guard count >= limit, !isLogged else { return }
         isLogged = true
-        logger.warning("\(count) connections are open, which is the limit: new ones wait until others are closed")
+        logger.warning("connection limit reached; new connections have to wait", metadata: ["limit": "\(limit)"])
     }
 
     mutating func connectionClosed() {

@@ -1,10 +1,10 @@
 public import APIServer
 import CorbelAPI
 import EffectsLinux
-import Hummingbird
 import HummingbirdCore
 public import Logging
 import NIOCore
+import NIOPosix
 import NIOSSL
 public import ServiceLifecycle
 
@@ -14,7 +14,7 @@ public import ServiceLifecycle
 
 /// Identifies the client of a request.
 public protocol Authenticator: Sendable {
-    /// Returns the user that a client certificate (DER, verified against the trusted authorities) or a bearer token
+    /// Returns the user that a client certificate (DER, verified against the trusted CAs) or a bearer token
     /// belongs to, or `UserInfo.anonymous` if there is neither.
     ///
     /// - Throws: `unauthorized` if credentials are wrong, as opposed to missing.
@@ -30,46 +30,49 @@ public struct HTTPServer: Service {
         /// The server's certificate and its private key, PEM.
         public var certificate: [UInt8]
         public var privateKey: [UInt8]
-        /// The authorities whose client certificates are accepted, PEM.
-        public var clientAuthorities: [[UInt8]]
+        /// The CAs whose client certificates are accepted, PEM.
+        public var clientCAs: [[UInt8]]
         /// The maximum length of a request body.
         public var bodyLimit: Int
-        /// The number of bytes that the requests of all connections may take up together, and the same again
-        /// for their responses.
-        var requestBytes = 256 << 20
+        /// The memory budget for the requests of all connections, in bytes. Responses have a second budget of the same
+        /// size.
+        var memoryBudget = 256 << 20
         /// The maximum number of open connections. `packaging/corbel.service` allows twice as many open files.
         var connectionLimit = 30_000
 
         public init(
-            host: String, port: Int, certificate: [UInt8], privateKey: [UInt8], clientAuthorities: [[UInt8]],
+            host: String, port: Int, certificate: [UInt8], privateKey: [UInt8], clientCAs: [[UInt8]],
             bodyLimit: Int = 3 << 20
         ) {
             self.host = host
             self.port = port
             self.certificate = certificate
             self.privateKey = privateKey
-            self.clientAuthorities = clientAuthorities
+            self.clientCAs = clientCAs
             self.bodyLimit = bodyLimit
         }
 
         /// HTTP/1.1 without TLS, for health checks on a loopback address. Every client is anonymous.
         public static func plaintext(host: String, port: Int) -> Configuration {
-            Configuration(host: host, port: port, certificate: [], privateKey: [], clientAuthorities: [])
+            Configuration(host: host, port: port, certificate: [], privateKey: [], clientCAs: [])
         }
 
         var isPlaintext: Bool { certificate.isEmpty }
     }
 
-    /// How long requests and watches may continue after shutdown begins, and how long closing their connections may
+    /// The value of the `Server` header.
+    static let name = "corbel"
+
+    /// How long requests and watches may continue after shutdown starts, and how long closing their connections may
     /// take after that.
     static let shutdownGracePeriod = Duration.milliseconds(500)
 
     private let configuration: Configuration
     /// `nil` without TLS.
     private let certificate: ServingCertificate?
-    private let responder: FrontResponder
-    private let budget: RequestBudget
-    private let responses: RequestBudget
+    private let responder: AuthenticatingResponder
+    private let requestBudget: MemoryBudget
+    private let responseBudget: MemoryBudget
     private let logger: Logger
     private let onListening: @Sendable (Int) async -> Void
 
@@ -81,37 +84,32 @@ public struct HTTPServer: Service {
     ) throws {
         self.configuration = configuration
         certificate = configuration.isPlaintext ? nil : try ServingCertificate(configuration.tls)
-        budget = RequestBudget(bytes: configuration.requestBytes, longestBody: configuration.bodyLimit)
-        responses = RequestBudget(bytes: configuration.requestBytes, longestBody: configuration.bodyLimit)
+        requestBudget = MemoryBudget(bytes: configuration.memoryBudget, bodyLimit: configuration.bodyLimit)
+        responseBudget = MemoryBudget(bytes: configuration.memoryBudget, bodyLimit: configuration.bodyLimit)
         self.logger = logger
         self.onListening = onListening
-        responder = FrontResponder(handler: handler, authenticator: authenticator)
+        responder = AuthenticatingResponder(handler: handler, authenticator: authenticator)
     }
 
     /// Presents another certificate, PEM, to new connections. Existing connections keep theirs.
     ///
-    /// - Throws: An error as in the initializer. The present certificate then stays in use.
-    public func show(certificate: [UInt8], privateKey: [UInt8]) throws {
+    /// - Throws: An error as in the initializer. The current certificate then stays in use.
+    public func replaceCertificate(_ certificate: [UInt8], privateKey: [UInt8]) throws {
         var renewed = configuration
         renewed.certificate = certificate
         renewed.privateKey = privateKey
-        try self.certificate?.replace(by: renewed.tls)
+        try self.certificate?.replace(with: renewed.tls)
     }
 
     /// Serves until it is cancelled, then shuts its connections down gracefully.
     public func run() async throws {
-        let application = Application(
-            responder: HTTP1Responder(
-                responder: responder, bodyLimit: configuration.bodyLimit, budget: budget, responses: responses,
-                isPlaintext: configuration.isPlaintext),
-            server: server,
-            configuration: ApplicationConfiguration(
-                address: .hostname(configuration.host, port: configuration.port), serverName: "corbel",
-                reuseAddress: true,
+        let server = childChannel.server(
+            configuration: ServerConfiguration(
+                address: .hostname(configuration.host, port: configuration.port), reuseAddress: true,
                 availableConnectionsDelegate: ConnectionLimit(configuration.connectionLimit, logger: logger)),
             onServerRunning: { channel in await onListening(channel.localAddress?.port ?? 0) },
-            logger: transportLogger)
-        var settings = ServiceGroupConfiguration(services: [application], logger: transportLogger)
+            eventLoopGroup: MultiThreadedEventLoopGroup.singleton, logger: transportLogger)
+        var settings = ServiceGroupConfiguration(services: [server], logger: transportLogger)
         settings.maximumGracefulShutdownDuration = Self.shutdownGracePeriod
         let group = ServiceGroup(configuration: settings)
         do {
@@ -130,14 +128,18 @@ public struct HTTPServer: Service {
         }
     }
 
-    private var server: HTTPServerBuilder {
-        guard let certificate else { return HTTPServerBuilder { PlaintextChannel(http1: $0) } }
-        return HTTPServerBuilder { [responder, configuration, budget, responses, logger] http1 in
-            FrontChannel(
-                certificate: certificate, responder: responder, bodyLimit: configuration.bodyLimit, budget: budget,
-                responses: responses,
-                connections: ClientConnections(limit: configuration.connectionLimit, logger: logger), http1: http1)
+    private var childChannel: any ServerChildChannel {
+        let http1Responder = HTTP1Responder(
+            responder: responder, bodyLimit: configuration.bodyLimit, requestBudget: requestBudget,
+            responseBudget: responseBudget, isPlaintext: configuration.isPlaintext, logger: logger)
+        let http1: HTTPChannelHandler.Responder = { (request, writer: consuming ResponseWriter, channel) in
+            try await http1Responder.respond(to: request, with: writer, on: channel)
         }
+        guard let certificate else { return PlaintextChannel(http1: http1) }
+        return TLSChannel(
+            certificate: certificate, responder: responder, bodyLimit: configuration.bodyLimit,
+            requestBudget: requestBudget, responseBudget: responseBudget,
+            connections: ClientConnections(limit: configuration.connectionLimit, logger: logger), http1: http1)
     }
 
     private var address: String {
@@ -166,8 +168,8 @@ public struct HTTPServer: Service {
         }
     }
 
-    /// The transport logs every connection that ends early as an error. Those are the clients' business, so they are
-    /// logged only at debug level.
+    /// Hummingbird logs an error for every connection that a client drops, so its messages are shown only at debug
+    /// level.
     private var transportLogger: Logger {
         var logger = logger
         if logger.logLevel > .debug { logger.logLevel = .critical }
@@ -182,12 +184,12 @@ extension HTTPServer.Configuration {
             let key = try NIOSSLPrivateKey(bytes: privateKey, format: .pem)
             var tls = TLSConfiguration.makeServerConfiguration(certificateChain: chain, privateKey: .privateKey(key))
             tls.minimumTLSVersion = .tlsv12
-            // A client does not read from an idle connection that it keeps, so it does not answer the shutdown of TLS.
+            // Clients do not read from idle pooled connections, so they never acknowledge the TLS `close_notify`.
             tls.shutdownTimeout = TimeAmount(HTTPServer.shutdownGracePeriod)
             tls.applicationProtocols = ["h2", "http/1.1"]
             tls.certificateVerification = .optionalVerification
-            let authorities = try clientAuthorities.flatMap { try NIOSSLCertificate.fromPEMBytes($0) }
-            tls.trustRoots = .certificates(authorities)
+            let cas = try clientCAs.flatMap { try NIOSSLCertificate.fromPEMBytes($0) }
+            tls.trustRoots = .certificates(cas)
             return tls
         }
     }

@@ -9,20 +9,20 @@ struct Peer {
     let source: String
     /// The certificate that the client presented and the handshake verified, DER.
     let certificate: [UInt8]?
-    /// The client as the limits count it.
-    let client: RequestBudget.Client
+    /// The key under which the limits count this client.
+    let client: MemoryBudget.Client
 
     init(source: String, certificate: [UInt8]? = nil) {
         self.source = source
         self.certificate = certificate
         // A host may renew its certificate at any time: only the name in it stays the same. A certificate that cannot
-        // be read names nobody, so its client counts as one without.
+        // be parsed counts as no certificate.
         let info = certificate.flatMap { try? CertificateInfo(der: $0) }
-        client = RequestBudget.Client(user: info?.subject.commonName, source: source)
+        client = MemoryBudget.Client(user: info?.subject.commonName, source: source)
     }
 }
 
-/// Identifies the client of a TLS connection, and closes the connection if the client has too many.
+/// Identifies the client of a TLS connection, and closes the connection if the client is at its connection limit.
 ///
 /// A connection counts towards its address until the handshake has verified a certificate, and from then on towards the
 /// user that the certificate names.
@@ -33,9 +33,9 @@ final class PeerHandler: ChannelInboundHandler {
     private let tls: NIOSSLServerHandler
     private let connections: ClientConnections
     /// The client that the connection counts towards.
-    private var counted: RequestBudget.Client?
+    private var counted: MemoryBudget.Client?
 
-    /// - Parameter tls: The handler before this one in the pipeline.
+    /// - Parameter tls: The preceding handler in the pipeline.
     init(source: String, tls: NIOSSLServerHandler, connections: ClientConnections) {
         peer = Peer(source: source)
         self.tls = tls
@@ -60,9 +60,9 @@ final class PeerHandler: ChannelInboundHandler {
         context.fireChannelInactive()
     }
 
-    /// Counts the connection towards a client instead of the previous one. Returns `false` if the client has too many.
+    /// Moves the connection from `counted` to `client`. Returns `false` if `client` is at its limit.
     @discardableResult
-    private func count(_ client: RequestBudget.Client?) -> Bool {
+    private func count(_ client: MemoryBudget.Client?) -> Bool {
         if let counted { connections.remove(counted) }
         counted = client.flatMap { connections.add($0) ? $0 : nil }
         return counted == client

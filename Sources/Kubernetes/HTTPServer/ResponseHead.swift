@@ -7,9 +7,9 @@ struct ResponseHead {
     var length: Int?
     var fields: [(name: String, value: String)]
 
-    init(_ answer: APIResponse) {
+    init(_ response: APIResponse) {
         fields = [("cache-control", "no-cache, private")]
-        switch answer {
+        switch response {
         case .document(let document): add(document)
         case .stream(let contentType, _): add("content-type", contentType)
         case .content(let content):
@@ -31,16 +31,16 @@ struct ResponseHead {
         addWarnings(document.warnings)
     }
 
-    /// The most characters that all warnings of a response may have together, as in Kubernetes. Clients reject
-    /// responses with too many header fields.
+    /// The maximum total length of the warnings of a response, as in Kubernetes. Clients reject responses with too many
+    /// header fields.
     private static let warningLimit = 4096
 
     /// Adds human-readable warnings in the form of RFC 7234, section 5.5, which kubectl prints.
     private mutating func addWarnings(_ texts: [String]) {
-        var rest = Self.warningLimit
+        var remaining = Self.warningLimit
         for text in texts {
-            rest -= text.unicodeScalars.count
-            if rest < 0 { return }
+            remaining -= text.unicodeScalars.count
+            if remaining < 0 { return }
             let quoted = text.filter { $0 >= " " && $0 != "\u{7F}" }.flatMap {
                 $0 == "\"" || $0 == "\\" ? ["\\", $0] : [$0]
             }

@@ -7,11 +7,11 @@ final class ServingCertificate: Sendable {
 
     init(_ configuration: TLSConfiguration) throws { context = Mutex(try NIOSSLContext(configuration: configuration)) }
 
-    /// Presents another certificate from the next connection on.
-    func replace(by configuration: TLSConfiguration) throws {
+    /// Replaces the certificate for new connections.
+    func replace(with configuration: TLSConfiguration) throws {
         let next = try NIOSSLContext(configuration: configuration)
         context.withLock { $0 = next }
     }
 
-    var present: NIOSSLContext { context.withLock { $0 } }
+    var current: NIOSSLContext { context.withLock { $0 } }
 }

@@ -13,7 +13,7 @@ extension KubeClient {
     /// A user gets a connection once a host is ready, which takes up to a minute. A host gets one at once, and receives
     /// nothing until there is a user.
     ///
-    /// - Parameter id: A random text that this client has not used before.
+    /// - Parameter id: A random identifier that this client has not used before.
     public func connect(
         _ end: ConnectionEnd, to cluster: ObjectKey, id: String
     ) async throws -> ByteConnection {
@@ -26,16 +26,16 @@ extension KubeClient {
         guard stream.status == 200 else {
             throw Self.error(status: stream.status, body: try await LineReader(stream.body).body(limit: 64 << 10))
         }
-        // The other side may be slow to take the bytes.
+        // The other side may be slow to read the bytes.
         let sending = HTTPRequest(
             "POST", url("\(base)/bytes", query),
             headers: headers + [HTTPRequest.Header("Content-Type", "application/octet-stream")], timeout: .seconds(120))
         return ByteConnection(received: stream.body) { [httpClient] bytes in
             var request = sending
             request.body = bytes
-            let reply = try await httpClient.send(request, limit: 64 << 10)
-            if reply.status == 410 { return false }
-            guard reply.status == 200 else { throw Self.error(status: reply.status, body: reply.body) }
+            let response = try await httpClient.send(request, limit: 64 << 10)
+            if response.status == 410 { return false }
+            guard response.status == 200 else { throw Self.error(status: response.status, body: response.body) }
             return true
         }
     }

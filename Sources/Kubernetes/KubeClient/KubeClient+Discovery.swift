@@ -58,8 +58,8 @@ extension KubeClient {
     /// Returns the name under which the server knows the user of this client.
     public func userName() async throws -> String {
         let review: JSONValue = ["apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview"]
-        let answer = try await call("POST", "/apis/authentication.k8s.io/v1/selfsubjectreviews", body: review)
-        return answer["status", "userInfo", "username"]?.stringValue ?? ""
+        let response = try await call("POST", "/apis/authentication.k8s.io/v1/selfsubjectreviews", body: review)
+        return response["status", "userInfo", "username"]?.stringValue ?? ""
     }
 
     /// Returns the registry of aggregated discovery documents. The versions of a group are in the server's order of

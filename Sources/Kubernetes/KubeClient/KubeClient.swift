@@ -12,21 +12,20 @@ public struct KubeClient: ResourceClient {
     private static let metadataType =
         "application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io,application/json"
     /// The maximum length of a response.
-    private let answerLimit = 256 << 20
+    private let responseLimit = 256 << 20
 
     /// - Parameters:
-    ///
     ///   - server: The base of all URLs, such as `https://10.0.0.1:6443`.
     ///   - registry: The kinds whose paths the client knows.
-    ///   - asksForKinds: Whether to ask the server for kinds that are not in the registry. Objects of any kind can
+    ///   - discoversKinds: Whether to use API discovery for kinds that are not in the registry. Objects of any kind can
     ///     then be read and written, in their own version.
     public init(
-        server: String, httpClient: any HTTPClient, registry: ResourceRegistry, asksForKinds: Bool = false,
+        server: String, httpClient: any HTTPClient, registry: ResourceRegistry, discoversKinds: Bool = false,
         userAgent: String = "corbel"
     ) {
         self.server = server.hasSuffix("/") ? String(server.dropLast()) : server
         self.httpClient = httpClient
-        kinds = ServedKinds(registry, isComplete: !asksForKinds)
+        kinds = ServedKinds(registry, isComplete: !discoversKinds)
         headers = [HTTPRequest.Header("Accept", "application/json"), HTTPRequest.Header("User-Agent", userAgent)]
     }
 
@@ -46,9 +45,9 @@ public struct KubeClient: ResourceClient {
     public func get(_ key: ObjectKey, unlessAt resourceVersion: String) async throws -> Unstructured? {
         let tag = HTTPRequest.Header("If-None-Match", "\"\(resourceVersion)\"")
         let request = HTTPRequest("GET", url(try await path(of: key), []), headers: headers + [tag])
-        let reply = try await httpClient.send(request, limit: answerLimit)
-        if reply.status == 304 { return nil }
-        let object = Unstructured(json: try document(in: reply, to: request))
+        let response = try await httpClient.send(request, limit: responseLimit)
+        if response.status == 304 { return nil }
+        let object = Unstructured(json: try document(in: response, to: request))
         return object.resourceVersion == resourceVersion ? nil : object
     }
 
@@ -153,18 +152,19 @@ extension KubeClient {
     }
 
     func path(of key: ObjectKey, _ subresource: String? = nil) async throws -> String {
-        let collection = Self.path(of: try await definition(of: key.kind), Self.home(key.namespace))
+        let collection = Self.path(of: try await definition(of: key.kind), Self.namespaceOrDefault(key.namespace))
         return try Self.path(ofObject: key.name, subresource, in: collection)
     }
 
     /// Returns the path of the collection that an object belongs to, in the version of the object.
     private func path(ofAll object: Unstructured) async throws -> String {
         let version = GroupVersion(apiVersion: object.apiVersion)
-        return Self.path(of: try await definition(of: object.groupKind, in: version), Self.home(object.namespace))
+        return Self.path(
+            of: try await definition(of: object.groupKind, in: version), Self.namespaceOrDefault(object.namespace))
     }
 
     /// Returns the namespace of a single object. In Kubernetes, an empty one means `default` there, not all namespaces.
-    private static func home(_ namespace: String) -> String { namespace.isEmpty ? "default" : namespace }
+    private static func namespaceOrDefault(_ namespace: String) -> String { namespace.isEmpty ? "default" : namespace }
 
     private func path(of object: Unstructured, _ subresource: String?) async throws -> String {
         try Self.path(ofObject: object.name, subresource, in: try await path(ofAll: object))
@@ -175,7 +175,7 @@ extension KubeClient {
     ///
     /// - Throws: `notFound` if the name is empty.
     static func path(ofObject name: String, _ subresource: String? = nil, in collection: String) throws -> String {
-        guard !name.isEmpty else { throw StatusError(.notFound, "an empty name stands for no object") }
+        guard !name.isEmpty else { throw StatusError(.notFound, "the name of an object must not be empty") }
         let path = "\(collection)/\(PercentEncoding.encode(name))"
         return subresource.map { "\(path)/\($0)" } ?? path
     }
@@ -221,13 +221,15 @@ extension KubeClient {
         var headers = accept.map(headers(accepting:)) ?? headers
         if body != nil { headers.append(HTTPRequest.Header("Content-Type", contentType)) }
         let request = HTTPRequest(method, url(path, query), headers: headers, body: body?.encoded ?? [])
-        return try document(in: try await httpClient.send(request, limit: answerLimit), to: request)
+        return try document(in: try await httpClient.send(request, limit: responseLimit), to: request)
     }
 
-    private func document(in reply: HTTPResponse, to request: HTTPRequest) throws -> JSONValue {
-        guard (200..<300).contains(reply.status) else { throw Self.error(status: reply.status, body: reply.body) }
+    private func document(in response: HTTPResponse, to request: HTTPRequest) throws -> JSONValue {
+        guard (200..<300).contains(response.status) else {
+            throw Self.error(status: response.status, body: response.body)
+        }
         do {
-            return try JSONValue(parsing: reply.body, limits: JSONLimits(bytes: answerLimit))
+            return try JSONValue(parsing: response.body, limits: JSONLimits(bytes: responseLimit))
         } catch {
             throw StatusError(.internalError, "the response from \(request.url) is not JSON: \(error)")
         }
@@ -237,7 +239,9 @@ extension KubeClient {
         if let json = try? JSONValue(parsing: body), json["kind"]?.stringValue == "Status" {
             return StatusError(json: json)
         }
-        return StatusError(json: ["code": JSONValue(status), "message": .string("the server answered \(status)")])
+        return StatusError(json: [
+            "code": JSONValue(status), "message": .string("the server responded with status \(status)"),
+        ])
     }
 
     private static func event(_ line: [UInt8]) throws -> WatchEvent {

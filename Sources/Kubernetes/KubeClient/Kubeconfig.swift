@@ -7,19 +7,19 @@ public struct Kubeconfig: Sendable {
     public var name: String
     /// `https://host:port`.
     public var server: String
-    /// The authority of the server, PEM.
-    public var authority: [UInt8]
+    /// The CA of the server, PEM.
+    public var caBundle: [UInt8]
     public var userName: String
     /// The client certificate and its key, PEM.
     public var certificate: [UInt8]
     public var privateKey: [UInt8]
 
     public init(
-        name: String, server: String, authority: [UInt8], userName: String, certificate: [UInt8], privateKey: [UInt8]
+        name: String, server: String, caBundle: [UInt8], userName: String, certificate: [UInt8], privateKey: [UInt8]
     ) {
         self.name = name
         self.server = server
-        self.authority = authority
+        self.caBundle = caBundle
         self.userName = userName
         self.certificate = certificate
         self.privateKey = privateKey
@@ -27,7 +27,7 @@ public struct Kubeconfig: Sendable {
 
     /// The identity with which its user connects to the server.
     public var identity: ClientIdentity {
-        ClientIdentity(authorities: authority, certificate: certificate, privateKey: privateKey)
+        ClientIdentity(caBundle: caBundle, certificate: certificate, privateKey: privateKey)
     }
 
     /// The contents of the file. Some values come from other parties, so only an encoder may turn it into text.
@@ -38,7 +38,7 @@ public struct Kubeconfig: Sendable {
                 [
                     "name": .string(name),
                     "cluster": [
-                        "server": .string(server), "certificate-authority-data": .string(Base64.encode(authority)),
+                        "server": .string(server), "certificate-authority-data": .string(Base64.encode(caBundle)),
                     ],
                 ]
             ],
@@ -67,11 +67,11 @@ public struct Kubeconfig: Sendable {
         let user = try Self.entry(json, "users", userName, "user")
         guard let server = cluster["server"]?.stringValue, server.hasPrefix("https://") else {
             throw StatusError(
-                .invalid, "kubeconfig: clusters[\(clusterName)].cluster.server: must be a URL that begins with https://"
+                .invalid, "kubeconfig: clusters[\(clusterName)].cluster.server: must be a URL that starts with https://"
             )
         }
         self.init(
-            name: name, server: server, authority: try Self.data(cluster, "certificate-authority-data", of: "cluster"),
+            name: name, server: server, caBundle: try Self.data(cluster, "certificate-authority-data", of: "cluster"),
             userName: userName, certificate: try Self.data(user, "client-certificate-data", of: "user"),
             privateKey: try Self.data(user, "client-key-data", of: "user"))
     }

@@ -18,12 +18,11 @@ public struct Reflector: Sendable {
     /// if the revision has expired, otherwise a second later.
     ///
     /// - Parameters:
-    ///
-    ///   - list: Takes all objects, at first and whenever a change may have been missed.
-    ///   - change: Takes an object that was written or deleted.
-    public func follow(
+    ///   - list: Called with all objects, initially and whenever a change may have been missed.
+    ///   - change: Called with each object that was written or deleted.
+    public func listAndWatch(
         _ kind: GroupKind, list: ([Unstructured]) async throws -> Void,
-        change: (_ object: Unstructured, _ isGone: Bool) async throws -> Void
+        change: (_ object: Unstructured, _ isDeleted: Bool) async throws -> Void
     ) async throws {
         while true {
             do {
@@ -39,7 +38,7 @@ public struct Reflector: Sendable {
             } catch let error as StatusError where error.reason == .expired {
                 continue
             } catch let error as StatusError {
-                logger.warning("cannot watch \(kind): \(error.message); retrying")
+                logger.warning("watch failed; retrying", metadata: ["kind": "\(kind)", "error": "\(error.message)"])
             }
             try await time.sleep(for: .seconds(1))
         }
@@ -47,10 +46,10 @@ public struct Reflector: Sendable {
 
     /// A separate function, so that the listed objects are released while the watch runs.
     private func revision(
-        of kind: GroupKind, after take: ([Unstructured]) async throws -> Void
+        of kind: GroupKind, after handle: ([Unstructured]) async throws -> Void
     ) async throws -> String {
         let list = try await client.list(kind, ListOptions())
-        try await take(list.items)
+        try await handle(list.items)
         return list.resourceVersion
     }
 }

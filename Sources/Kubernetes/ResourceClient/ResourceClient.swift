@@ -74,7 +74,7 @@ public struct ListOptions: Sendable, Hashable {
 }
 
 extension StatusError {
-    /// The error for a watch that does not say where it begins.
+    /// The error for a watch without a resourceVersion.
     public static let watchWithoutRevision = StatusError(
         .badRequest, "a watch requires the resourceVersion of a list")
 }
@@ -166,7 +166,7 @@ extension ResourceClient {
         return Kind(json: try await update(Unstructured(object), subresource: .status, options).json)
     }
 
-    /// Deletes an object whatever its state, in the way that its kind prefers.
+    /// Deletes an object without preconditions, with its kind's default propagation policy.
     public func delete(_ key: ObjectKey) async throws { try await delete(key, DeleteOptions()) }
 
     /// Applies an object (server-side apply).
@@ -176,7 +176,7 @@ extension ResourceClient {
         return try await patch(object.key, .apply, object.json, subresource: nil, options)
     }
 
-    /// Changes an object with a merge patch based on its current state. Retries if another client was faster.
+    /// Changes an object with a merge patch based on its current state. Retries on a conflict.
     ///
     /// - Parameter change: Returns the patch, or `nil` if there is nothing to change.
     /// - Throws: `conflict` if the object keeps changing.

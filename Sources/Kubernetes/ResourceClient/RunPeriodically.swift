@@ -5,7 +5,7 @@ public import Logging
 /// Runs `pass` at regular intervals until it is cancelled. If it throws a `StatusError`, the error is logged, and the
 /// next pass tries again.
 ///
-/// - Parameter purpose: What a pass does, to complete the message "cannot …", such as `delete old events`.
+/// - Parameter purpose: What a pass does, for the log, such as `delete old events`.
 public func runPeriodically(
     to purpose: String, every interval: Duration, time: any TimeSource, logger: Logger, _ pass: () async throws -> Void
 ) async throws {
@@ -13,7 +13,9 @@ public func runPeriodically(
         do {
             try await pass()
         } catch let error as StatusError {
-            logger.warning("cannot \(purpose): \(error.message); retrying in \(interval)")
+            logger.warning(
+                "periodic task failed",
+                metadata: ["task": "\(purpose)", "error": "\(error.message)", "retryIn": "\(interval.goNotation)"])
         }
         try await time.sleep(for: interval)
     }

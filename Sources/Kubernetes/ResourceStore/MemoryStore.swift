@@ -1,7 +1,7 @@
 import CorbelAPI
 import Synchronization
 
-/// A store in memory, without persistence. For tests, and for planes that are rebuilt from elsewhere.
+/// A store in memory, without persistence. For tests, and for state that can be rebuilt from elsewhere.
 ///
 /// Its history is bounded: beyond `historyLimit` changes, the oldest are compacted automatically.
 public final class MemoryStore: ResourceStore {
@@ -95,7 +95,7 @@ public final class MemoryStore: ResourceStore {
 
 extension MemoryStore.State {
     /// The number of changes that a watch reads at a time while it catches up.
-    private static let stretch = 500
+    private static let historyBatchSize = 500
 
     func check(_ revision: StoreRevision) throws {
         try revision.check(compacted: log.floor, current: self.revision)
@@ -107,15 +107,15 @@ extension MemoryStore.State {
         var page = StorePage(entries: [], revision: moment, remaining: 0)
         var budget = PageBudget(limit: limit)
         for entry in states(prefix, at: moment, after: key) {
-            if budget.takes(entry) { page.entries.append(entry) } else { page.remaining += 1 }
+            if budget.admit(entry) { page.entries.append(entry) } else { page.remaining += 1 }
         }
         return page
     }
 
     func history(_ prefix: StoreKey, after position: StoreRevision) throws -> StoreHistory {
         try check(position)
-        let events = log.events(prefix, after: position, limit: Self.stretch)
-        let last = events.count < Self.stretch ? nil : events.last
+        let events = log.events(prefix, after: position, limit: Self.historyBatchSize)
+        let last = events.count < Self.historyBatchSize ? nil : events.last
         return StoreHistory(events: events, through: last?.revision ?? revision)
     }
 

@@ -9,34 +9,34 @@ struct OrderedEntries: Sendable {
     private(set) var count = 0
 
     subscript(key: StoreKey) -> StoreEntry? {
-        guard let place = place(of: key), place.isFound else { return nil }
-        return chunks[place.chunk][place.offset]
+        guard let location = location(of: key), location.isFound else { return nil }
+        return chunks[location.chunk][location.offset]
     }
 
     /// Stores the entry under its key and returns the previous one.
     @discardableResult
     mutating func update(_ entry: StoreEntry) -> StoreEntry? {
-        guard let place = place(of: entry.key) else {
+        guard let location = location(of: entry.key) else {
             chunks = [[entry]]
             count = 1
             return nil
         }
-        if place.isFound {
-            let previous = chunks[place.chunk][place.offset]
-            chunks[place.chunk][place.offset] = entry
+        if location.isFound {
+            let previous = chunks[location.chunk][location.offset]
+            chunks[location.chunk][location.offset] = entry
             return previous
         }
-        chunks[place.chunk].insert(entry, at: place.offset)
+        chunks[location.chunk].insert(entry, at: location.offset)
         count += 1
-        split(place.chunk)
+        split(location.chunk)
         return nil
     }
 
     @discardableResult
     mutating func remove(_ key: StoreKey) -> StoreEntry? {
-        guard let place = place(of: key), place.isFound else { return nil }
-        let entry = chunks[place.chunk].remove(at: place.offset)
-        if chunks[place.chunk].isEmpty { chunks.remove(at: place.chunk) }
+        guard let location = location(of: key), location.isFound else { return nil }
+        let entry = chunks[location.chunk].remove(at: location.offset)
+        if chunks[location.chunk].isEmpty { chunks.remove(at: location.chunk) }
         count -= 1
         return entry
     }
@@ -44,10 +44,10 @@ struct OrderedEntries: Sendable {
     /// Returns the entries with a prefix whose keys come after `key`.
     func entries(_ prefix: StoreKey, after key: StoreKey?) -> some Sequence<StoreEntry> {
         let start = key.map { max($0, prefix) } ?? prefix
-        let place = place(of: start) ?? Place(chunk: 0, offset: 0, isFound: false)
-        let skipsFirst = place.isFound && start == key
-        return chunks[place.chunk...].lazy.enumerated()
-            .flatMap { index, chunk in index == 0 ? chunk[(place.offset + (skipsFirst ? 1 : 0))...] : chunk[...] }
+        let location = location(of: start) ?? Location(chunk: 0, offset: 0, isFound: false)
+        let skipsFirst = location.isFound && start == key
+        return chunks[location.chunk...].lazy.enumerated()
+            .flatMap { index, chunk in index == 0 ? chunk[(location.offset + (skipsFirst ? 1 : 0))...] : chunk[...] }
             .prefix { $0.key.hasPrefix(prefix) }
     }
 
@@ -58,19 +58,19 @@ struct OrderedEntries: Sendable {
         chunks.insert(Array(chunk.suffix(from: chunk.count / 2)), at: index + 1)
     }
 
-    private struct Place {
+    private struct Location {
         var chunk: Int
         /// The position of the key, or the one where it would be inserted.
         var offset: Int
         var isFound: Bool
     }
 
-    private func place(of key: StoreKey) -> Place? {
+    private func location(of key: StoreKey) -> Location? {
         if chunks.isEmpty { return nil }
         let after = chunks.partitioningIndex { $0[0].key > key }
         let index = max(0, after - 1)
         let offset = chunks[index].partitioningIndex { $0.key >= key }
-        return Place(
+        return Location(
             chunk: index, offset: offset,
             isFound: offset < chunks[index].count && chunks[index][offset].key == key)
     }

@@ -18,8 +18,8 @@ public struct PageBudget: Sendable {
     /// Whether the page is full.
     public var isSpent: Bool { entries <= 0 || bytes <= 0 }
 
-    /// Takes the next entry into the page, and returns `false` if the page is full.
-    public mutating func takes(_ entry: StoreEntry) -> Bool {
+    /// Counts an entry towards the page, or returns `false` if the page is full.
+    public mutating func admit(_ entry: StoreEntry) -> Bool {
         if isSpent { return false }
         entries -= 1
         bytes -= entry.value.count

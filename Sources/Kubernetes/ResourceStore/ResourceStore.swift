@@ -3,22 +3,22 @@
 ///
 /// - Writes are optimistic. Each states the revision that it is based on, and a mismatch is an outcome, not an error.
 /// - Acknowledged writes are never lost: a write returns once it is durable.
-/// - Reads see every write that was acknowledged before they began.
-/// - A list shows the store at one revision. A watch that begins after that revision misses nothing and
+/// - Reads see every write that was acknowledged before they started.
+/// - A list shows the store at one revision. A watch that starts after that revision misses nothing and
 ///   repeats nothing.
 /// - Values are stored and delivered as exactly the bytes that were written.
 ///
 /// Errors are `StatusError`: `expired` for a compacted revision, `timeout` with the cause `ResourceVersionTooLarge`
 /// for a revision that the store has not reached, and `serviceUnavailable` if the store cannot work at present. If
 /// the caller's task was cancelled, the error is `CancellationError`. A write that throws may or may not have been
-/// carried out: read again.
+/// applied: read again.
 ///
 /// The calls follow etcd's `client/v3/kubernetes/interface.go`. `StoreConformance` checks every store against them.
 public protocol ResourceStore: Sendable {
     /// Returns the current object.
     func get(_ key: StoreKey) async throws -> StoreEntry?
 
-    /// Returns the objects whose keys begin with `prefix`, in the order of their keys, at one revision.
+    /// Returns the objects whose keys start with `prefix`, in the order of their keys, at one revision.
     ///
     /// To read the next page, pass the page's revision and its last key. A limited page ends early if its values are
     /// long (``PageBudget``); `remaining` tells whether there is a next page.
@@ -26,12 +26,12 @@ public protocol ResourceStore: Sendable {
     /// - Parameters:
     ///   - revision: The revision to read at; `nil` for the newest.
     ///   - limit: The maximum number of entries on a page, above zero; `nil` for all entries.
-    ///   - key: The key after which the page begins.
+    ///   - key: The key after which the page starts.
     func list(
         _ prefix: StoreKey, at revision: StoreRevision?, limit: Int?, after key: StoreKey?
     ) async throws -> StorePage
 
-    /// Returns the current number of keys that begin with `prefix`.
+    /// Returns the current number of keys that start with `prefix`.
     func count(_ prefix: StoreKey) async throws -> Int
 
     /// Stores a value if the key is in the state that the caller expects.
@@ -40,7 +40,7 @@ public protocol ResourceStore: Sendable {
     /// Removes the object if it still has the revision that the caller expects.
     func delete(_ key: StoreKey, expecting revision: StoreRevision) async throws -> StoreOutcome
 
-    /// Watches the keys that begin with `prefix`, and delivers every change after a revision; with `nil`, every
+    /// Watches the keys that start with `prefix`, and delivers every change after a revision; with `nil`, every
     /// change from the moment that the call returns.
     ///
     /// Changes arrive in the order of their revisions, each once, and only after they are durable. A watch whose
@@ -54,12 +54,12 @@ public protocol ResourceStore: Sendable {
     /// The revision of the last durable write.
     func currentRevision() async throws -> StoreRevision
 
-    /// Checks that the store is ready for clients: it answers reads, and watches receive changes. Throws if it is not.
+    /// Checks that the store is ready for clients: reads succeed, and watches receive changes. Throws if it is not.
     func checkReadiness() async throws
 }
 
 extension ResourceStore {
-    /// For stores whose watches receive changes whenever the store answers.
+    /// For stores whose watches receive changes whenever reads succeed.
     public func checkReadiness() async throws { _ = try await currentRevision() }
 
     /// Returns all current objects under a prefix.
@@ -122,7 +122,7 @@ public enum StoreEvent: Sendable, Hashable {
     case put(StoreEntry, previous: StoreEntry?)
     /// The object was removed by the write of this revision. `last` is the object as it was before.
     case delete(revision: StoreRevision, last: StoreEntry)
-    /// Every change up to this revision has been delivered. Sent only to a watch that asked for it with
+    /// Every change up to this revision has been delivered. Sent only to a watch that requested it with
     /// ``StoreWatch/requestProgress()``.
     case progress(StoreRevision)
 

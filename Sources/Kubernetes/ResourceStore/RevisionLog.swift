@@ -38,7 +38,7 @@ public struct RevisionLog: Sendable {
     ///
     /// - Precondition: The log is complete from there: `revision >= floor`.
     public func events(_ prefix: StoreKey, after revision: StoreRevision, limit: Int = .max) -> [StoreEvent] {
-        precondition(revision >= floor, "the log begins after \(floor), but \(revision) is older")
+        precondition(revision >= floor, "the log starts after \(floor), but \(revision) is older")
         var found: [StoreEvent] = []
         var position = events.partitioningIndex { $0.revision > revision }
         while position < events.count, found.count < limit {

@@ -3,7 +3,7 @@ import Synchronization
 
 /// The limits on the memory that a store uses for its watches.
 public struct WatchLimits: Sendable {
-    /// How many of the newest changes are kept for watches that begin in the past.
+    /// The size of the tail: the newest changes, which are kept in memory for watches that start in the past.
     public var tailEvents: Int
     public var tailBytes: Int
     /// How much may wait for the reader of one watch before the watch ends with `expired`. A value that waits for
@@ -21,7 +21,7 @@ public struct WatchLimits: Sendable {
     }
 }
 
-/// A stretch of a store's history, read for a watch that begins before the broadcaster's memory.
+/// A batch of a store's history, read for a watch that starts before the broadcaster's tail.
 public struct StoreHistory: Sendable {
     public var events: [StoreEvent]
     /// Every change to the prefix up to this revision is in ``events`` or precedes them.
@@ -39,9 +39,9 @@ public typealias StoreHistoryReader = @Sendable (StoreKey, StoreRevision) async 
 
 /// Delivers the changes of a store to the watches that they concern.
 ///
-/// The store publishes each change once, in the order of the revisions, after it is durable. A watch that begins
-/// within the broadcaster's memory joins at once. An older one first reads the history from the store, at its reader's pace,
-/// until it reaches the broadcaster's memory.
+/// The store publishes each change once, in the order of the revisions, after it is durable. A watch that starts
+/// within the broadcaster's tail joins at once. An older one first reads the history from the store, at its reader's
+/// pace, until it reaches the broadcaster's tail.
 ///
 /// The cost of a change grows with the number of watches that it concerns and with the number of different lengths of
 /// watched prefixes, not with the total number of watches.
@@ -49,7 +49,7 @@ public final class WatchBroadcaster: Sendable {
     fileprivate struct State {
         var tail: RevisionLog
         var revision: StoreRevision
-        /// No watch begins before this revision.
+        /// No watch starts before this revision.
         var compacted = StoreRevision.initial
         var queues: [KeyPrefix: [ObjectIdentifier: WatchQueue]] = [:]
         /// The number of watched prefixes by their length in bytes.
@@ -68,7 +68,7 @@ public final class WatchBroadcaster: Sendable {
     /// The revision of the last change that was published.
     public var revision: StoreRevision { state.withLock { $0.revision } }
 
-    /// The number of watches that have joined.
+    /// The number of watches that have caught up and receive published changes.
     public var watchCount: Int { state.withLock { $0.queues.values.reduce(0) { $0 + $1.count } } }
 
     public func publish(_ events: [StoreEvent]) {
@@ -100,21 +100,21 @@ public final class WatchBroadcaster: Sendable {
         }
     }
 
-    /// Begins a watch after a revision, which the store must have reached, but not necessarily the broadcaster.
+    /// Starts a watch after a revision, which the store must have reached, but not necessarily the broadcaster.
     ///
-    /// - Throws: The error of `history` for the first stretch, so that a compacted revision is reported here.
+    /// - Throws: The error of `history` for the first batch, so that a compacted revision is reported here.
     public func watch(
         _ prefix: StoreKey, after revision: StoreRevision? = nil, history: @escaping StoreHistoryReader
     ) async throws -> StoreWatch {
         let cursor = WatchCursor(prefix, after: revision ?? self.revision, broadcaster: self, history: history)
-        try await cursor.begin()
+        try await cursor.start()
         return StoreWatch(cursor)
     }
 }
 
 extension WatchBroadcaster {
-    /// Joins a watch to the broadcaster. Returns the remembered changes that the watch has not seen and the queue for new
-    /// ones, or `nil` if the broadcaster's memory begins later.
+    /// Joins a watch to the broadcaster. Returns the changes in the tail that the watch has not seen and the queue for
+    /// new ones, or `nil` if the broadcaster's tail starts later.
     ///
     /// - Throws: `expired` if the revision is compacted.
     func join(_ prefix: StoreKey, after revision: StoreRevision) throws -> (replay: [StoreEvent], queue: WatchQueue)? {

@@ -4,9 +4,9 @@ import Synchronization
 /// The position of a watch's reader: in the store's history, in the changes replayed when it joined the broadcaster,
 /// or at the broadcaster.
 ///
-///     catching up --(the broadcaster's memory reaches back to the position)--> joined
+///     catching up --(the broadcaster's tail reaches back to the position)--> joined
 ///
-/// While it catches up, it has one stretch of history in memory, and reads the next once the reader has taken that.
+/// While it catches up, it has one batch of history in memory, and reads the next once the reader has consumed it.
 final class WatchCursor: Sendable {
     private struct State {
         /// Every change up to here has been delivered or waits in `replay`.
@@ -14,7 +14,7 @@ final class WatchCursor: Sendable {
         var replay = Deque<StoreEvent>()
         var queue: WatchQueue?
         var wantsProgress = false
-        var isOver = false
+        var isEnded = false
     }
 
     private let prefix: StoreKey
@@ -22,7 +22,10 @@ final class WatchCursor: Sendable {
     private let history: StoreHistoryReader
     private let state: Mutex<State>
 
-    init(_ prefix: StoreKey, after revision: StoreRevision, broadcaster: WatchBroadcaster, history: @escaping StoreHistoryReader) {
+    init(
+        _ prefix: StoreKey, after revision: StoreRevision, broadcaster: WatchBroadcaster,
+        history: @escaping StoreHistoryReader
+    ) {
         self.prefix = prefix
         self.broadcaster = broadcaster
         self.history = history
@@ -33,8 +36,8 @@ final class WatchCursor: Sendable {
         if let queue = state.withLock({ $0.queue }) { broadcaster.leave(queue) }
     }
 
-    /// Joins the broadcaster, or reads the first stretch of history.
-    func begin() async throws {
+    /// Joins the broadcaster, or reads the first batch of history.
+    func start() async throws {
         if try join() == nil { try await readHistory() }
     }
 
@@ -59,7 +62,7 @@ final class WatchCursor: Sendable {
 
     func end() {
         let queue = state.withLock { state in
-            state.isOver = true
+            state.isEnded = true
             return state.queue
         }
         queue?.end(CancellationError())
@@ -75,7 +78,7 @@ final class WatchCursor: Sendable {
 
     private func join() throws -> WatchQueue? {
         try state.withLock { state in
-            if state.isOver { throw CancellationError() }
+            if state.isEnded { throw CancellationError() }
             if let queue = state.queue { return queue }
             guard let joined = try broadcaster.join(prefix, after: state.position) else { return nil }
             state.queue = joined.queue
@@ -87,12 +90,12 @@ final class WatchCursor: Sendable {
 
     private func readHistory() async throws {
         let position = state.withLock { $0.position }
-        let stretch = try await history(prefix, position)
+        let batch = try await history(prefix, position)
         precondition(
-            stretch.revision >= position, "a history after \(position) cannot end at \(stretch.revision)")
+            batch.revision >= position, "a history after \(position) cannot end at \(batch.revision)")
         state.withLock { state in
-            state.position = stretch.revision
-            state.replay.append(contentsOf: stretch.events)
+            state.position = batch.revision
+            state.replay.append(contentsOf: batch.events)
         }
     }
 }

@@ -8,7 +8,7 @@ import Synchronization
 ///     -----------|----------------------------------|---------------------|-------------------
 ///     idle       | queued                           | waiting             | ended
 ///     queued     | queued, or ended when it is full | the oldest event    | ended, events gone
-///     waiting    | idle, the reader has the event   | not allowed         | ended, reader told
+///     waiting    | idle, the reader has the event   | not allowed         | ended, reader throws
 ///     ended      | dropped                          | the error           | ended
 ///
 /// A waiting reader is removed under the lock, and resumed after it is released. Resuming a task needs a lock that a
@@ -40,7 +40,7 @@ final class WatchQueue: Sendable {
         if event.revision <= start { return true }
         let (isOpen, waiter) = state.withLock { state -> (Bool, Waiter?) in
             guard state.ending == nil else { return (false, nil) }
-            if let waiter = state.takeWaiter() { return (true, waiter) }
+            if let waiter = state.removeWaiter() { return (true, waiter) }
             state.append(event)
             return (!state.endIfFull(limits), nil)
         }
@@ -53,7 +53,7 @@ final class WatchQueue: Sendable {
         let event = StoreEvent.progress(max(revision, start))
         let waiter = state.withLock { state -> Waiter? in
             guard state.ending == nil else { return nil }
-            if let waiter = state.takeWaiter() { return waiter }
+            if let waiter = state.removeWaiter() { return waiter }
             if case .progress = state.events.last { _ = state.events.popLast() }
             state.events.append(event)
             return nil
@@ -69,8 +69,8 @@ final class WatchQueue: Sendable {
     func next() async throws -> StoreEvent {
         try await withTaskCancellationHandler {
             try await withCheckedThrowingContinuation { continuation in
-                let answer = state.withLock { $0.serve(continuation) }
-                if let answer { continuation.resume(with: answer) }
+                let result = state.withLock { $0.nextResult(continuation) }
+                if let result { continuation.resume(with: result) }
             }
         } onCancel: {
             end(CancellationError())
@@ -79,7 +79,7 @@ final class WatchQueue: Sendable {
 }
 
 extension WatchQueue.State {
-    fileprivate mutating func takeWaiter() -> WatchQueue.Waiter? {
+    fileprivate mutating func removeWaiter() -> WatchQueue.Waiter? {
         defer { waiter = nil }
         return waiter
     }
@@ -105,11 +105,11 @@ extension WatchQueue.State {
         ending = error
         events.removeAll()
         bytes = 0
-        return takeWaiter()
+        return removeWaiter()
     }
 
     /// Returns the result for a reader; `nil` if it has to wait.
-    fileprivate mutating func serve(_ reader: WatchQueue.Waiter) -> Result<StoreEvent, any Error>? {
+    fileprivate mutating func nextResult(_ reader: WatchQueue.Waiter) -> Result<StoreEvent, any Error>? {
         precondition(waiter == nil, "a watch has one reader at a time")
         if let ending { return .failure(ending) }
         guard let event = popFirst() else {

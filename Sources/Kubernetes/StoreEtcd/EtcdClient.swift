@@ -7,7 +7,7 @@ import Synchronization
 /// It stays with one member until a call fails there, and then fails over to the next.
 struct EtcdClient: Sendable {
     /// The maximum length of a response. Values are in base64, so a response is longer than its contents.
-    static let replyLimit = 64 << 20
+    static let responseLimit = 64 << 20
 
     private let httpClient: any HTTPClient
     private let endpoints: [String]
@@ -24,7 +24,7 @@ struct EtcdClient: Sendable {
         self.endpoints = endpoints.map { $0.hasSuffix("/") ? String($0.dropLast()) : $0 }
     }
 
-    /// Sends a request that may be carried out twice. It is tried at every member before it fails.
+    /// Sends an idempotent request. It is tried at every member before it fails.
     func send(_ path: String, _ request: JSONValue) async throws -> JSONValue {
         var failure = StatusError(.serviceUnavailable, "etcd has no endpoint")
         for _ in endpoints {
@@ -39,14 +39,14 @@ struct EtcdClient: Sendable {
         throw failure
     }
 
-    /// Sends any other request. After a failure it is unknown whether it was carried out, so the error has no
-    /// `retryAfter`: clients would repeat the request by themselves, and a JSON patch might add an element twice.
+    /// Sends a request that is not idempotent. After a failure it is unknown whether it was applied, so the error has
+    /// no `retryAfter`: clients would repeat the request by themselves, and a JSON patch might add an element twice.
     func sendOnce(_ path: String, _ request: JSONValue) async throws -> JSONValue {
         let index = member
         do {
-            let reply = try await httpClient.send(call(path, request, at: index), limit: Self.replyLimit)
-            let json = try Self.parse(reply.body)
-            if reply.status != 200 { throw StatusError(etcd: json, status: reply.status) }
+            let response = try await httpClient.send(httpRequest(path, request, at: index), limit: Self.responseLimit)
+            let json = try Self.parse(response.body)
+            if response.status != 200 { throw StatusError(etcd: json, status: response.status) }
             return json
         } catch let error as StatusError where error.isMemberFailure {
             failOver(from: index)
@@ -58,9 +58,9 @@ struct EtcdClient: Sendable {
     func stream(_ path: String, _ request: JSONValue) async throws -> HTTPStream {
         let index = member
         do {
-            let stream = try await httpClient.open(call(path, request, at: index))
+            let stream = try await httpClient.open(httpRequest(path, request, at: index))
             guard stream.status == 200 else {
-                throw StatusError(.serviceUnavailable, "etcd answered a watch with \(stream.status)")
+                throw StatusError(.serviceUnavailable, "etcd rejected a watch with status \(stream.status)")
             }
             return stream
         } catch let error as StatusError {
@@ -73,14 +73,14 @@ struct EtcdClient: Sendable {
     var member: Int { position.index.withLock { $0 } }
 
     /// Fails over to the next member, after a failed call or a broken stream. Only the first of several failures at one
-    /// member has an effect; otherwise, the client would run in circles.
+    /// member has an effect; otherwise concurrent failures would skip healthy members.
     func failOver(from failed: Int) {
         position.index.withLock { index in
             if index == failed { index = (failed + 1) % endpoints.count }
         }
     }
 
-    private func call(_ path: String, _ request: JSONValue, at index: Int) -> HTTPRequest {
+    private func httpRequest(_ path: String, _ request: JSONValue, at index: Int) -> HTTPRequest {
         HTTPRequest(
             "POST", endpoints[index] + path, headers: [.init("Content-Type", "application/json")],
             body: Array(request.encodedText.utf8), timeout: .seconds(10))
@@ -88,7 +88,7 @@ struct EtcdClient: Sendable {
 
     static func parse(_ body: [UInt8]) throws -> JSONValue {
         do {
-            return try JSONValue(parsing: body, limits: JSONLimits(depth: 32, bytes: replyLimit))
+            return try JSONValue(parsing: body, limits: JSONLimits(depth: 32, bytes: responseLimit))
         } catch {
             throw StatusError(.serviceUnavailable, "the response of etcd's gateway is not JSON: \(error)")
         }

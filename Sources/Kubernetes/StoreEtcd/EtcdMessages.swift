@@ -67,7 +67,7 @@ extension JSONValue {
     /// A 64-bit number, which protobuf's JSON writes as a string and omits if it is zero.
     func int64(_ field: String) -> Int64 { self[field]?.stringValue.flatMap { Int64($0) } ?? 0 }
 
-    /// The revision that etcd was at when it answered.
+    /// etcd's revision at the time of the response.
     func headerRevision() throws -> StoreRevision {
         let revision = self["header"]?.int64("revision") ?? 0
         if revision < 1 { throw StatusError(.serviceUnavailable, "etcd's response has no revision") }

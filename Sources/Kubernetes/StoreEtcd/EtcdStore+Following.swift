@@ -3,12 +3,12 @@ import Effects
 public import Logging
 public import ResourceStore
 
-/// The stream of changes.
+/// The single watch stream from etcd, which feeds all watches of the store.
 ///
-///     following --(the stream breaks or is silent)---> reconnecting, after the last change that was seen
+///     following --(the stream breaks or stalls)------> reconnecting, after the last change that was seen
 ///     following --(those changes are compacted)------> restarted: every watch ends with `expired`
 ///     following --(etcd is restored from a snapshot)-> ended, with everything that knows objects by their revisions
-///     reconnecting --(etcd answers)------------------> following
+///     reconnecting --(etcd responds)-----------------> following
 extension EtcdStore {
     /// Follows etcd until the task is cancelled, and retries while etcd fails.
     ///
@@ -29,7 +29,7 @@ extension EtcdStore {
                     endWatches()
                     throw error
                 }
-                noteLoss(error, logger)
+                recordLoss(error, logger)
                 if error.reason == .expired { isLost = true } else { client.failOver(from: member) }
             }
             try Task.checkCancellation()
@@ -61,19 +61,19 @@ extension EtcdStore {
     private func readStream(_ logger: Logger) async throws {
         let last = broadcaster.revision
         var stream = try await EtcdWatch.open(client, configuration.followed, after: configuration.inEtcd(last))
-        // An etcd that was restored from a snapshot counts on from there. Until it reaches the old revision, the
-        // stream would be silent, and the changes on the way would never be reported.
+        // An etcd that was restored from a snapshot counts on from there. Until it reaches the old revision, the stream
+        // would deliver nothing, and the changes on the way would never be reported.
         if try await currentRevision() < last { throw StatusError.repeatedRevisions }
         while let events = try await stream.next() {
             try Task.checkCancellation()
             broadcaster.publish(events.map(visible))
-            if !events.isEmpty { noteChanges(logger) }
+            if !events.isEmpty { recordChanges(logger) }
         }
         throw StatusError(.serviceUnavailable, "etcd closed the stream")
     }
 
-    /// A connection whose peer has vanished looks like a quiet one. If no change was seen, this makes one, which must
-    /// arrive on the stream.
+    /// A connection whose peer has vanished looks like an idle one. After an interval without changes, this writes the
+    /// beacon, whose change must arrive on the stream.
     private func probeStream() async throws {
         while true {
             let last = broadcaster.revision
@@ -83,7 +83,7 @@ extension EtcdStore {
             // A proxy may have kept the stream open while etcd was restored from a snapshot.
             if beacon <= last { throw StatusError.repeatedRevisions }
             try await time.sleep(for: configuration.probeInterval)
-            if broadcaster.revision < beacon { throw StatusError(.timeout, "etcd's stream of changes is silent") }
+            if broadcaster.revision < beacon { throw StatusError(.timeout, "etcd's watch stream has stalled") }
         }
     }
 
@@ -98,7 +98,7 @@ extension EtcdStore {
         while broadcaster.revision < revision {
             guard waited < configuration.probeInterval * 2 else {
                 throw StatusError(
-                    .timeout, "the stream of changes has reached \(broadcaster.revision), but not yet \(revision)")
+                    .timeout, "etcd's watch stream has reached \(broadcaster.revision), but not yet \(revision)")
             }
             if beacon == nil, waited >= configuration.probeInterval {
                 // The revision may belong to a key outside the store, which the stream does not show.
@@ -109,14 +109,14 @@ extension EtcdStore {
         }
     }
 
-    /// Restarts the broadcaster. The changes since the last one seen are gone, so the watches cannot be told what they were.
+    /// Restarts the broadcaster. The changes since the last one seen are gone, so every watch ends with `expired`.
     private func resetHistory() async throws {
         let start = try await client.putBeacon(of: configuration)
         if start <= broadcaster.revision { throw StatusError.repeatedRevisions }
         broadcaster.restart(at: start, ending: .revisionTooOld())
     }
 
-    /// Makes all watching clients list again, from any server. No watch can begin here again: an object that
+    /// Makes all watching clients list again, from any server. No watch can start here again: an object that
     /// this process remembers by its revision may have been lost with the restore, and another object may have
     /// that revision now.
     private func endWatches() {
@@ -133,8 +133,8 @@ extension EtcdStore {
 }
 
 extension EtcdStore {
-    /// Reads a stretch of etcd's own history, which etcd has at hand. A stream that does not deliver it is dead, and
-    /// must not hold a connection forever.
+    /// Reads a batch of etcd's own history, which etcd sends immediately. A stream that does not deliver it in time is
+    /// dead, and must not hold a connection forever.
     private func history(_ prefix: StoreKey, after position: StoreRevision) async throws -> StoreHistory {
         try await withThrowingTaskGroup(of: StoreHistory.self) { group in
             group.addTask { try await self.readHistory(prefix, after: position) }
@@ -143,16 +143,16 @@ extension EtcdStore {
                 throw StatusError(.serviceUnavailable, "etcd did not send its history after \(position) in time")
             }
             defer { group.cancelAll() }
-            guard let history = try await group.next() else { preconditionFailure("a group of two has a first") }
+            guard let history = try await group.next() else { preconditionFailure("the task group is empty") }
             return history
         }
     }
 
-    /// Reads all keys of the root, whatever the prefix, so that the stream includes the newest change that the broadcaster
-    /// knows, which ends it.
+    /// Watches all keys of the root, regardless of `prefix`, so that the stream is certain to reach the broadcaster's
+    /// revision, where reading stops.
     private func readHistory(_ prefix: StoreKey, after position: StoreRevision) async throws -> StoreHistory {
         let end = broadcaster.revision
-        var budget = StretchBudget()
+        var budget = HistoryBudget()
         var events: [StoreEvent] = []
         var reached = position
         var stream = try await EtcdWatch.open(
@@ -162,7 +162,7 @@ extension EtcdStore {
             try Task.checkCancellation()
             reached = batch.last?.revision ?? reached
             for event in batch where event.key?.hasPrefix(prefix) ?? false {
-                budget.take(event)
+                budget.add(event)
                 events.append(event)
             }
         }

@@ -9,7 +9,7 @@ extension EtcdStore.Configuration {
     /// The range in etcd of all keys of the root and the beacon.
     var followed: EtcdRange { EtcdRange(from: Array(inEtcd(beacon).utf8), to: inEtcd(root).prefixEnd ?? [0]) }
 
-    /// The revision at which etcd began. Revisions before it belong to another store, and are too old.
+    /// The revision at which etcd started. Revisions before it belong to another store, and are too old.
     var first: StoreRevision { fromEtcd(.initial) }
 
     func inEtcd(_ key: StoreKey) -> StoreKey { StoreKey(prefix + key.text) }

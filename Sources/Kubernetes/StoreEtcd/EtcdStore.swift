@@ -7,7 +7,7 @@ import Synchronization
 ///
 /// The store's revisions are those of etcd, shifted by ``Configuration/ahead``. The store follows all of its keys
 /// with one stream and distributes the changes itself, so that ten thousand watches cost etcd as much as one.
-/// ``run(logger:)`` maintains that stream; the store's owner must run it, or watches stay silent.
+/// ``run(logger:)`` maintains that stream; the store's owner must run it, or watches receive nothing.
 ///
 /// One key beside the root, the beacon, belongs to the store itself. It is written when a server connects, and when
 /// nothing has happened for a while: it proves that the stream is alive, and it puts a change into the stream at a
@@ -29,7 +29,7 @@ public final class EtcdStore: ResourceStore {
         /// The condition for every write.
         public var fence: Fence?
         public var limits: WatchLimits
-        /// How long the stream of changes may be silent before it is tested.
+        /// How long the watch stream may be idle before the beacon is written to test it.
         public var probeInterval: Duration
 
         public init(
@@ -77,7 +77,7 @@ public final class EtcdStore: ResourceStore {
         broadcaster = WatchBroadcaster(at: start, limits: configuration.limits)
     }
 
-    /// Connects to a cluster. The client provides the certificates and the trusted authorities.
+    /// Connects to a cluster. The client provides the certificates and the trusted CAs.
     public static func connect(
         _ configuration: Configuration, httpClient: any HTTPClient, time: any TimeSource
     ) async throws -> EtcdStore {
@@ -90,11 +90,11 @@ public final class EtcdStore: ResourceStore {
 extension EtcdStore {
     public func get(_ key: StoreKey) async throws -> StoreEntry? {
         try checkKey(key)
-        let reply = try await client.send("/v3/kv/range", EtcdRange(configuration.inEtcd(key)).json)
-        return try reply.entries().first.map(configuration.fromEtcd)
+        let response = try await client.send("/v3/kv/range", EtcdRange(configuration.inEtcd(key)).json)
+        return try response.entries().first.map(configuration.fromEtcd)
     }
 
-    /// Requests a long list in pieces at one revision, because a whole response of etcd's gateway is in memory at once.
+    /// Requests a long list in chunks at one revision, because a whole response of etcd's gateway is in memory at once.
     public func list(
         _ prefix: StoreKey, at revision: StoreRevision?, limit: Int?, after key: StoreKey?
     ) async throws -> StorePage {
@@ -104,8 +104,8 @@ extension EtcdStore {
         var (moment, room) = (revision, Self.pageSize)
         repeat {
             let wanted = min((limit ?? .max) - page.entries.count, room)
-            let next = try await piece(prefix, at: moment, limit: wanted, after: page.entries.last?.key ?? key)
-            let taken = next.entries.prefix { budget.takes($0) }
+            let next = try await chunk(prefix, at: moment, limit: wanted, after: page.entries.last?.key ?? key)
+            let taken = next.entries.prefix { budget.admit($0) }
             page.entries += taken
             page.revision = next.revision
             page.remaining = next.remaining + next.entries.count - taken.count
@@ -169,11 +169,11 @@ extension EtcdStore {
         let fence = configuration.fence.map { StoreCondition($0.key, is: $0.revision) }
         let request = transaction(
             conditions.map(configuration.inEtcd), behind: fence.map(configuration.inEtcd), then: operation)
-        let reply = try await client.sendOnce("/v3/kv/txn", request)
-        if reply["succeeded"]?.boolValue ?? false {
-            return .committed(configuration.fromEtcd(try reply.headerRevision()))
+        let response = try await client.sendOnce("/v3/kv/txn", request)
+        if response["succeeded"]?.boolValue ?? false {
+            return .committed(configuration.fromEtcd(try response.headerRevision()))
         }
-        let found = try (reply["responses"]?.arrayValue ?? []).map { response in
+        let found = try (response["responses"]?.arrayValue ?? []).map { response in
             try response["response_range"]?.entries().first.map(configuration.fromEtcd)
         }
         if let fence, found.last??.revision != fence.revision {
@@ -182,8 +182,8 @@ extension EtcdStore {
         return .mismatch(current: found.first ?? nil)
     }
 
-    /// Requests one piece of a list, with fewer entries if the response is too long.
-    private func piece(
+    /// Requests one chunk of a list, with fewer entries if the response is too long.
+    private func chunk(
         _ prefix: StoreKey, at revision: StoreRevision?, limit: Int, after key: StoreKey?
     ) async throws -> StorePage {
         if let revision, revision < configuration.first { throw StatusError.revisionTooOld() }
@@ -193,13 +193,13 @@ extension EtcdStore {
         request["limit"] = .string(String(limit))
         if let revision { request["revision"] = .string(configuration.inEtcd(revision).resourceVersion) }
         do {
-            let reply = try await client.send("/v3/kv/range", request)
-            let entries = try reply.entries().map(configuration.fromEtcd)
-            let remaining = max(0, Int(reply.int64("count")) - entries.count)
-            let moment = try revision ?? configuration.fromEtcd(reply.headerRevision())
+            let response = try await client.send("/v3/kv/range", request)
+            let entries = try response.entries().map(configuration.fromEtcd)
+            let remaining = max(0, Int(response.int64("count")) - entries.count)
+            let moment = try revision ?? configuration.fromEtcd(response.headerRevision())
             return StorePage(entries: entries, revision: moment, remaining: remaining)
         } catch let error as StatusError where error.reason == .requestEntityTooLarge && limit > 1 {
-            return try await piece(prefix, at: revision, limit: max(1, limit / 8), after: key)
+            return try await chunk(prefix, at: revision, limit: max(1, limit / 8), after: key)
         }
     }
 

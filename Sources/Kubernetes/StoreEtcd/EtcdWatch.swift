@@ -12,7 +12,7 @@ struct EtcdWatch {
     private var body: AsyncThrowingStream<[UInt8], any Error>.Iterator
     private var lines = JSONLines(limit: lineLimit)
     /// The changes of the last revision in a fragment. The next fragment may have more of them.
-    private var rest: [StoreEvent] = []
+    private var pending: [StoreEvent] = []
 
     /// Requests every change in a range after a revision.
     static func open(_ client: EtcdClient, _ range: EtcdRange, after revision: StoreRevision) async throws -> EtcdWatch
@@ -46,11 +46,11 @@ struct EtcdWatch {
             let reason = result["cancel_reason"]?.stringValue ?? "without a reason"
             throw StatusError(.serviceUnavailable, "etcd ended the watch: \(reason)")
         }
-        var events = try rest + (result["events"]?.arrayValue ?? []).map { try $0.storeEvent() }
-        rest = []
+        var events = try pending + (result["events"]?.arrayValue ?? []).map { try $0.storeEvent() }
+        pending = []
         if result["fragment"]?.boolValue ?? false, let last = events.last {
-            rest = events.filter { $0.revision == last.revision }
-            events.removeLast(rest.count)
+            pending = events.filter { $0.revision == last.revision }
+            events.removeLast(pending.count)
         }
         return events
     }

@@ -31,10 +31,11 @@ extension StatusError {
         case (.unauthenticated, _), (.permissionDenied, _):
             self.init(.serviceUnavailable, "etcd rejects the credentials of this server: \(text)")
         case (.unavailable, _), (.deadlineExceeded, _):
-            // The request may have been carried out, so it is up to the caller to ask for another attempt.
+            // The request may have been applied, so only the caller can decide to retry.
             self.init(.serviceUnavailable, "etcd: \(text)")
         default:
-            self.init(status >= 500 ? .serviceUnavailable : .internalError, "etcd answered \(status): \(text)")
+            self.init(
+                status >= 500 ? .serviceUnavailable : .internalError, "etcd responded with status \(status): \(text)")
         }
     }
 }

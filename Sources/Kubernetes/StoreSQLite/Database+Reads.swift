@@ -51,7 +51,7 @@ extension Database {
             // Each part ends where it would fill a page alone, which is not before the end of the merged page.
             let restored = try self.entries(storedAt: former, PageBudget(limit: limit))
             budget = PageBudget(limit: limit)
-            entries = (entries + restored).sorted { $0.key < $1.key }.prefix { budget.takes($0) }
+            entries = (entries + restored).sorted { $0.key < $1.key }.prefix { budget.admit($0) }
         }
         guard budget.isSpent else { return StorePage(entries: entries, revision: moment, remaining: 0) }
         let total = try count(range, at: moment) + former.count
@@ -68,7 +68,7 @@ extension Database {
         let arguments: StatementArguments = [range.lower, range.upper, moment.rawValue, limit ?? -1]
         let rows = try Row.fetchCursor(cachedStatement(sql: sql), arguments: arguments)
         var entries: [StoreEntry] = []
-        while let entry = try rows.next()?.entry(), budget.takes(entry) { entries.append(entry) }
+        while let entry = try rows.next()?.entry(), budget.admit(entry) { entries.append(entry) }
         return entries
     }
 
@@ -91,7 +91,7 @@ extension Database {
         var budget = budget
         var entries: [StoreEntry] = []
         for revision in revisions {
-            guard let entry = try Row.fetchOne(statement, arguments: [revision])?.entry(), budget.takes(entry) else {
+            guard let entry = try Row.fetchOne(statement, arguments: [revision])?.entry(), budget.admit(entry) else {
                 break
             }
             entries.append(entry)
@@ -101,12 +101,12 @@ extension Database {
 }
 
 extension Database {
-    /// How many changes, including those of other keys, are searched for one stretch of history.
-    private static var stretchChanges: Int64 { 10_000 }
+    /// How many changes, including those of other keys, are searched for one batch of history.
+    private static var historyScanLimit: Int64 { 10_000 }
 
     func history(_ range: KeyRange, after position: StoreRevision) throws -> StoreHistory {
         try check(position)
-        let end = min(try currentRevision(), StoreRevision(position.rawValue + Self.stretchChanges))
+        let end = min(try currentRevision(), StoreRevision(position.rawValue + Self.historyScanLimit))
         let sql = """
             SELECT c.key, c.revision, c.value, c.deleted, p.revision, p.value
             FROM change c LEFT JOIN change p ON p.revision = c.previous
@@ -114,10 +114,10 @@ extension Database {
             """
         let rows = try Row.fetchCursor(
             cachedStatement(sql: sql), arguments: [position.rawValue, end.rawValue, range.lower, range.upper])
-        var budget = StretchBudget()
+        var budget = HistoryBudget()
         var events: [StoreEvent] = []
         while !budget.isSpent, let event = try rows.next()?.event() {
-            budget.take(event)
+            budget.add(event)
             events.append(event)
         }
         let last = budget.isSpent ? events.last : nil

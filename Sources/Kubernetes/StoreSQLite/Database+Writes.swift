@@ -3,8 +3,8 @@ import GRDB
 import ResourceStore
 
 extension Database {
-    /// Carries out a write at a revision if its expectation holds, and appends the change to `events`.
-    func carryOut(
+    /// Applies a write at a revision if its expectation holds, and appends the change to `events`.
+    func apply(
         _ write: PendingWrite, at revision: StoreRevision, into events: inout [StoreEvent]
     ) throws -> StoreOutcome {
         switch write {
@@ -46,7 +46,7 @@ extension Database {
     private static var compactionStep: Int64 { 500 }
 
     /// Refuses everything before the revision from now on.
-    func beginCompaction(_ revision: StoreRevision) throws {
+    func startCompaction(_ revision: StoreRevision) throws {
         try revision.check(compacted: revision, current: currentRevision())
         try execute(
             sql: "UPDATE compaction SET promised = ? WHERE promised < ?",
@@ -55,7 +55,7 @@ extension Database {
 
     /// Removes some of the rows below the promised revision. Returns `false` if nothing is left to do.
     ///
-    /// The newest row stays even if it is a deletion, because it has the store's revision. Each step therefore begins
+    /// The newest row stays even if it is a deletion, because it has the store's revision. Each step therefore starts
     /// with the last row of the previous one.
     func compactStep() throws -> Bool {
         guard let row = try Row.fetchOne(self, sql: "SELECT promised, removed FROM compaction") else { return false }

@@ -15,7 +15,7 @@ final class EntryCache: Sendable {
         /// The size of `young`.
         var bytes = 0
         /// How often entries were dropped.
-        var losses = 0
+        var evictions = 0
 
         func entry(_ key: StoreKey) -> StoreEntry?? { young[key] ?? old[key] }
 
@@ -26,7 +26,7 @@ final class EntryCache: Sendable {
                 old = young
                 young = [:]
                 bytes = 0
-                losses += 1
+                evictions += 1
             }
             young.updateValue(entry, forKey: key)
             bytes += size
@@ -57,12 +57,12 @@ final class EntryCache: Sendable {
 
     /// Returns the entry of a key, from the database if it is not cached.
     func entry(_ key: StoreKey, _ read: () async throws -> StoreEntry?) async throws -> StoreEntry? {
-        let (known, losses) = state.withLock { ($0.entry(key), $0.losses) }
+        let (known, evictions) = state.withLock { ($0.entry(key), $0.evictions) }
         if let known { return known }
         guard let entry = try await read() else { return nil }
         state.withLock { state in
             // A commit in the meantime takes precedence. If entries were dropped since, it may have been among them.
-            guard state.losses == losses, state.entry(key) == nil else { return }
+            guard state.evictions == evictions, state.entry(key) == nil else { return }
             state.set(key, entry, limit: limit)
         }
         return entry
@@ -70,7 +70,7 @@ final class EntryCache: Sendable {
 
     func removeAll() {
         state.withLock { state in
-            state = State(losses: state.losses + 1)
+            state = State(evictions: state.evictions + 1)
         }
     }
 }

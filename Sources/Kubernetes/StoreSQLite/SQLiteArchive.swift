@@ -44,13 +44,13 @@ public enum SQLiteArchive {
     ///
     /// - Parameters:
     ///   - directory: A directory that nothing else has open.
-    ///   - ahead: How far after the last revision of the old history the new one begins.
+    ///   - ahead: How far after the last revision of the old history the new one starts.
     public static func resetHistory(storeIn directory: String, ahead: Int64 = leap) throws -> Contents {
         let path = directory + "/store.sqlite"
         return try StatusError.opening(path) {
             let pool = try SQLiteStore.open(path)
             let contents = try pool.write { db in
-                try db.beginNewHistory(ahead: ahead)
+                try db.startNewHistory(ahead: ahead)
                 return try db.contents()
             }
             try pool.close()
@@ -78,9 +78,9 @@ extension Database {
         return SQLiteArchive.Contents(revision: try currentRevision(), objects: objects)
     }
 
-    /// Deletes the rows that are no object's current ones, and adds one that only has the new revision: a deletion of
-    /// nothing, which no watch can ask for.
-    fileprivate func beginNewHistory(ahead: Int64) throws {
+    /// Deletes the rows that do not hold a current object, and adds a placeholder deletion with the new revision, which
+    /// no watch can request.
+    fileprivate func startNewHistory(ahead: Int64) throws {
         let revision = try currentRevision().rawValue + ahead
         try execute(sql: "DELETE FROM change WHERE revision NOT IN (SELECT revision FROM object)")
         try execute(

@@ -45,7 +45,7 @@ extension SQLiteStore {
         do {
             try FileManager.default.createDirectory(
                 atPath: directory, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
-            let lock = try FileLock(directory: directory, name: "store.lock").take()
+            let lock = try FileLock(directory: directory, name: "store.lock").acquire()
             try LinuxFiles.createPrivateFile(directory + "/store.sqlite")
             return lock
         } catch let error as EffectError where error.code == .busy {
@@ -86,7 +86,7 @@ extension SQLiteStore {
         return configuration
     }
 
-    /// Refuses a file that is too short for a database. SQLite takes a file of one byte for an empty one, and reports
+    /// Refuses a file that is too short for a database. SQLite treats a file of one byte as empty, and reports
     /// one of a few more bytes as not a database. An empty file is what an interrupted first start leaves behind.
     private static func refuseTruncatedFile(_ path: String) throws {
         let size = try FileManager.default.attributesOfItem(atPath: path)[.size] as? Int ?? 0

@@ -8,7 +8,7 @@ import Synchronization
 /// A store in an SQLite database in a directory.
 ///
 /// The database is in WAL mode with `synchronous=FULL`: a write returns after its commit is on disk. Writes that
-/// wait at the same time share one commit, but each is judged on its own. Reads do not wait for the writer, and
+/// wait at the same time share one commit, but each is evaluated on its own. Reads do not wait for the writer, and
 /// each sees one snapshot.
 ///
 /// One process can open a directory at a time; a second one is refused. The connections close with `close()`, or else
@@ -114,7 +114,7 @@ extension SQLiteStore {
     /// cancelled, the next call removes the rest.
     public func compact(_ revision: StoreRevision) async throws {
         try await StatusError.mapping {
-            try await pool.write { try $0.beginCompaction(revision) }
+            try await pool.write { try $0.startCompaction(revision) }
             broadcaster.compact(revision)
             while try await pool.write({ try $0.compactStep() }) { try Task.checkCancellation() }
         }

@@ -19,7 +19,7 @@ enum PendingWrite: Sendable {
 /// Group commit: while one batch of writes becomes durable, the next one gathers.
 ///
 /// A commit costs a disk flush, whatever its size, so the writes that arrive during a flush share the next one. Each
-/// is judged on its own, in the order of arrival, and sees those before it in its batch. Watches learn of a batch
+/// is evaluated on its own, in the order of arrival, and sees those before it in its batch. Watches learn of a batch
 /// after its commit and before its writers do.
 final class WriteQueue: Sendable {
     fileprivate struct Request: Sendable {
@@ -75,7 +75,7 @@ final class WriteQueue: Sendable {
     /// Schedules one batch. Each takes its own turn in the database's queue, so that compaction gets one in between.
     private func scheduleCommit() {
         pool.asyncWriteWithoutTransaction { [self] db in
-            commit(state.withLock { $0.takeBatch() }, to: db)
+            commit(state.withLock { $0.removeBatch() }, to: db)
             let isMore = state.withLock { state in
                 state.isCommitting = !state.waiting.isEmpty
                 return state.isCommitting
@@ -92,7 +92,7 @@ final class WriteQueue: Sendable {
             try db.inTransaction(.immediate) {
                 for request in batch {
                     let last = events.last?.revision ?? revision
-                    outcomes.append(try db.carryOut(request.write, at: last.next, into: &events))
+                    outcomes.append(try db.apply(request.write, at: last.next, into: &events))
                 }
                 return .commit
             }
@@ -129,7 +129,7 @@ final class WriteQueue: Sendable {
 
 extension WriteQueue.State {
     /// Removes and returns the oldest requests, bounded in number and bytes, but at least one.
-    fileprivate mutating func takeBatch() -> [WriteQueue.Request] {
+    fileprivate mutating func removeBatch() -> [WriteQueue.Request] {
         var count = 0
         var bytes = 0
         for request in waiting.prefix(WriteQueue.batchLimit) {

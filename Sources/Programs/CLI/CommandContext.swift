@@ -2,6 +2,7 @@ import Effects
 import EffectsLinux
 import FoundationEssentials
 import Glibc
+import Reports
 import Synchronization
 
 /// The environment that a command runs in.
@@ -36,17 +37,17 @@ struct CommandContext: Sendable {
             files: LinuxFiles(), time: SystemClock(), random: SystemRandom(), terminal: ProcessTerminal())
     }
 
-    /// Returns the path as an absolute one.
+    /// Resolves a path against the working directory.
     func absolute(_ path: String) -> String { path.hasPrefix("/") ? path : "\(directory)/\(path)" }
 
-    /// Asks a question at the terminal, and returns whether the answer is yes.
-    func agrees(to question: String) async throws -> Bool {
+    /// Prompts the user, and returns whether they have entered `y` or `yes`.
+    func confirm(_ question: String) async throws -> Bool {
         progress.end()
         terminal.writeProgress(question + " [y/N] ")
-        let answer = try await terminal.readLine()
-        // Ctrl-D ends the answer, but not the line.
-        if !answer.hasSuffix("\n") { terminal.writeProgress("\n") }
-        return ["y", "yes"].contains(answer.filter { !$0.isWhitespace }.lowercased())
+        let reply = try await terminal.readLine()
+        // Ctrl-D ends the input without a line break.
+        if !reply.hasSuffix("\n") { terminal.writeProgress("\n") }
+        return ["y", "yes"].contains(reply.filter { !$0.isWhitespace }.lowercased())
     }
 
     /// Runs a command until it ends or Ctrl-C is pressed, reports any failure, and returns the exit code.
@@ -54,14 +55,14 @@ struct CommandContext: Sendable {
         do {
             let code = try await interruptible { try await command.run(in: self) }
             progress.end()
-            if let reason = terminal.writeFailure { throw CommandFailure("the output is incomplete: \(reason)") }
+            if let reason = terminal.writeFailure { throw UserFacingError("the output is incomplete: \(reason)") }
             return code
-        } catch let failure as CommandFailure where failure == .interrupted && command.endsByInterrupt {
+        } catch let failure as UserFacingError where failure == .interrupted && command.endsByInterrupt {
             progress.end()
             return 0
         } catch {
             progress.end()
-            terminal.writeProgress(CommandFailure(diagnosing: error).text)
+            terminal.writeProgress(UserFacingError(diagnosing: error).text)
             return 1
         }
     }
@@ -73,12 +74,12 @@ struct CommandContext: Sendable {
                 let result = try await body()
                 code.withLock { $0 = result }
             } catch {
-                // Once the task is cancelled, any error is a consequence of that.
+                // Hide errors that the cancellation causes.
                 throw Task.isCancelled ? CancellationError() : error
             }
         }
-        // An interrupted command may still return an answer, such as that its cluster is not ready.
-        guard signal == nil, let code = code.withLock({ $0 }) else { throw CommandFailure.interrupted }
+        // An interrupted command may still return an exit code, which would be misleading.
+        guard signal == nil, let code = code.withLock({ $0 }) else { throw UserFacingError.interrupted }
         return code
     }
 }

@@ -1,18 +1,21 @@
-/// A command from the command line. There are so few that the agent links no library to parse them.
+import Daemon
+
+/// The parsed command line. The agent does not link ArgumentParser, which depends on Foundation.
 enum AgentCommand: Sendable, Hashable {
-    case run(configuration: String)
+    case run(configuration: String, logFormat: LogFormat = .text)
     case version
     case help
 
     static let usage = """
-        The agent of an edge host: registers the host with its hub, and carries out the host's tasks.
+        The agent of an edge host: registers the host with its hub, and runs the host's tasks.
 
-        USAGE: corbel-agent run --config FILE
+        USAGE: corbel-agent run --config FILE [--log-format text|json]
                corbel-agent version
                corbel-agent help
 
         run             Run the agent until it receives SIGTERM or SIGINT.
-          --config FILE   The configuration, a JSON file.
+          --config FILE         The configuration, a JSON file.
+          --log-format FORMAT   text, or json for one object per line. (default: text)
         version         Show the version of this program.
         help, --help    Show this text.
 
@@ -21,40 +24,46 @@ enum AgentCommand: Sendable, Hashable {
     /// - Parameter words: The arguments, without the program's name.
     init(_ words: [String]) throws(UsageError) {
         guard let first = words.first else { throw UsageError("a command is missing") }
-        let rest = Array(words.dropFirst())
+        let arguments = Array(words.dropFirst())
         if words.contains(where: { $0 == "--help" || $0 == "-h" }) || words == ["help"] {
             self = .help
             return
         }
         switch first {
-        case "run": self = .run(configuration: try Self.configuration(rest))
+        case "run": self = try Self.parseRun(arguments)
         case "version", "--version":
-            if let word = rest.first { throw UsageError("version: unexpected argument \"\(word)\"") }
+            if let word = arguments.first { throw UsageError("version: unexpected argument \"\(word)\"") }
             self = .version
         default: throw UsageError("unknown command \"\(first)\"")
         }
     }
 
-    private static func configuration(_ words: [String]) throws(UsageError) -> String {
-        var found: String?
-        var rest = words[...]
-        while let word = rest.popFirst() {
-            let value: String?
-            if word == "--config" {
-                value = rest.popFirst()
-            } else if word.hasPrefix("--config=") {
-                value = String(word.dropFirst("--config=".count))
-            } else {
-                throw UsageError("run: unknown option \"\(word)\"")
-            }
-            guard let value, !value.isEmpty, !value.hasPrefix("--") else {
-                throw UsageError("run: --config requires a file")
-            }
-            guard found == nil else { throw UsageError("run: --config is given twice") }
-            found = value
+    private static func parseRun(_ words: [String]) throws(UsageError) -> AgentCommand {
+        let options = try Self.options(["--config", "--log-format"], in: words)
+        guard let configuration = options["--config"] else { throw UsageError("run: --config FILE is missing") }
+        guard let name = options["--log-format"] else { return .run(configuration: configuration) }
+        guard let format = LogFormat(rawValue: name) else {
+            throw UsageError("run: --log-format must be text or json, not \"\(name)\"")
         }
-        guard let found else { throw UsageError("run: --config FILE is missing") }
-        return found
+        return .run(configuration: configuration, logFormat: format)
+    }
+
+    /// Returns the values of options that are written as `--name value` or `--name=value`.
+    private static func options(_ names: [String], in words: [String]) throws(UsageError) -> [String: String] {
+        var values: [String: String] = [:]
+        var remaining = words[...]
+        while let word = remaining.popFirst() {
+            let name = String(word.prefix { $0 != "=" })
+            guard names.contains(name) else { throw UsageError("run: unknown option \"\(word)\"") }
+            let value = name == word ? remaining.popFirst() : String(word.dropFirst(name.count + 1))
+            guard let value, !value.isEmpty, !value.hasPrefix("--") else {
+                throw UsageError("run: \(name) requires a value")
+            }
+            guard values.updateValue(value, forKey: name) == nil else {
+                throw UsageError("run: \(name) is given twice")
+            }
+        }
+        return values
     }
 }
 

@@ -1,13 +1,14 @@
-import Networking
 import CorbelAPI
+import Daemon
 import Effects
 import EffectsLinux
 import Glibc
 import HostAgent
 import HostLinux
 import Logging
+import Networking
 
-/// The agent with the effects of this machine.
+/// Loads the configuration, and runs the agent with the Linux implementations of its effects.
 struct AgentProcess {
     let agent: AgentConfiguration
     private let host: LinuxHostConfiguration
@@ -20,10 +21,13 @@ struct AgentProcess {
         let absolute = Self.absolute(path)
         let content = try await Self.content(of: absolute)
         try self.init(content: content, of: absolute)
-        for field in agent.unknownFields + host.unknownFields { logger.warning("\(absolute): \(field)") }
+        for field in agent.unknownFields + host.unknownFields {
+            logger.warning(
+                "unknown configuration field", metadata: ["file": "\(absolute)", "field": "\(field)"])
+        }
     }
 
-    /// Returns the content of the configuration; if that is not valid, the last one that was.
+    /// Returns the content of the configuration file, or its last valid content.
     private static func content(of path: String) async throws -> [UInt8] {
         let file = RecoverableFile(path, files: LinuxFiles())
         return try await file.read(limit: 1 << 20, logger: Logger(label: "corbel-agent")) {
@@ -39,20 +43,21 @@ struct AgentProcess {
             throw StatusError(.invalid, "\(path) is not valid JSON: \(error)")
         }
         var problems: [String] = []
-        let agent = Self.noting(&problems) { try AgentConfiguration(json: json) }
-        let host = Self.noting(&problems) { try LinuxHostConfiguration(json: json) }
-        let logger = Self.noting(&problems) { try Self.logger(json) }
-        guard let agent, let host, let logger else {
+        let agent = Self.recording(&problems) { try AgentConfiguration(json: json) }
+        let host = Self.recording(&problems) { try LinuxHostConfiguration(json: json) }
+        let logger = Self.recording(&problems) { try Self.logger(json) }
+        guard let agent, let host, var logger else {
             throw StatusError(.invalid, "\(path): \(problems.joined(separator: "; "))")
         }
         self.agent = agent
         self.host = host
+        logger[metadataKey: "host"] = "\(agent.name)"
         self.logger = logger
     }
 
-    /// Reads a part of the configuration, or notes its problem and returns `nil`, so that all problems are
+    /// Reads a part of the configuration, or records its problem and returns `nil`, so that all problems are
     /// reported at once.
-    private static func noting<Part>(_ problems: inout [String], _ read: () throws -> Part) -> Part? {
+    private static func recording<Part>(_ problems: inout [String], _ read: () throws -> Part) -> Part? {
         do {
             return try read()
         } catch {
@@ -88,22 +93,19 @@ struct AgentProcess {
         try await LinuxFiles().makeDirectory(agent.dataDirectory, mode: 0o700)
         try await FileLock(directory: agent.dataDirectory).hold {
             let agent = Agent(agent, effects: Self.effects(on: host), logger: logger)
-            let ending = Signal()
-            try await SignalCancellation.run {
-                try await GracefulShutdown.run {
-                    try await runTogether([{ try await agent.run(until: ending) }, releaseUnusedCode])
-                } end: {
-                    ending.send()
-                }
-            }
+            let services: [NamedService?] = [
+                NamedService.cancelling("code pages", releaseUnusedCode),
+                NamedService.signalling("agent") { try await agent.run(until: $0) },
+            ]
+            try await SignalCancellation.run { try await runServices(services, logger: logger) }
             await agent.releaseEndpoint()
         }
     }
 
-    /// Recovers from a system on trial in which the agent has failed to start for too long. The configuration itself
-    /// may be what is missing; its defaults are used then.
+    /// Reboots out of a trial boot in which the agent keeps failing to start. Uses the defaults if there is no usable
+    /// configuration.
     static func recoverFromStuckTrial(configuration path: String) async {
-        // An administrator who tries out the agent by hand does not want the machine to restart.
+        // Reboot only if systemd has started the agent, not if an administrator runs it by hand.
         guard getppid() == 1 else { return }
         let json = await usableSettings(in: path)
         guard let host = (try? LinuxHostConfiguration(json: json)) ?? (try? LinuxHostConfiguration(json: [:])) else {
@@ -115,7 +117,7 @@ struct AgentProcess {
         ).rebootIfNeeded()
     }
 
-    /// Returns the last valid configuration. If there is none, returns what can be read, which may be nothing.
+    /// Returns the last valid configuration. Without one, returns the file as it is, or an empty object.
     static func usableSettings(in path: String) async -> JSONValue {
         (try? JSONValue(parsing: try await content(of: absolute(path)))) ?? [:]
     }
@@ -123,11 +125,11 @@ struct AgentProcess {
     /// Releases the program's code pages a minute after the start and then every hour, so that only code in use
     /// stays in memory.
     private func releaseUnusedCode() async throws {
-        var rest = Duration.seconds(60)
+        var interval = Duration.seconds(60)
         while true {
-            try await SystemClock().sleep(for: rest)
+            try await SystemClock().sleep(for: interval)
             try await ProgramPages.releaseCode()
-            rest = .seconds(3600)
+            interval = .seconds(3600)
         }
     }
 
@@ -141,7 +143,7 @@ struct AgentProcess {
             files: files, commands: commands, inactiveSlot: InactiveSlotRunner(slots: slots, commands: commands),
             services: SystemdSupervisor(commands: commands), slots: slots,
             bootLoader: GrubBootLoader(directory: host.bootVariables, files: files, devices: devices),
-            power: SystemdPower(commands: commands, files: files), time: clock, realTime: clock,
+            power: SystemdPower(commands: commands, files: files), time: clock,
             balancer: TCPBalancer(time: clock), announcer: ARPAnnouncer(), random: SystemRandom(),
             httpClient: HTTPClientCache().httpClient(for:))
     }

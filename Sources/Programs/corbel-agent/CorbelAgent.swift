@@ -1,15 +1,16 @@
 import CorbelAPI
+import Daemon
 import Effects
 import Glibc
+import Logging
 
-/// The program `corbel-agent`: composition only. It exits with 0, or with 1 after reporting the error on
-/// standard error.
+/// The entry point of `corbel-agent`. On an error, it prints the error and exits with 1.
 @main
 struct CorbelAgent {
     static func main() async {
         do {
             switch try AgentCommand(Array(CommandLine.arguments.dropFirst())) {
-            case .run(let configuration): try await run(configuration)
+            case .run(let configuration, let logFormat): try await run(configuration, logFormat)
             case .version: print("corbel-agent \(CorbelVersion.current)")
             case .help: print(AgentCommand.usage, terminator: "")
             }
@@ -22,19 +23,20 @@ struct CorbelAgent {
         }
     }
 
-    private static func run(_ configuration: String) async throws {
+    private static func run(_ configuration: String, _ logFormat: LogFormat) async throws {
+        logFormat.bootstrap()
         do {
             try await AgentProcess(configuration: configuration).run()
         } catch {
             await AgentProcess.recoverFromStuckTrial(configuration: configuration)
-            throw error
+            guard logFormat == .json else { throw error }
+            Logger(label: "corbel-agent").critical("agent failed", metadata: ["error": "\(error)"])
+            exit(1)
         }
     }
 
     private static func fail(_ message: String, hint: String? = nil) -> Never {
-        let text = "error: \(message)\n" + (hint.map { "hint: \($0)\n" } ?? "")
-        // Nothing can be done if standard error accepts no bytes.
-        _ = Array(text.utf8).withUnsafeBytes { write(STDERR_FILENO, $0.baseAddress, $0.count) }
+        StandardError.write("error: \(message)\n" + (hint.map { "hint: \($0)\n" } ?? ""))
         exit(1)
     }
 }

@@ -2,7 +2,7 @@ import ArgumentParser
 import CLI
 import CorbelAPI
 
-/// The program `corbel`: composition only.
+/// The root command. The subcommands are in the module `CLI`.
 @main
 struct Corbel: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,85 +1,86 @@
+import ClusterControllers
 import ControlLoop
 import CorbelAPI
-import ClusterControllers
 
-/// One run: a safety phase under faults, in which no invariant may be broken, followed by a phase in which the world has
-/// healed and everything must come to rest.
+/// One run of the simulator: a safety phase with faults, in which no invariant may be violated, and then a liveness
+/// phase without faults, in which the world has to converge.
 public struct Simulation: Sendable {
     private let script: Script
     private let configuration: SimulationConfiguration
     private let keepsTrace: Bool
 
-    /// - Parameter keepsTrace: Whether the story is recorded line by line.
+    /// Creates a run of the script that `seed` generates.
+    ///
+    /// - Parameter keepsTrace: Whether to fill ``SimulationResult/trace``.
     public init(seed: UInt64, configuration: SimulationConfiguration = .one, keepsTrace: Bool = false) {
         self.init(Script(drawnFrom: seed, for: configuration), configuration: configuration, keepsTrace: keepsTrace)
     }
 
-    /// Creates a run of a script, drawn or written.
+    /// Creates a run of a generated or hand-written script.
     public init(_ script: Script, configuration: SimulationConfiguration = .one, keepsTrace: Bool = false) {
         self.script = script
         self.configuration = configuration
         self.keepsTrace = keepsTrace
     }
 
-    /// How long the world continues after the last event of the script before everything heals, and how long it may
-    /// then take to come to rest.
+    /// How long faults stay active after the script's last event.
     private static let aftermath = Duration.seconds(300)
-    private static let convergence = Duration.seconds(4 * 3600)
+    /// How long the world may then take to converge.
+    private static let convergenceTimeout = Duration.seconds(4 * 3600)
 
-    /// - Parameter twice: Whether to run a second time, to check the invariant that nothing but the seed decides.
+    /// - Parameter twice: Whether to run a second time, to check that the run is deterministic.
     public func run(twice: Bool) -> SimulationResult {
         var result = run()
         if twice, run() != result {
             let text = "a second run of the same seed left a different trace"
-            result.violations.append(Violation(invariant: "the seed determines everything", text: text, at: result.simulated))
+            result.violations.append(Violation(invariant: "runs are deterministic", text: text, at: result.simulated))
         }
         return result
     }
 
     public func run() -> SimulationResult {
-        var world = begin()
+        var world = makeWorld()
         var users = SimulatedUsers()
         let start = world.now
         script.write(into: &world)
         world.run(for: script.length + Self.aftermath)
         world.heal()
         let healed = world.now
-        while !world.hasConverged, world.violations.isEmpty, world.now - healed < Self.convergence {
+        while !world.hasConverged, world.violations.isEmpty, world.now - healed < Self.convergenceTimeout {
             world.run(for: .seconds(60)) { $0.hasConverged }
             users.act(in: &world)
         }
         if !world.hasConverged, world.violations.isEmpty {
-            let invariant = world.hasLeftovers ? "finalizers finish" : "a world that has healed comes to rest"
-            let text = world.obstacles.joined(separator: "; ")
+            let invariant = world.hasLeftovers ? "finalizers finish" : "the world converges once faults end"
+            let text = world.convergenceBlockers.joined(separator: "; ")
             world.violations.append(Violation(invariant: invariant, text: text, at: world.now - start))
         }
         if world.violations.isEmpty {
             // Long enough for everything in flight to arrive.
             world.run(for: .seconds(60))
-            world.observeRest()
-            for text in world.restless {
-                let invariant = "at rest, reconciling everything again writes nothing"
+            world.observeConvergence()
+            for text in world.missedReconciles {
+                let invariant = "after convergence, reconciling again writes nothing"
                 world.violations.append(Violation(invariant: invariant, text: text, at: world.now - start))
             }
         }
         return SimulationResult(
-            seed: script.seed, hash: world.trace.hash, story: world.trace.lines, outcome: world.outcome,
+            seed: script.seed, hash: world.trace.hash, trace: world.trace.lines, outcome: world.outcome,
             violations: world.violations,
             coverage: world.coverage, steps: world.steps, simulated: world.now - start)
     }
 
-    /// Most runs begin with a running cluster, since it comes up in the same way in all of them. The others begin with
-    /// bare machines, and with faults before there is a cluster.
-    private func begin() -> SimulatedWorld {
-        guard !script.beginsBare, var world = running else {
+    /// Provisioning is the same in every run without faults, so most runs start from a cached, running cluster.
+    private func makeWorld() -> SimulatedWorld {
+        guard !script.startsBare, var world = running else {
             return SimulatedWorld(seed: script.seed, configuration: configuration, keepsTrace: keepsTrace)
         }
-        world.begin(anew: script.seed, keepsTrace: keepsTrace)
+        world.reseed(script.seed, keepsTrace: keepsTrace)
         return world
     }
 
-    /// Returns the shortest script that still breaks the same invariant as this one, found by leaving out one line after the
-    /// other; `nil` if this one breaks none.
+    /// Removes one line at a time, and returns the shortest script that violates the same invariant; `nil` if the
+    /// script violates none.
     public func shrunk() -> Script? {
         guard let invariant = run().violations.first?.invariant else { return nil }
         var shortest = script
@@ -92,9 +93,9 @@ public struct Simulation: Sendable {
         return shortest
     }
 
-    /// The clusters of a world as shipped, soon after they came up; `nil` for any other world.
+    /// The converged world of a built-in configuration; `nil` for any other configuration.
     private var running: SimulatedWorld? {
-        guard configuration.isShipped else { return nil }
+        guard configuration.isUnmodified else { return nil }
         switch configuration.clusters {
         case SimulationConfiguration.one.clusters: return Self.one
         case SimulationConfiguration.mixed.clusters: return Self.mixed
@@ -102,7 +103,7 @@ public struct Simulation: Sendable {
         }
     }
 
-    // A world is a value: each is created once, on first use.
+    // A world is a value type, so runs can share these.
     private static let one = running(.one)
     private static let mixed = running(.mixed)
 
@@ -112,35 +113,5 @@ public struct Simulation: Sendable {
         precondition(world.violations.isEmpty && world.hasConverged, "clusters without faults come up")
         world.run(for: .seconds(60))
         return world
-    }
-}
-
-/// The result of a run.
-public struct SimulationResult: Sendable, Hashable {
-    public var seed: UInt64
-    /// A hash of everything that happened, which is equal for equal seeds.
-    public var hash: UInt64
-    /// The story line by line, if requested.
-    public var story: [String]
-    /// The phases of the updates and what each host runs, one line each.
-    public var outcome: [String]
-    public var violations: [Violation]
-    public var coverage: Coverage
-    /// The number of events that have happened.
-    public var steps: Int
-    /// The time that has passed in the world.
-    public var simulated: Duration
-}
-
-extension SimulatedWorld {
-    var outcome: [String] {
-        sites.flatMap { site in
-            let updates = site.plane.snapshot.list(ClusterUpdate.self).map { "\($0.name) \($0.phase.rawValue)" }
-            let hosts = site.plane.snapshot.list(HostMachine.self).map { host in
-                guard let running = host.running else { return "\(host.hostName) runs nothing" }
-                return "\(host.hostName) runs \(running.osVersion), Kubernetes \(running.kubernetesVersion)"
-            }
-            return updates + hosts
-        }
     }
 }

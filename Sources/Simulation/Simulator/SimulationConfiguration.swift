@@ -1,7 +1,7 @@
+import ClusterControllers
 public import ControlLoop
 import CorbelAPI
 public import HostStateMachine
-import ClusterControllers
 import Revisions
 
 /// The world that is simulated, and the reconcilers in it.
@@ -25,36 +25,38 @@ public struct SimulationConfiguration: Sendable {
     }
 
     public var clusters: [Cluster]
-    /// Reconcilers that a test adds to those that ship. Nothing else uses this.
+    /// Faulty reconcilers that a test adds to the production ones.
     public var plantedAtSite: [any Reconciler] = []
     public var plantedAtHub: [any Reconciler] = []
-    /// How hosts decide. A test may have hosts that decide differently.
+    /// The configuration of every host's `HostStateMachine`.
     public var hosts = HostStateMachine.Configuration()
-    /// The names of shipped reconcilers that a test leaves out.
-    public var leftOut: Set<String> = []
+    /// The names of production reconcilers that a test disables.
+    public var disabledReconcilers: Set<String> = []
 
-    /// What creates revisions, and the system that is installed on new machines.
     var resolver: any RevisionResolver = SimulatedProfiles()
+    /// The system that is installed on new machines.
     var image = SlotContent(
         version: SimulatedProfiles.firstSystem,
         digest: SimulatedProfiles.digest(ofSystem: SimulatedProfiles.firstSystem))
-    /// How long steps take, from the shortest to the longest. A rehearsal sets those of its cluster. Scripts place
-    /// their faults at fixed times, so this value does not follow ``StepDurations/defaults``.
+    /// The range of each step's duration. A rehearsal sets its cluster's own. These do not follow
+    /// ``StepDurations/defaults``, because scripts inject faults at fixed times.
     var durations = StepDurations(seconds: [
         .download: 20...120, .write: 20...60, .restart: 17...50, .validate: 65...65, .upgrade: 10...40,
     ])
-    /// The pools of the cluster, if it is a user's.
-    var pools: JSONValue?
-    /// How updates roll through the cluster, if a user has configured that: `spec.update`.
-    var update: JSONValue?
+    /// In a rehearsal, the pools of the user's cluster.
+    var pools: [HostPool]?
+    /// In a rehearsal, `spec.update` of the user's cluster.
+    var updatePolicy = UpdatePolicy()
 
     public init(clusters: [Cluster]) { self.clusters = clusters }
 
-    /// Whether a test has changed nothing. The world with a running cluster is then created once for all runs.
-    var isShipped: Bool { plantedAtSite.isEmpty && plantedAtHub.isEmpty && leftOut.isEmpty && hosts == .init() }
+    /// Whether the reconcilers and hosts are unmodified, so that runs can share a converged world.
+    var isUnmodified: Bool {
+        plantedAtSite.isEmpty && plantedAtHub.isEmpty && disabledReconcilers.isEmpty && hosts == .init()
+    }
 
     func siteReconcilers(_ term: LeadershipTerm) -> [any Reconciler] {
-        Reconcilers.site(term: term).filter { !leftOut.contains($0.name) } + plantedAtSite
+        Reconcilers.site(term: term).filter { !disabledReconcilers.contains($0.name) } + plantedAtSite
     }
 
     /// A cluster of five hosts, with two spares.

@@ -1,6 +1,7 @@
-import ControlLoop
-import CorbelAPI
 import ClusterControllers
+import ControlLoop
+import ControllerTestSupport
+import CorbelAPI
 import Testing
 
 /// Control-plane hosts that are off while a cluster is created or grows.
@@ -13,8 +14,8 @@ import Testing
         world.edgeCluster.phase == .running && world.clusterAtSite.healthLevel == "Green"
     }
 
-    @Test("The first available host initialises the cluster, and hosts that are off join when they come up")
-    func initialisesWithoutFirstHost() {
+    @Test("The first available host initialises the cluster, and powered-off hosts join once they start")
+    func initializesWithoutFirstHost() {
         var world = TestWorld(controlPlane: ["a", "b", "c"], workers: ["w"])
         world.agents.dead = ["a"]
         world.run(rounds: 80) { bootstrapped($0) == ["b", "c", "w"] }
@@ -31,12 +32,12 @@ import Testing
     }
 
     @Test("Of several candidates, only the first host of the pool initialises the cluster")
-    func initialisesOnce() {
+    func initializesOnlyOnce() {
         var world = TestWorld(controlPlane: ["a", "b", "c"])
         world.agents.dead = ["a", "b", "c"]
         world.run(rounds: 40)
         #expect(world.hub.snapshot.list(Machine.self).map(\.name) == ["edge-a", "edge-b", "edge-c"])
-        #expect(world.waitReasons.contains("NoHostHeard"))
+        #expect(world.waitReasons.contains("NoReachableHost"))
         world.agents.dead = []
         world.run(rounds: 2)
         let withTask = world.hub.snapshot.list(HostMachine.self).filter { $0.task != nil }.map(\.hostName)
@@ -45,8 +46,8 @@ import Testing
         #expect(bootstrapped(world) == ["a", "b", "c"])
     }
 
-    @Test("A worker that is being drained serves again while a control-plane host is off, and others can join")
-    func releasesDrainedWorker() {
+    @Test("A draining worker is uncordoned while a control-plane host is off, and other hosts can join")
+    func uncordonsWorkerWhileControlPlaneHostIsOff() {
         var world = TestWorld.drainingWorker()
         #expect(world.site.get(Node.self, "w")?.isUnschedulable == true)
         world.powerOff("b")
@@ -57,8 +58,8 @@ import Testing
         #expect(bootstrapped(world).contains("v"), "\(world.waitReasons)")
     }
 
-    @Test("No other control-plane host joins while one that may have begun to is unreachable")
-    func waitsForJoiningHost() {
+    @Test("No other control-plane host joins while an admitted one is unreachable")
+    func waitsForUnreachableJoiningHost() {
         var world = TestWorld(controlPlane: ["a", "b", "c"], workers: ["w"])
         world.run { $0.site.get(HostMachine.self, "edge-b")?.isProvisioned == true }
         world.agents.dead = ["b"]
@@ -86,31 +87,31 @@ import Testing
         let learner: JSONValue = [
             "id": "left", "name": .string(name), "address": .string(address), "learner": true,
         ]
-        world.site.change(HostMachine.self, "edge-b") { $0.json["status", "etcd", "members"] = [learner] }
+        world.site.change(HostMachine.self, "edge-b") { $0.json["status", "datastore", "members"] = [learner] }
         world.setHosts(["a", "b", "c"])
         var removed: Set<String> = []
         world.run(rounds: 100) { world in
             let tasks = world.site.snapshot.list(HostMachine.self).compactMap(\.task)
-            removed.formUnion(tasks.compactMap { $0.parameters["member"] })
+            removed.formUnion(tasks.compactMap { $0.parameters.member })
             return !world.members.contains("d")
         }
         #expect(removed == (isRemoved ? ["left"] : []))
         #expect(world.members == ["a", "b", "c"], "\(world.waitReasons)")
     }
 
-    @Test("A host that is given up while it is being reset is released once etcd has removed its learner")
-    func keepsHostWithLearner() {
+    @Test("A host that is marked as dead during its reset is released once etcd has removed its learner")
+    func removesLearnerBeforeReleasingHost() {
         var world = TestWorld.running()
         world.setHosts(["a", "b", "c", "d", "e"])
         world.run { $0.site.get(HostMachine.self, "edge-d")?.isProvisioned == true }
         world.agents.dead = ["d"]
         world.run(rounds: 5)
         let learner: JSONValue = ["id": "left", "name": "d", "learner": true]
-        world.site.change(HostMachine.self, "edge-b") { $0.json["status", "etcd", "members"] = [learner] }
+        world.site.change(HostMachine.self, "edge-b") { $0.json["status", "datastore", "members"] = [learner] }
         world.setHosts(["a", "b", "c"])
         world.run(rounds: 5)
         #expect(world.site.get(HostMachine.self, "edge-d")?.task?.type == .reset)
-        world.agents.failing[.removeEtcdMember] = 1
+        world.agents.failing[.removeDatastoreMember] = 1
         world.site.change(Machine.self, "edge-d") { $0.annotations[Annotation.hostIsDead] = "" }
         world.run(rounds: 30) { !$0.members.contains("d") }
         let tasks = world.site.snapshot.list(HostMachine.self).compactMap { $0.task?.id }

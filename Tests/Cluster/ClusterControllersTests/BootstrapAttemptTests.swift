@@ -1,4 +1,5 @@
 import ControlLoop
+import ControllerTestSupport
 import CorbelAPI
 import Testing
 
@@ -17,15 +18,15 @@ struct BootstrapAttemptTests {
         var seconds = 0
         /// The expected number of the next or current attempt.
         var number: Int
-        var isUnderWay = false
+        var isInProgress = false
         var delay: Int?
     }
 
     @Test(
         "A failed bootstrap is retried after a delay that doubles, or on request",
         arguments: [
-            Row(number: 1), Row(allowed: "3", number: 3), Row(last: 1, number: 1, isUnderWay: true),
-            Row(last: 1, phase: .applying, number: 1, isUnderWay: true),
+            Row(number: 1), Row(allowed: "3", number: 3), Row(last: 1, number: 1, isInProgress: true),
+            Row(last: 1, phase: .applying, number: 1, isInProgress: true),
             Row(last: 1, phase: .reverted, seconds: 10, number: 1, delay: 20),
             Row(last: 1, phase: .failed, seconds: 30, number: 2),
             Row(last: 3, phase: .refused, seconds: 30, number: 3, delay: 90),
@@ -33,10 +34,10 @@ struct BootstrapAttemptTests {
             Row(last: 2, phase: .failed, allowed: "3", seconds: 1, number: 3),
             Row(last: 2, phase: .failed, allowed: "2", seconds: 1, number: 2, delay: 59),
             Row(last: 1, phase: .failed, seconds: -86_400, number: 2),
-            // A number without a successor is ignored.
+            // A number that would overflow is ignored.
             Row(last: .max, phase: .failed, seconds: 30, number: 2), Row(allowed: String(Int.max), number: 1),
         ])
-    func attempts(_ row: Row) {
+    func retriesWithBackoff(_ row: Row) {
         var host = HostMachine(namespace: "site", name: "edge-a")
         if let last = row.last {
             let id = "bootstrap-edge-1-1-0123456789-\(last)"
@@ -46,12 +47,12 @@ struct BootstrapAttemptTests {
         if let allowed = row.allowed { host.annotations[Annotation.retry] = allowed }
         let attempt = BootstrapAttempt(of: host, now: Self.failure + .seconds(row.seconds))
         #expect(attempt.number == row.number)
-        #expect(attempt.isUnderWay == row.isUnderWay)
+        #expect(attempt.isInProgress == row.isInProgress)
         #expect(attempt.delay == row.delay.map { .seconds($0) })
     }
 
     @Test("A host whose clock is wrong by years is retried after the usual delay", arguments: [-10, 10])
-    func wrongClock(years: Int) {
+    func backoffIgnoresWrongClock(years: Int) {
         let id = "bootstrap-edge-1-1-0123456789-1"
         var host = HostMachine(namespace: "site", name: "edge-a")
         host.attempt(HostTask(id: id, type: .bootstrap, epoch: 1, leaseTransitions: 0), now: Self.failure)
@@ -61,8 +62,8 @@ struct BootstrapAttemptTests {
         #expect(BootstrapAttempt(of: host, now: Self.failure + .seconds(30)).number == 2)
     }
 
-    @Test("The host that initialises a cluster is told if the site already runs it")
-    func clusterHasBegun() throws {
+    @Test("After the pivot, an Init task says that the cluster is already initialised")
+    func marksClusterAsInitialized() throws {
         let world = TestWorld.running()
         for (name, isFirst) in [("edge-a", true), ("edge-b", false)] {
             var host = try #require(world.site.get(HostMachine.self, name))
@@ -76,12 +77,12 @@ struct BootstrapAttemptTests {
                 continue
             }
             let parameters = HostMachine(json: written.json).task?.parameters
-            #expect((parameters?["clusterHasBegun"] == "true") == isFirst, "\(name): \(parameters ?? [:])")
+            #expect((parameters?.isClusterInitialized == true) == isFirst, "\(name): \(parameters?.json ?? [:])")
         }
     }
 
-    @Test("The remedy for a failed bootstrap names the plane that has the HostMachine")
-    func remedyNamesPlane() throws {
+    @Test("The remedy for a failed bootstrap says that the HostMachine is at the site")
+    func remedyPointsToSite() throws {
         let world = TestWorld.running()
         var host = try #require(world.site.get(HostMachine.self, "edge-b"))
         let id = "bootstrap-edge-1-1-0123456789-1"

@@ -1,6 +1,7 @@
-import ControlLoop
-import CorbelAPI
 import ClusterControllers
+import ControlLoop
+import ControllerTestSupport
+import CorbelAPI
 import Testing
 
 @Suite struct CertificateRenewalTests {
@@ -34,11 +35,11 @@ import Testing
     }
 
     private func condition(_ world: TestWorld) -> Condition? {
-        world.site.get(EdgeControlPlane.self, "edge-control-plane")?.condition("CertificatesValid")
+        world.site.get(EdgeControlPlane.self, "edge-control-plane")?.condition(.certificatesValid)
     }
 
     @Test("Hosts renew certificates thirty days before they expire, one at a time and the earliest first")
-    func oneByOne() {
+    func renewsOneHostAtATime() {
         var world = world(["a": 20, "b": 10, "c": 31, "w": 5])
         var order: [String] = []
         world.run(rounds: 30) { world in
@@ -60,7 +61,7 @@ import Testing
     }
 
     @Test("Certificates that are due again right after their renewal are renewed with backoff")
-    func shortLived() {
+    func backsOffForShortLivedCertificates() {
         var world = world(["a": 20, "b": 100, "c": 100])
         var requested: Set<String> = []
         for _ in 0..<40 {
@@ -78,7 +79,7 @@ import Testing
     }
 
     @Test("A cluster with renewal on request leaves certificates alone and reports that")
-    func onRequest() {
+    func renewsOnlyOnRequest() {
         var world = world(["a": 20, "b": 100, "c": 100]) {
             $0.json["spec", "certificates"] = ["renewal": "OnRequest"]
         }
@@ -93,11 +94,11 @@ import Testing
         #expect(condition(world)?.reason == "Valid")
         let log = world.site.log.count
         world.run(rounds: 30)
-        #expect(world.site.log.count == log, "a request is carried out only once")
+        #expect(world.site.log.count == log, "a request causes only one renewal")
     }
 
     @Test("A renewal requested for later waits until then")
-    func later() {
+    func waitsForRenewAfter() {
         var world = world(["a": 300, "b": 300, "c": 300])
         let then = world.now + .seconds(200)
         world.edit { $0.json["spec", "certificates"] = ["renewAfter": .string(then.rfc3339)] }
@@ -108,7 +109,7 @@ import Testing
     }
 
     @Test("A failed renewal is retried with backoff and does not hold up other hosts")
-    func fails() {
+    func retriesFailedRenewal() {
         var world = world(["a": 2, "b": 5, "c": 6])
         world.agents.failingRenewals = ["a"]
         world.run(rounds: 20)
@@ -119,7 +120,7 @@ import Testing
         #expect(world.clusterAtSite.certificates?.host == "a")
         world.site.change(HostMachine.self, "edge-a") { $0.task = nil }
         world.run(rounds: 1)
-        #expect(condition(world)?.message.contains("clock") == false, "the reason went with the task")
+        #expect(condition(world)?.message.contains("clock") == false, "the task's message is gone")
         world.agents.failingRenewals = []
         world.run(rounds: 60)
         #expect(condition(world)?.reason == "Valid")
@@ -127,11 +128,11 @@ import Testing
     }
 
     @Test("A host that is down delays the renewals of others until their certificates are about to expire")
-    func whileOneIsDown() {
+    func unavailableHostDelaysRenewal() {
         var world = world(["a": 20, "b": 20, "c": 300])
         world.agents.dead = ["c"]
         let now = world.now
-        world.site.change(Node.self, "c") { $0.set(Condition("Ready", .unknown, reason: "Silent"), now: now) }
+        world.site.change(Node.self, "c") { $0.set(Condition(.ready, .unknown, reason: "NodeStatusUnknown"), now: now) }
         world.run(rounds: 100)
         #expect(requested(world) == [])
         #expect(world.waitReasons.contains("NodeNotReady"))
@@ -140,8 +141,8 @@ import Testing
         #expect(requested(world) == ["a", "b"])
     }
 
-    @Test("A host that loses its power as it is to renew its certificates holds up the others for five minutes")
-    func lostMeanwhile() {
+    @Test("A host that loses power before its renewal delays the other hosts by five minutes")
+    func continuesWithoutUnreachableHost() {
         var world = world(["a": 2, "b": 3, "c": 4])
         world.powerOff("a")
         world.run(rounds: 50)
@@ -151,7 +152,7 @@ import Testing
     }
 
     @Test("Maintenance delays the renewal of a host's own certificates until they are about to expire")
-    func inMaintenance() {
+    func maintenanceDelaysRenewal() {
         var world = world(["b": 20, "c": 300])
         world.maintain("a")
         world.run(rounds: 3)
@@ -168,7 +169,7 @@ import Testing
     }
 
     @Test("An update delays renewals, but does not let certificates expire")
-    func duringAnUpdate() {
+    func updateDelaysRenewal() {
         var world = world(["a": 20, "b": 20, "c": 20])
         world.setVariable("os", "2.0.0")
         // The hosts are busy before their certificates are checked.
@@ -187,7 +188,7 @@ import Testing
     }
 
     @Test("An expired certificate is reported with its host and the reason why it was not renewed")
-    func expired() {
+    func reportsExpiredCertificate() {
         var world = world(["a": 100, "b": 100, "c": 100])
         let now = world.now
         world.agents.dead = ["b"]
@@ -201,7 +202,7 @@ import Testing
     }
 
     @Test("A worker gets new join credentials once its kubelet's certificate has expired")
-    func worker() throws {
+    func refreshesJoinMaterialOfExpiredWorker() throws {
         var world = world(["w": 300])
         world.run(rounds: 3)
         world.site.change(Secret.self, "edge-join") { $0.json["data", "worker"] = "bmV3" }
@@ -216,8 +217,8 @@ import Testing
         #expect(world.site.get(Secret.self, name)?.json["data", "join"] == "bmV3")
     }
 
-    @Test("A host that has booted the system that it is to join with gets new join credentials until it has joined")
-    func joining() {
+    @Test("A joining host gets fresh join credentials even after it has booted its target system")
+    func refreshesJoinMaterialUntilJoined() {
         var world = world([:])
         world.agents.dead = ["w"]
         world.site.change(HostMachine.self, "edge-w") { $0.taskStatus?.phase = .applying }

@@ -1,3 +1,4 @@
+import ControllerTestSupport
 import CorbelAPI
 import Testing
 
@@ -19,7 +20,7 @@ import Testing
             ("cpu", 89, "Green"), ("cpu", 90, "Yellow"), ("memory", 95, "Yellow"), ("disk", 80, "Yellow"),
             ("disk", 90, "Red"),
         ])
-    func resources(name: String, percent: Int, expected: String) {
+    func appliesResourceThresholds(name: String, percent: Int, expected: String) {
         let health = level { world in
             world.site.change(HostMachine.self, "edge-b") {
                 $0.json["status", "resources"] = [name: JSONValue(percent)]
@@ -30,11 +31,13 @@ import Testing
     }
 
     @Test("One unhealthy etcd member of three is yellow, and two are red")
-    func etcd() {
+    func reportsUnhealthyMembers() {
         func health(_ hosts: [String]) -> String {
             level { world in
                 for host in hosts {
-                    world.site.change(HostMachine.self, "edge-\(host)") { $0.json["status", "etcd", "healthy"] = false }
+                    world.site.change(HostMachine.self, "edge-\(host)") {
+                        $0.json["status", "datastore", "healthy"] = false
+                    }
                 }
             }.level
         }
@@ -49,7 +52,7 @@ import Testing
             ("ImagePullBackOff", ["ImagePullBackOff"]), ("CreateContainerConfigError", ["CreateContainerError"]),
             ("ContainerCreating", []),
         ])
-    func stuck(waiting: String, reasons: [String]) {
+    func reportsStuckContainers(waiting: String, reasons: [String]) {
         for containers in ["containerStatuses", "initContainerStatuses"] {
             let health = level { world in
                 var pod = Pod(namespace: "web", name: "p")
@@ -62,7 +65,7 @@ import Testing
     }
 
     @Test("A system pod that is not ready is reported, even if none of its containers says why")
-    func systemPod() {
+    func reportsUnreadySystemPod() {
         var pod = Pod.failingKubeProxy(on: "a")
         pod.json["status", "containerStatuses"] = []
         #expect(level { $0.site.put(pod) }.reasons == ["SystemPodNotReady"])
@@ -71,31 +74,33 @@ import Testing
     }
 
     @Test("A host that has fallen back to its previous system after an update is reported")
-    func fellBack() {
+    func reportsSystemRollback() {
         let health = level { world in
             world.site.change(HostMachine.self, "edge-b") { $0.running?.osDigest = "the one before" }
         }
-        #expect(health.level == "Yellow" && health.reasons == ["SystemFellBack"])
+        #expect(health.level == "Yellow" && health.reasons == ["SystemRolledBack"])
     }
 
     @Test("An unreachable site has unknown health at the hub, and its former health once it is reachable again")
-    func unreachable() {
+    func unreachableSiteHasUnknownHealth() {
         var world = TestWorld.running()
         world.linkIsUp = false
         for host in ["a", "b", "c"] {
             world.hub.change(EdgeHost.self, host) {
-                $0.set(Condition("Reachable", .isFalse, reason: "Silent"), now: Timestamp(seconds: 1_800_000_000))
+                $0.set(
+                    Condition(.reachable, .isFalse, reason: .heartbeatMissing), now: Timestamp(seconds: 1_800_000_000))
             }
         }
         world.step()
         #expect(world.edgeCluster.healthLevel == "Unknown")
-        #expect(world.edgeCluster.condition("Ready")?.status == .unknown)
+        #expect(world.edgeCluster.condition(.ready)?.status == .unknown)
         for host in ["a", "b", "c"] {
             world.hub.change(EdgeHost.self, host) {
-                $0.set(Condition("Reachable", .isTrue, reason: "Heard"), now: Timestamp(seconds: 1_800_000_001))
+                $0.set(
+                    Condition(.reachable, .isTrue, reason: .heartbeatReceived), now: Timestamp(seconds: 1_800_000_001))
             }
         }
         world.step()
-        #expect(world.edgeCluster.healthLevel == "Green" && world.edgeCluster.isTrue("Ready"))
+        #expect(world.edgeCluster.healthLevel == "Green" && world.edgeCluster.isTrue(.ready))
     }
 }

@@ -1,19 +1,20 @@
-import ControlLoop
-import CorbelAPI
 import ClusterControllers
+import ControlLoop
+import ControllerTestSupport
+import CorbelAPI
 import Testing
 
 /// How an update cordons and drains hosts.
 @Suite struct DrainTests {
-    @Test("A host that rolled back is uncordoned before its node is ready, since nothing follows a finished update")
-    func uncordonsBeforeReady() {
+    @Test("A host that rolled back is uncordoned before its node is ready, because nothing would do it later")
+    func uncordonsFailedHostBeforeReady() {
         var world = TestWorld.running()
         world.agents.faults["b"] = .reverts(.host)
         world.approveUpdate(of: "os", to: "2.0.0")
         world.run { $0.update?.phase == .halted }
         let name = world.update?.name ?? ""
         world.site.change(Node.self, "b") { node in
-            node.set(Condition("Ready", .unknown, reason: "NodeStatusUnknown"), now: world.now)
+            node.set(Condition(.ready, .unknown, reason: "NodeStatusUnknown"), now: world.now)
             node.isUnschedulable = true
             node.annotations[Annotation.cordonedBy] = name
         }
@@ -41,7 +42,7 @@ import Testing
     }
 
     @Test("Pods are listed again once a node is cordoned, since their watch may lag behind that of the nodes")
-    func listsPodsAgain() throws {
+    func relistsPodsAfterCordon() throws {
         var world = TestWorld.running()
         world.approveUpdate(of: "os", to: "2.0.0")
         world.run { $0.site.get(HostMachine.self, "edge-b")?.taskStatus?.phase == .prepared }
@@ -56,9 +57,9 @@ import Testing
     func respectsBudgets() {
         var world = TestWorld.running()
         world.edit { $0.json["spec", "update"] = ["drainTimeout": "60s"] }
-        world.run("free", on: "b")
-        world.run("held", on: "b")
-        world.hold("held")
+        world.addPod("free", on: "b")
+        world.addPod("held", on: "b")
+        world.setBudget("held")
         world.approveUpdate(of: "os", to: "2.0.0")
         world.run { $0.waitReasons.contains("EvictionRefused") }
         let waits = world.update?.json["status", "waits"]?.arrayValue ?? []
@@ -67,7 +68,7 @@ import Testing
         #expect(world.site.log.contains("evict Pod free"))
         #expect(!world.site.log.contains("evict Pod held"))
         world.run { $0.update?.phase == .halted }
-        #expect(world.update?.condition("Halted")?.reason == "DrainTimeout")
+        #expect(world.update?.condition(.halted)?.reason == "DrainTimeout")
         world.run(rounds: 3)
         #expect(world.site.snapshot.list(Node.self).allSatisfy { !$0.isUnschedulable })
     }
@@ -77,18 +78,18 @@ import Testing
         var world = TestWorld.running()
         world.edit { $0.json["spec", "update"] = ["drainTimeout": "60s"] }
         world.site.change(Node.self, "b") { $0.isUnschedulable = true }
-        world.run("held", on: "b")
-        world.hold("held")
+        world.addPod("held", on: "b")
+        world.setBudget("held")
         world.approveUpdate(of: "os", to: "2.0.0")
         world.run { $0.hostPhases["b"] == "Draining" }
         world.run { $0.update?.phase == .halted }
-        #expect(world.update?.condition("Halted")?.reason == "DrainTimeout", "\(world.waitReasons)")
+        #expect(world.update?.condition(.halted)?.reason == "DrainTimeout", "\(world.waitReasons)")
         world.run(rounds: 3)
         let node = world.site.get(Node.self, "b")
         #expect(node?.isUnschedulable == true && node?.annotation(Annotation.cordonedBy) == nil)
     }
 
-    @Test("A drain times out although another host comes and goes, for which the drained one has to serve again")
+    @Test("A drain times out although a flapping neighbour keeps interrupting it")
     func timesOutDespiteInterruptions() {
         var world = TestWorld.draining(timeout: "60s")
         for _ in 0..<4 {
@@ -99,21 +100,21 @@ import Testing
             world.powerOn("c")
         }
         #expect(world.update?.phase == .halted, "\(world.waitReasons)")
-        #expect(world.update?.condition("Halted")?.reason == "DrainTimeout")
+        #expect(world.update?.condition(.halted)?.reason == "DrainTimeout")
     }
 
-    @Test("A drained host serves again while another member is sick, which does not count towards its next drain")
-    func waitsAfterDrain() {
+    @Test("A drained host is uncordoned while another member is unhealthy, and its next drain has a new timeout")
+    func finishedDrainResetsTimeout() {
         var world = TestWorld.draining(timeout: "60s")
-        world.site.change(HostMachine.self, "edge-c") { $0.json["status", "etcd", "healthy"] = false }
-        world.hold("held", disruptionsAllowed: 1)
+        world.site.change(HostMachine.self, "edge-c") { $0.json["status", "datastore", "healthy"] = false }
+        world.setBudget("held", disruptionsAllowed: 1)
         // Twice the time limit.
         world.run(rounds: 24)
         #expect(world.site.get(Node.self, "b")?.isUnschedulable == false)
         #expect(world.waitReasons.contains("QuorumAtRisk"), "\(world.waitReasons)")
-        world.run("held", on: "b")
-        world.hold("held")
-        world.site.change(HostMachine.self, "edge-c") { $0.json["status", "etcd", "healthy"] = true }
+        world.addPod("held", on: "b")
+        world.setBudget("held")
+        world.site.change(HostMachine.self, "edge-c") { $0.json["status", "datastore", "healthy"] = true }
         world.run { $0.waitReasons.contains("EvictionRefused") }
         world.run(rounds: 3)
         #expect(world.update?.phase == .progressing, "\(world.waitReasons)")
@@ -127,7 +128,7 @@ import Testing
         world.run(rounds: 3)
         #expect(world.update?.phase == .progressing, "\(world.waitReasons)")
         world.run(rounds: 20)
-        #expect(world.update?.condition("Halted")?.reason == "DrainTimeout", "\(world.waitReasons)")
+        #expect(world.update?.condition(.halted)?.reason == "DrainTimeout", "\(world.waitReasons)")
     }
 
     @Test("Without a drain timeout, the rollout waits for as long as a budget protects a pod")
@@ -148,39 +149,39 @@ import Testing
         ] as [(String, Bool, Int, String?, Bool)])
     func evictsBrokenPods(phase: String, isReady: Bool, healthy: Int, policy: String?, isEvicted: Bool) {
         var world = TestWorld.running()
-        world.run("held", on: "b", phase: phase, isReady: isReady)
-        world.hold("held", healthy: healthy, policy: policy)
+        world.addPod("held", on: "b", phase: phase, isReady: isReady)
+        world.setBudget("held", healthy: healthy, policy: policy)
         world.approveUpdate(of: "os", to: "2.0.0")
         world.run { $0.waitReasons.contains("EvictionRefused") || $0.site.log.contains("evict Pod held") }
         #expect(world.site.log.contains("evict Pod held") == isEvicted)
         #expect(world.waitReasons.contains("EvictionRefused") != isEvicted)
     }
 
-    @Test("A pod that has to wait for the eviction of another one is not said to be held by its budget")
-    func evictsOneAfterTheOther() throws {
+    @Test("A pod that waits for another pod's eviction is not reported as blocked by its budget")
+    func queuesEvictions() throws {
         var world = TestWorld.draining()
         var other = Pod(namespace: "web", name: "other")
         other.labels = ["app": "held"]
         other.nodeName = "b"
         other.json["status", "phase"] = "Running"
-        other.set(Condition("Ready", .isTrue, reason: "Test"), now: world.now)
+        other.set(Condition(.ready, .isTrue, reason: "Test"), now: world.now)
         world.site.put(other)
-        world.hold("held", disruptionsAllowed: 1, healthy: 2)
+        world.setBudget("held", disruptionsAllowed: 1, healthy: 2)
         let update = try #require(world.update)
         let outcome = ClusterUpdateReconciler(term: LeadershipTerm(transitions: 1))
             .reconcile(update.key, in: world.site.snapshot, now: world.now)
         let evicted = outcome.mutations.filter { if case .evict = $0 { true } else { false } }
         #expect(evicted.count == 1)
-        #expect(outcome.waits.count { $0.reason == "PodEvicting" } == 2, "\(outcome.waits)")
-        #expect(!outcome.waits.contains { $0.reason == "EvictionRefused" })
+        #expect(outcome.waits.count { $0.reason == .podEvicting } == 2, "\(outcome.waits)")
+        #expect(!outcome.waits.contains { $0.reason == .evictionRefused })
     }
 
-    @Test("A pod that tolerates the cordon is evicted only once, although its successor comes to the same node")
-    func leavesReturningPods() {
+    @Test("A pod that tolerates the cordon is evicted only once, although its replacement gets the same node")
+    func evictsToleratingPodOnce() {
         var world = TestWorld.running()
         let key = Pod.key(namespace: "web", name: "operator")
-        world.run("held", on: "b")
-        world.hold("held")
+        world.addPod("held", on: "b")
+        world.setBudget("held")
         world.approveUpdate(of: "os", to: "2.0.0")
         for _ in 0..<20 {
             if world.site.snapshot[key] == nil {
@@ -193,14 +194,14 @@ import Testing
             world.step()
         }
         #expect(world.site.log.count { $0 == "evict Pod operator" } == 1)
-        world.hold("held", disruptionsAllowed: 1)
+        world.setBudget("held", disruptionsAllowed: 1)
         world.run { $0.hostPhases["b"] == "Done" }
         #expect(world.hostPhases["b"] == "Done", "\(world.waitReasons)")
         #expect(world.site.snapshot[key] != nil)
     }
 
-    @Test("A probe holds up the next host, but not the one whose drain has made it fail")
-    func probes() throws {
+    @Test("A failing probe blocks the next host, but not the host whose drain has made it fail")
+    func probeBlocksOnlyNextHost() throws {
         func volume(_ robustness: String) -> Unstructured {
             Unstructured(json: [
                 "apiVersion": "longhorn.io/v1beta2", "kind": "Volume",
@@ -222,26 +223,26 @@ import Testing
             ]
             revision.json["spec", "layers"] = .array(layers.map(\.json))
         }
-        world.run("held", on: "b")
-        world.hold("held")
+        world.addPod("held", on: "b")
+        world.setBudget("held")
         world.approveUpdate(of: "os", to: "2.0.0")
         world.run { $0.waitReasons.contains("EvictionRefused") }
         world.site.put(volume("degraded"))
-        world.hold("held", disruptionsAllowed: 1)
+        world.setBudget("held", disruptionsAllowed: 1)
         world.run { $0.hostPhases["b"] == "Done" }
         world.run(rounds: 10)
         #expect(world.hostPhases == ["a": "Prepared", "b": "Done", "c": "Prepared"], "\(world.waitReasons)")
-        #expect(world.waitReasons.contains("ProbeDisagrees"))
+        #expect(world.waitReasons.contains("ProbeFailed"))
         world.site.put(volume("healthy"))
         world.run(rounds: 120) { $0.update?.phase == .completed }
         #expect(world.update?.phase == .completed, "\(world.waitReasons)")
     }
 
     @Test("A host that is being drained continues when etcd's leadership moves in the meantime", arguments: ["b", "c"])
-    func survivesElectionsOfEtcd(next: String) {
+    func continuesAfterEtcdElection(next: String) {
         var world = TestWorld.draining()
         elect(next, in: &world)
-        world.hold("held", disruptionsAllowed: 1)
+        world.setBudget("held", disruptionsAllowed: 1)
         world.run(rounds: 160) { $0.update?.phase == .completed }
         #expect(world.update?.phase == .completed, "\(world.waitReasons)")
     }
@@ -250,15 +251,15 @@ import Testing
     private func elect(_ leader: String, in world: inout TestWorld) {
         for host in ["a", "b", "c"] {
             world.site.change(HostMachine.self, "edge-\(host)") {
-                $0.json["status", "etcd", "leader"] = JSONValue(host == leader)
+                $0.json["status", "datastore", "leader"] = JSONValue(host == leader)
             }
         }
     }
 
     @Test(
-        "A host that hands over etcd's leadership in the middle of its drain is uncordoned if the update lets go of it",
+        "A draining host that transfers etcd's leadership is uncordoned if its update stops",
         arguments: ["aborted", "paused", "maintenance"])
-    func letsGoDuringElection(reason: String) {
+    func uncordonsDuringLeadershipTransfer(reason: String) {
         var world = TestWorld.draining()
         elect("b", in: &world)
         let name = world.update?.name ?? ""
@@ -267,9 +268,9 @@ import Testing
         } else {
             world.hub.change(ClusterUpdate.self, name) { $0.json["spec", reason] = true }
         }
-        // The site learns of it only after it has told the host to hand over.
+        // The change reaches the site only after it has assigned the MoveDatastoreLeader task.
         world.step()
-        #expect(world.site.get(HostMachine.self, "edge-b")?.task?.type == .moveEtcdLeader)
+        #expect(world.site.get(HostMachine.self, "edge-b")?.task?.type == .moveDatastoreLeader)
         #expect(world.site.get(Node.self, "b")?.isUnschedulable == true)
         world.run(rounds: 5)
         #expect(world.site.get(Node.self, "b")?.isUnschedulable == false, "\(world.waitReasons)")

@@ -1,13 +1,14 @@
-import ControlLoop
-import CorbelAPI
 import ClusterControllers
+import ControlLoop
+import ControllerTestSupport
+import CorbelAPI
 import Revisions
 import Testing
 
 /// Updates that halt because a host has rolled back, and what can follow.
 @Suite struct HaltedUpdateTests {
     @Test("A host that rolls back halts the rollout with its cause, and is uncordoned", arguments: ["Host", "Cluster"])
-    func halts(cause: String) {
+    func rollbackHaltsRollout(cause: String) {
         var world = TestWorld.running()
         world.agents.faults["b"] = .reverts(cause == "Host" ? .host : .cluster)
         world.approveUpdate(of: "os", to: "2.0.0")
@@ -16,7 +17,7 @@ import Testing
         world.run(rounds: 10)
         #expect(world.hostPhases == ["a": "Prepared", "b": "Reverted", "c": "Prepared"])
         #expect(
-            world.update?.condition("Halted")?.message.contains("the cause lies with the \(cause.lowercased())") == true
+            world.update?.condition(.halted)?.message.contains("the cause lies with the \(cause.lowercased())") == true
         )
         #expect(world.site.snapshot.list(Node.self).allSatisfy { $0.isReady && !$0.isUnschedulable })
         #expect(world.clusterAtSite.healthLevel == "Yellow")
@@ -38,7 +39,7 @@ import Testing
     }
 
     @Test("A halted rollout continues when an operator allows another attempt")
-    func retries() {
+    func retryContinuesRollout() {
         var world = TestWorld.running()
         world.agents.faults["b"] = .reverts(.host)
         world.approveUpdate(of: "os", to: "2.0.0")
@@ -51,13 +52,13 @@ import Testing
     }
 
     @Test("A host that falls back after its update halts the rollout, and another attempt updates it again")
-    func fallsBack() {
+    func bootFallbackHaltsRollout() {
         var world = TestWorld.running()
         world.approveUpdate(of: "os", to: "2.0.0")
         world.run { $0.hostPhases["b"] == "Done" }
         world.site.change(HostMachine.self, "edge-b") { $0.running?.osDigest = "the one before" }
         world.run { $0.update?.phase == .halted }
-        #expect(world.update?.condition("Halted")?.message.contains("b runs its previous system again") == true)
+        #expect(world.update?.condition(.halted)?.message.contains("b runs its previous system again") == true)
         let name = world.update?.name ?? ""
         world.hub.change(ClusterUpdate.self, name) { $0.annotations[Annotation.retry] = "2" }
         world.run(rounds: 120) { $0.update?.phase == .completed }
@@ -65,8 +66,8 @@ import Testing
         #expect(!world.site.snapshot.list(HostMachine.self).contains { $0.running?.osDigest == "the one before" })
     }
 
-    @Test("Reverting a halted rollout is an update that touches only the hosts that had moved on")
-    func reverts() {
+    @Test("Reverting a halted rollout is an update that touches only the updated hosts")
+    func revertTouchesOnlyUpdatedHosts() {
         var world = TestWorld.running()
         world.agents.faults["c"] = .reverts(.host)
         world.approveUpdate(of: "os", to: "2.0.0")
@@ -87,7 +88,7 @@ import Testing
     }
 
     @Test("A change after a halted update also reaches the hosts that the halted one had not reached")
-    func changesOnTop() {
+    func laterChangeUpdatesRemainingHosts() {
         var world = TestWorld.running()
         world.approveUpdate(of: "os", to: "2.0.0")
         world.run { $0.update?.json["status", "updatedHosts"] == 1 }
@@ -96,16 +97,16 @@ import Testing
         world.agents.faults = [:]
         world.setVariable("web", "two")
         world.run(rounds: 5)
-        let impacts = world.update?.plannedHosts.map { "\($0.host.name) \($0.impact.rawValue)" }
+        let impacts = world.update?.plan.hosts.map { "\($0.name) \($0.impact.rawValue)" }
         #expect(impacts == ["b NoOp", "c Repave", "a Repave"])
-        #expect(!world.waitReasons.contains("UpdateUnderWay"), "a halted update does not hold up others")
+        #expect(!world.waitReasons.contains("UpdateInProgress"), "a halted update does not hold up others")
         world.approve()
         world.run(rounds: 120) { $0.update?.phase == .completed }
         #expect(world.site.snapshot.list(HostMachine.self).allSatisfy { $0.running?.osVersion == "2.0.0" })
     }
 
-    @Test("A halted update that continues at the moment when the next one begins makes way for it")
-    func continuesTooLate() {
+    @Test("A halted update that is retried just as the next one starts is superseded")
+    func retriedUpdateIsSuperseded() {
         var world = TestWorld.running()
         world.agents.faults["b"] = .reverts(.host)
         world.approveUpdate(of: "os", to: "2.0.0")
@@ -114,7 +115,7 @@ import Testing
         world.setVariable("os", "3.0.0")
         world.run(rounds: 3)
         world.approve()
-        // Both were decided on a state in which the other one had not begun.
+        // Each update started from a snapshot in which the other had not.
         let names = world.site.snapshot.list(ClusterUpdate.self).map(\.name)
         world.site.change(ClusterUpdate.self, names[0]) {
             $0.phase = .progressing
@@ -141,8 +142,8 @@ import Testing
         return world
     }
 
-    @Test("A retry lets only those hosts try a failed image again that had a part in the failure")
-    func retriesWhereAsked() {
+    @Test("A retry allows a failed image only on the hosts that failed in this update")
+    func retriesImageOnlyOnFailedHosts() {
         var world = TestWorld.running()
         world.agents.dead = ["c"]
         world.agents.faults = ["b": .reverts(.host)]
@@ -152,37 +153,37 @@ import Testing
         for name in ["edge-b", "edge-c"] {
             world.site.change(HostMachine.self, name) { $0.json["status", "failedImages"] = [.string(digest)] }
         }
-        // It has done something else since.
+        // `b` has had another task since it failed.
         world.site.change(HostMachine.self, "edge-b") {
-            $0.task = HostTask(id: "other", type: .moveEtcdLeader, epoch: 2, leaseTransitions: 0)
+            $0.task = HostTask(id: "other", type: .moveDatastoreLeader, epoch: 2, leaseTransitions: 0)
             $0.taskStatus = HostTaskStatus(id: "other", phase: .done)
         }
         world.hub.change(ClusterUpdate.self, world.update?.name ?? "") { $0.annotations[Annotation.retry] = "2" }
         world.run(rounds: 10)
         let retries = ["edge-b", "edge-c"].map { name in
-            world.site.get(HostMachine.self, name)?.task?.parameters["retryFailedImage"]
+            world.site.get(HostMachine.self, name)?.task?.parameters.retriesFailedImage
         }
-        #expect(retries == ["true", nil])
+        #expect(retries == [true, false])
         #expect(world.site.get(HostMachine.self, "edge-c")?.task?.id.hasSuffix("-2") == true)
     }
 
     @Test(
-        "An update that may repair a host waits for one that tries out a system, unless that waits for the host",
+        "An update waits for a host that validates an earlier task, unless that host waits for quorum",
         arguments: [false, true])
-    func awaitsTrial(waitsForEtcd: Bool) {
+    func waitsForValidatingHost(waitsForEtcd: Bool) {
         var world = TestWorld.running()
         world.agents.dead = ["b"]
         world.site.change(HostMachine.self, "edge-b") { host in
             host.task = HostTask(id: "update-old-1", type: .reboot, target: host.running, epoch: 2, leaseTransitions: 0)
             let phase = HostTaskStatus.Phase.validating
-            let reason = waitsForEtcd ? HostTaskStatus.waitingForEtcd : ""
+            let reason = waitsForEtcd ? HostTaskStatus.waitingForDatastore : ""
             host.taskStatus = HostTaskStatus(id: "update-old-1", phase: phase, reason: reason)
         }
         world.approveUpdate(of: "os", to: "2.0.0")
         world.run { $0.hostPhases["c"] == "Prepared" }
-        let moment = world.now
+        let time = world.now
         world.site.change(Node.self, "c") {
-            $0.set(Condition("Ready", .isFalse, reason: "KubeletNotReady"), now: moment)
+            $0.set(Condition(.ready, .isFalse, reason: "KubeletNotReady"), now: time)
         }
         world.run(rounds: 40)
         let systems = world.site.snapshot.list(HostMachine.self).map { $0.running?.osVersion }
@@ -215,8 +216,8 @@ import Testing
         #expect(world.update?.phase == .aborted, "\(world.waitReasons)")
     }
 
-    @Test("A halted update that is aborted when the next one begins makes way for it, even while a host is away")
-    func abortsTooLate() {
+    @Test("A halted update that is aborted as the next one starts is superseded, even while a host is down")
+    func abortedUpdateIsSuperseded() {
         var world = haltedWithoutPower()
         let name = world.update?.name ?? ""
         world.setVariable("os", "3.0.0")
@@ -232,14 +233,14 @@ import Testing
     }
 
     @Test("The next update takes down no worker while another one finishes its task of the halted update")
-    func sparesWorkers() {
+    func countsEarlierTaskAsUnavailable() {
         var world = TestWorld.running(workers: ["v", "w"])
         let former = world.site.get(HostMachine.self, "edge-b")?.running
         world.approveUpdate(of: "os", to: "2.0.0")
         world.run(rounds: 120) { $0.hostPhases["v"] == "Applying" }
         world.agents.dead = ["v"]
-        let moment = world.now
-        world.site.change(Node.self, "v") { $0.set(Condition("Ready", .isTrue, reason: "KubeletReady"), now: moment) }
+        let time = world.now
+        world.site.change(Node.self, "v") { $0.set(Condition(.ready, .isTrue, reason: "KubeletReady"), now: time) }
         world.site.change(HostMachine.self, "edge-b") {
             $0.running = former
             $0.running?.osDigest = "the one before"
@@ -254,8 +255,8 @@ import Testing
         #expect(world.update?.phase == .completed)
     }
 
-    @Test("A revert waits for the host that the halted update took down, and takes it back too")
-    func revertsAbsentHost() {
+    @Test("A revert waits for the host that the halted update took down, and reverts it too")
+    func revertIncludesAbsentHost() {
         var world = haltedWithoutPower()
         world.setVariable("os", "1.0.0")
         world.run(rounds: 5)

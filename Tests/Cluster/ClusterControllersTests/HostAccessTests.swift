@@ -1,5 +1,6 @@
 import APIMachinery
 import ControlLoop
+import ControllerTestSupport
 import CorbelAPI
 import Testing
 
@@ -60,7 +61,7 @@ struct HostAccessTests {
             Case("patch edgeclusters/status edge", false), Case("list clusterrevisions -", true),
             Case("delete clusterrevisions edge-1", false), Case("list clusterupdates -", false),
         ])
-    func rights(_ example: Case) {
+    func limitsAccessToOwnObjects(_ example: Case) {
         let access = example.access(in: "berlin")
         #expect(Self.isAllowed(access, "corbel:host:berlin:h1") == example.isAllowed)
         #expect(!Self.isAllowed(access, "corbel:host:berlin:h2"), "another host")
@@ -73,7 +74,7 @@ struct HostAccessTests {
     }
 
     @Test("Each host of a site has its own rights, which are deleted with it")
-    func comeAndGo() {
+    func createsRoleForEachHost() {
         var world = TestWorld(controlPlane: ["a", "b", "c"], workers: ["d"])
         world.run { $0.edgeCluster.phase == .running && $0.clusterAtSite.healthLevel == "Green" }
         let subjects = world.site.snapshot.list(RoleBinding.self).flatMap(\.subjects).map(\.name)

@@ -1,6 +1,7 @@
-import ControlLoop
-import CorbelAPI
 import ClusterControllers
+import ControlLoop
+import ControllerTestSupport
+import CorbelAPI
 import Revisions
 import Testing
 
@@ -24,8 +25,8 @@ import Testing
         #expect(systems == ["2.0.0", "2.0.0", "2.0.0", "2.0.0"])
     }
 
-    @Test("Others can join while an update waits for a host that went off as it joined")
-    func pausesForLostJoiner() {
+    @Test("Other hosts can join while an update waits for a host that lost power while joining")
+    func pausesForLostJoiningHost() {
         var world = TestWorld.running()
         world.edit { $0.json["spec", "update"] = ["validateLimit": "5m"] }
         world.addWorker()
@@ -44,7 +45,7 @@ import Testing
     }
 
     @Test("A worker can join while an update waits for a layer, whose pods may need it")
-    func joinsDuringLayers() {
+    func workerJoinsWhileLayersRollOut() {
         var world = TestWorld.running(workers: ["w"])
         world.workloadsRun = false
         world.approveUpdate(of: "web", to: "two")
@@ -75,15 +76,15 @@ import Testing
     }
 
     @Test("The plan of an update that awaits approval is renewed when the cluster gets a host")
-    func replans() {
+    func replansWhenHostJoins() {
         var world = abortedAtTheLastHost()
-        #expect(world.update?.plannedImpact == .workloadRollout)
-        world.hub.change(ClusterUpdate.self, world.update?.name ?? "") { $0.forecast = ["safe": true] }
+        #expect(world.update?.plan.impact == .workloadRollout)
+        world.hub.change(ClusterUpdate.self, world.update?.name ?? "") { $0.json["spec", "forecast"] = ["safe": true] }
         world.addWorker()
         world.run(rounds: 3)
-        let impacts = world.update?.plannedHosts.map { "\($0.host.name) \($0.impact.rawValue)" }
+        let impacts = world.update?.plan.hosts.map { "\($0.name) \($0.impact.rawValue)" }
         #expect(impacts == ["a NoOp", "c NoOp", "b NoOp", "w Repave"], "b leads etcd since a went down")
-        #expect(world.update?.plannedImpact == .repave && world.update?.forecast == nil)
+        #expect(world.update?.plan.impact == .repave && world.update?.forecast == nil)
     }
 
     @Test("A change of workloads also updates a host that joined with what the cluster ran before")
@@ -103,7 +104,7 @@ import Testing
     }
 
     @Test("A control plane of two gets its third member before an update takes down either of the two")
-    func thirdMember() {
+    func addsThirdMemberFirst() {
         var world = TestWorld(controlPlane: ["a", "b", "c"])
         world.run(rounds: 30) { $0.isPivoted && $0.site.get(HostMachine.self, "edge-b")?.isProvisioned == true }
         world.agents.dead = ["b"]

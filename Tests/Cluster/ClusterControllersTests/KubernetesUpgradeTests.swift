@@ -1,6 +1,7 @@
-import ControlLoop
-import CorbelAPI
 import ClusterControllers
+import ControlLoop
+import ControllerTestSupport
+import CorbelAPI
 import Testing
 
 /// Updates to another version of Kubernetes: which of them can be reverted, and the etcd snapshot before them.
@@ -14,14 +15,14 @@ import Testing
         world.run(rounds: 120) { $0.updatePhases == [.completed] }
         world.run(rounds: 5)
         #expect(world.updatePhases == [.completed])
-        #expect(world.edgeCluster.condition("ProfilesResolved")?.reason == "KubernetesDowngrade")
+        #expect(world.edgeCluster.condition(.profilesResolved)?.reason == "KubernetesDowngrade")
         #expect(
             world.edgeCluster.latestRevision != world.edgeCluster.currentRevision,
             "its revision was created during the upgrade")
     }
 
     @Test("A pending downgrade is superseded when the halted upgrade before it resumes and completes")
-    func withdrawsDowngrade() {
+    func supersedesPendingDowngrade() {
         var world = TestWorld.running()
         world.agents.faults["b"] = .reverts(.host)
         world.approveUpdate(of: "kubernetes", to: "1.34.1")
@@ -38,7 +39,7 @@ import Testing
         world.hub.change(ClusterUpdate.self, name) { $0.annotations[Annotation.retry] = "2" }
         world.run(rounds: 120) { $0.updatePhases == [.completed, .superseded] }
         #expect(world.updatePhases == [.completed, .superseded])
-        #expect(world.update?.condition("Approved")?.message.contains("Kubernetes cannot be downgraded") == true)
+        #expect(world.update?.condition(.approved)?.message.contains("Kubernetes cannot be downgraded") == true)
     }
 
     @Test(
@@ -57,11 +58,11 @@ import Testing
         world.setVariable("kubernetes", "1.33.6")
         world.run(rounds: 5)
         #expect(world.updatePhases == expected)
-        #expect(world.edgeCluster.isTrue("ProfilesResolved") == (expected.count == 2))
+        #expect(world.edgeCluster.isTrue(.profilesResolved) == (expected.count == 2))
     }
 
     @Test("After a halted upgrade, a new host joins with the Kubernetes version that its role runs")
-    func joinsAhead() {
+    func newHostJoinsWithVersionOfItsRole() {
         var world = TestWorld.running(workers: ["w"])
         world.agents.faults["w"] = .reverts(.host)
         world.approveUpdate(of: "kubernetes", to: "1.34.1")
@@ -98,7 +99,7 @@ import Testing
         world.run(rounds: 20)
         let update = world.site.get(ClusterUpdate.self, "edge-back")
         #expect(update?.phase == .halted)
-        #expect(update?.condition("Halted")?.message.contains("use a later patch instead") == true)
+        #expect(update?.condition(.halted)?.message.contains("use a later patch instead") == true)
         let remedy = update?.json["status", "waits"]?.arrayValue?.first?["unblockedBy"]
         #expect(remedy == "the EdgeCluster requests a Kubernetes version that every host can move to")
         #expect(!world.site.log.contains { $0.hasPrefix("update ") }, "\(world.site.log)")
@@ -131,12 +132,12 @@ import Testing
     }
 
     @Test("An update that keeps the Kubernetes version does not wait for other hosts to prepare")
-    func needsNoImages() {
+    func skipsImageGateForSameVersion() {
         #expect(withUnpreparedWorker(updating: "os", to: "2.0.0").hostPhases["b"] == "Done")
     }
 
     @Test("An etcd snapshot precedes an upgrade to another Kubernetes minor version")
-    func savesEtcd() {
+    func takesSnapshot() {
         var world = TestWorld.running()
         world.approveUpdate(of: "kubernetes", to: "1.34.1")
         world.run(rounds: 120) { $0.update?.phase == .completed }
@@ -153,9 +154,9 @@ import Testing
     }
 
     @Test("An update takes the etcd snapshot that an aborted one to the same Kubernetes version did not take")
-    func savesEtcdAfterAbort() {
+    func takesSnapshotAfterAbort() {
         var world = TestWorld.running()
-        world.agents.failing[.snapshotEtcd] = 1
+        world.agents.failing[.snapshotDatastore] = 1
         world.approveUpdate(of: "kubernetes", to: "1.34.1")
         world.run { $0.waitReasons.contains("SnapshotFailed") }
         world.hub.change(ClusterUpdate.self, world.update?.name ?? "") { $0.json["spec", "aborted"] = true }
@@ -168,15 +169,15 @@ import Testing
     }
 
     @Test("A failed etcd snapshot is retried automatically, after a longer delay each time")
-    func savesEtcdAgain() {
+    func retriesSnapshot() {
         var world = TestWorld.running()
-        world.agents.failing[.snapshotEtcd] = 2
+        world.agents.failing[.snapshotDatastore] = 2
         world.approveUpdate(of: "kubernetes", to: "1.34.1")
         world.run { $0.waitReasons.contains("SnapshotFailed") }
         #expect(world.waitReasons.contains("SnapshotFailed"))
         var ends: [Timestamp] = []
         world.run(rounds: 200) { world in
-            let saving = world.site.snapshot.list(HostMachine.self).first { $0.task?.type == .snapshotEtcd }
+            let saving = world.site.snapshot.list(HostMachine.self).first { $0.task?.type == .snapshotDatastore }
             if let end = saving?.taskStatus?.since, end != ends.last { ends.append(end) }
             return world.update?.phase == .completed
         }
@@ -184,54 +185,54 @@ import Testing
         let delays = zip(ends, ends.dropFirst()).map { $1 - $0 }
         #expect(delays.count == 2 && delays[0] < delays[1], "\(delays)")
         let tasks = world.site.log.filter { $0.hasPrefix("create EtcdSnapshot") }
-        #expect(tasks.count == 1 && world.agents.failing[.snapshotEtcd] == 0)
+        #expect(tasks.count == 1 && world.agents.failing[.snapshotDatastore] == 0)
     }
 
     @Test(
-        "Hosts take turns at an etcd snapshot if one has failed to take it again and again",
+        "The next host takes the etcd snapshot after three failures",
         arguments: [(3, "c"), (10, "a")])
-    func savesEtcdElsewhere(failures: Int, saver: String) {
+    func movesSnapshotToNextHost(failures: Int, host: String) {
         var world = TestWorld.running()
-        world.agents.failing[.snapshotEtcd] = failures
+        world.agents.failing[.snapshotDatastore] = failures
         world.approveUpdate(of: "kubernetes", to: "1.34.1")
-        world.run(rounds: 2000) { !savers($0).isEmpty }
-        #expect(savers(world) == [saver], "\(world.waitReasons)")
+        world.run(rounds: 2000) { !snapshotHosts($0).isEmpty }
+        #expect(snapshotHosts(world) == [host], "\(world.waitReasons)")
     }
 
     /// Returns a cluster in which `b` takes the etcd snapshot before an upgrade, and has yet to finish.
-    private func savingEtcd() -> TestWorld {
+    private func takingSnapshot() -> TestWorld {
         var world = TestWorld.running()
         world.agents.dead = ["b"]
         world.approveUpdate(of: "kubernetes", to: "1.34.1")
-        world.run { $0.site.get(HostMachine.self, "edge-b")?.task?.type == .snapshotEtcd }
+        world.run { $0.site.get(HostMachine.self, "edge-b")?.task?.type == .snapshotDatastore }
         return world
     }
 
     /// The hosts that have taken a snapshot.
-    private func savers(_ world: TestWorld) -> [String] {
+    private func snapshotHosts(_ world: TestWorld) -> [String] {
         world.site.snapshot.list(EtcdSnapshot.self).filter { $0.json["status", "completedAt"] != nil }
             .compactMap { $0.spec["hostName"]?.stringValue }
     }
 
-    @Test("Another host takes the etcd snapshot if the one that was to take it is in maintenance")
-    func savesEtcdDespiteMaintenance() {
-        var world = savingEtcd()
+    @Test("Another host takes the etcd snapshot if the chosen host is in maintenance")
+    func movesSnapshotForMaintenance() {
+        var world = takingSnapshot()
         world.maintain("b")
-        world.run { !savers($0).isEmpty }
-        #expect(savers(world) == ["c"], "\(world.waitReasons)")
+        world.run { !snapshotHosts($0).isEmpty }
+        #expect(snapshotHosts(world) == ["c"], "\(world.waitReasons)")
     }
 
     @Test(
-        "A host whose etcd member becomes unhealthy goes on saving it, and another one takes over only if that fails",
+        "A host whose etcd member becomes unhealthy continues its snapshot, and is replaced only if that fails",
         arguments: [(0, "b"), (1, "c")])
-    func savesUnhealthyMember(failures: Int, saver: String) {
-        var world = savingEtcd()
-        world.site.change(HostMachine.self, "edge-b") { $0.json["status", "etcd", "healthy"] = false }
+    func unhealthyMemberFinishesSnapshot(failures: Int, host: String) {
+        var world = takingSnapshot()
+        world.site.change(HostMachine.self, "edge-b") { $0.json["status", "datastore", "healthy"] = false }
         world.run(rounds: 3)
         #expect(world.site.log.count { $0.hasPrefix("create EtcdSnapshot") } == 1)
-        world.agents.failing[.snapshotEtcd] = failures
+        world.agents.failing[.snapshotDatastore] = failures
         world.agents.dead = []
-        world.run { !savers($0).isEmpty }
-        #expect(savers(world) == [saver], "\(world.waitReasons)")
+        world.run { !snapshotHosts($0).isEmpty }
+        #expect(snapshotHosts(world) == [host], "\(world.waitReasons)")
     }
 }

@@ -1,6 +1,8 @@
-import ControlLoop
-import CorbelAPI
 import ClusterControllers
+import ControlLoop
+import ControllerTestSupport
+import CorbelAPI
+import Digests
 import Revisions
 import Testing
 
@@ -13,10 +15,10 @@ import Testing
         ]
     }
 
-    @Test("A workload that gets another name stays until the server accepts its successor")
-    func renamedWorkload() {
+    @Test("A renamed workload stays until the API server accepts its replacement")
+    func keepsRenamedWorkloadUntilReplaced() {
         var site = LayeredSite([])
-        site.objection = { manifest, _ in
+        site.validate = { manifest, _ in
             manifest.groupKind == Deployment.groupKind && manifest.name == "shop"
                 ? StatusError(.forbidden, "a policy refuses it") : nil
         }
@@ -29,19 +31,19 @@ import Testing
             }
         }
         site.run()
-        let names = { (site: LayeredSite) in site.plane.snapshot.list(Deployment.self).map(\.name) }
+        let names = { (site: LayeredSite) in site.server.snapshot.list(Deployment.self).map(\.name) }
         #expect(names(site) == ["web"], "\(site.waits)")
-        site.objection = { _, _ in nil }
+        site.validate = { _, _ in nil }
         site.run()
         #expect(names(site) == ["shop"], "\(site.waits)")
     }
 
-    @Test("A webhook that a layer no longer has is deleted although it refuses one of the layer's objects")
-    func webhookInTheWay() {
+    @Test("A webhook that a layer has dropped is deleted even while it rejects one of the layer's objects")
+    func prunesBlockingWebhook() {
         let gate = object("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", "gate")
         var site = LayeredSite([gate])
         site.run()
-        site.objection = { manifest, snapshot in
+        site.validate = { manifest, snapshot in
             let webhook = GroupKind("admissionregistration.k8s.io", "ValidatingWebhookConfiguration")
             return manifest.name == "new" && !snapshot.list(webhook).isEmpty
                 ? StatusError(.forbidden, "the webhook refuses it") : nil
@@ -49,11 +51,11 @@ import Testing
         let new = Unstructured(json: object("v1", "Service", "new"))
         site.change { $0.filter { $0.name != "gate" } + [new] }
         site.run()
-        #expect(site.plane.snapshot[new.key] != nil, "\(site.waits)")
+        #expect(site.server.snapshot[new.key] != nil, "\(site.waits)")
     }
 
     @Test("Objects that others need are applied first, and webhooks that may reject others last")
-    func order() {
+    func appliesInDependencyOrder() {
         var site = LayeredSite([
             object("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", "gate"),
             object("metallb.io/v1beta1", "IPAddressPool", "pool"), object("apps/v1", "DaemonSet", "speaker"),
@@ -61,9 +63,9 @@ import Testing
             object("rbac.authorization.k8s.io/v1", "RoleBinding", "web"), object("v1", "ServiceAccount", "web"),
             object("apiextensions.k8s.io/v1", "CustomResourceDefinition", "pools"), object("v1", "Namespace", "web"),
         ])
-        site.plane.clearLog()
+        site.server.clearLog()
         site.run(minutes: 3)
-        let applied = site.plane.log.filter { $0.hasPrefix("apply") }.map { $0.split(separator: " ")[1] }
+        let applied = site.server.log.filter { $0.hasPrefix("apply") }.map { $0.split(separator: " ")[1] }
         #expect(
             applied == [
                 "Namespace", "CustomResourceDefinition", "ServiceAccount", "RoleBinding", "ConfigMap", "Service",
@@ -71,63 +73,63 @@ import Testing
             ])
     }
 
-    @Test("What an exported manifest has of its own server is not applied")
-    func exported() {
+    @Test("Metadata that an API server assigns is removed from an exported manifest")
+    func stripsServerAssignedMetadata() {
         var map = object("v1", "ConfigMap", "exported")
         map["metadata", "resourceVersion"] = "77"
         map["metadata", "uid"] = "0d9c"
         map["metadata", "ownerReferences"] = [["apiVersion": "v1", "kind": "Pod", "name": "a", "uid": "1"]]
         var site = LayeredSite([map])
-        site.objection = { manifest, _ in
+        site.validate = { manifest, _ in
             manifest.uid.isEmpty && manifest.resourceVersion.isEmpty && manifest.ownerReferences.isEmpty
                 ? nil : StatusError(.conflict, "the object has been modified")
         }
         site.run()
-        #expect(site.plane.snapshot[ConfigMap.key(namespace: "web", name: "exported")] != nil)
+        #expect(site.server.snapshot[ConfigMap.key(namespace: "web", name: "exported")] != nil)
         #expect(site.waits == [])
     }
 
     @Test("An empty creationTimestamp, which many tools write, is part of a manifest's digest, as in earlier releases")
-    func generated() {
+    func keepsNullsInDigest() {
         var map = object("v1", "ConfigMap", "generated")
         map["metadata", "creationTimestamp"] = .null
         var site = LayeredSite([map])
         site.run()
         map["metadata", "labels"] = ["corbel.dev/layer": "web"]
-        let inventory = site.plane.get(ConfigMap.self, "edge-layer-web")?.data["objects"]
-        #expect(inventory?.contains(ContentDigest.sha256(map.encoded)) == true)
+        let inventory = site.server.get(ConfigMap.self, "edge-layer-web")?.data["objects"]
+        #expect(inventory?.contains(SHA256Digest.prefixed(of: map.encoded)) == true)
     }
 
     @Test("A rejected manifest does not keep others from being applied, and is retried")
     func continuesAfterRejection() {
         let maps = ["a", "b", "c", "d"].map { object("v1", "ConfigMap", $0) }
         var site = LayeredSite(maps)
-        site.objection = { manifest, _ in
+        site.validate = { manifest, _ in
             ["a", "c"].contains(manifest.name) ? StatusError(.invalid, "\(manifest.name) is forbidden") : nil
         }
         site.run()
-        func present() -> [String] { site.plane.snapshot.list(ConfigMap.self, namespace: "web").map(\.name) }
+        func present() -> [String] { site.server.snapshot.list(ConfigMap.self, namespace: "web").map(\.name) }
         #expect(present() == ["b", "d"])
         for name in ["a", "c"] { #expect(site.waits.contains { $0.hasSuffix("\(name) is forbidden") }) }
-        site.plane.clearLog()
+        site.server.clearLog()
         site.run(minutes: 3)
-        #expect(site.plane.log == [], "accepted manifests are not applied again")
-        site.objection = { _, _ in nil }
+        #expect(site.server.log == [], "accepted manifests are not applied again")
+        site.validate = { _, _ in nil }
         site.run()
         #expect(present() == ["a", "b", "c", "d"])
         #expect(site.waits == [])
     }
 
     @Test("An object of a kind that is not watched counts as applied once it is no longer rejected")
-    func unwatchedKind() {
+    func retriesUnwatchedKind() {
         var site = LayeredSite([object("networking.k8s.io/v1", "Ingress", "web")])
-        site.objection = { manifest, _ in manifest.kind == "Ingress" ? StatusError(.invalid, "not yet") : nil }
+        site.validate = { manifest, _ in manifest.kind == "Ingress" ? StatusError(.invalid, "not yet") : nil }
         site.run()
         #expect(site.waits.contains { $0.hasSuffix("not yet") })
-        site.objection = { _, _ in nil }
-        site.plane.clearLog()
+        site.validate = { _, _ in nil }
+        site.server.clearLog()
         site.run()
-        #expect(site.plane.log.filter { $0.hasPrefix("apply") } == ["apply Ingress web"])
+        #expect(site.server.log.filter { $0.hasPrefix("apply") } == ["apply Ingress web"])
         #expect(site.waits == [])
     }
 
@@ -135,8 +137,8 @@ import Testing
     func replacesJobs(isOwn: Bool) throws {
         func job(_ image: String) -> JSONValue { object("batch/v1", "Job", "migrate", ["template": .string(image)]) }
         var site = LayeredSite(isOwn ? [job("one")] : [])
-        if !isOwn { site.plane.put(Unstructured(json: job("one"))) }
-        site.objection = { manifest, existing in
+        if !isOwn { site.server.put(Unstructured(json: job("one"))) }
+        site.validate = { manifest, existing in
             guard manifest.kind == "Job", let old = existing[manifest.key], old.spec != manifest.spec else {
                 return nil
             }
@@ -146,31 +148,31 @@ import Testing
         }
         site.run()
         let key = Unstructured(json: job("one")).key
-        let first = try #require(site.plane.snapshot[key])
+        let first = try #require(site.server.snapshot[key])
         site.add([job("two")])
         site.run()
-        let second = try #require(site.plane.snapshot[key])
+        let second = try #require(site.server.snapshot[key])
         #expect((second.uid != first.uid) == isOwn)
         #expect(second.spec["template"] == (isOwn ? "two" : "one"))
         #expect(site.waits.isEmpty == isOwn)
     }
 
     @Test("A Job with an invalid new manifest keeps running")
-    func keepsJobs() throws {
+    func keepsJobIfManifestIsInvalid() throws {
         func job(_ image: String) -> JSONValue { object("batch/v1", "Job", "migrate", ["template": .string(image)]) }
         var site = LayeredSite([job("one")])
         site.run()
         let key = Unstructured(json: job("one")).key
-        let first = try #require(site.plane.snapshot[key])
+        let first = try #require(site.server.snapshot[key])
         let causes = ["field is immutable", "Required value"].map {
             StatusError.Cause(reason: "FieldValueInvalid", message: $0, field: "spec.template")
         }
-        site.objection = { manifest, _ in
+        site.validate = { manifest, _ in
             manifest.kind == "Job" ? StatusError(.invalid, "Job is invalid", causes: causes) : nil
         }
         site.add([job("two")])
         site.run()
-        #expect(site.plane.snapshot[key]?.uid == first.uid)
+        #expect(site.server.snapshot[key]?.uid == first.uid)
         #expect(!site.waits.isEmpty)
     }
 
@@ -193,18 +195,18 @@ import Testing
         let key = Deployment.key(namespace: "web", name: "reader")
         var site = LayeredSite([settings("blue"), reader(of: "settings")])
         site.run()
-        func template() -> JSONValue? { site.plane.snapshot[key]?.spec["template"] }
+        func template() -> JSONValue? { site.server.snapshot[key]?.spec["template"] }
         let first = template()
         #expect(first == reader(of: "settings")["spec", "template"], "a new layer is applied unchanged")
         site.add([settings("blue", "two"), object("v1", "ConfigMap", "other")])
         site.run()
         #expect(template() == first)
-        site.plane.clearLog()
+        site.server.clearLog()
         site.add([settings("red")])
         site.run()
         #expect(template() != first)
         #expect(
-            site.plane.log.filter { $0.hasPrefix("apply") } == ["apply ConfigMap settings", "apply Deployment reader"])
+            site.server.log.filter { $0.hasPrefix("apply") } == ["apply ConfigMap settings", "apply Deployment reader"])
         let second = template()
         site.run()
         #expect(template() == second)
@@ -220,22 +222,22 @@ import Testing
         var site = LayeredSite([credentials, reader(of: "credentials", by: "secretRef")])
         let variable = RevisionVariable(
             profile: "infra", name: "password", secret: .init(name: "source", key: "password"))
-        for var revision in site.plane.snapshot.list(ClusterRevision.self) {
+        for var revision in site.server.snapshot.list(ClusterRevision.self) {
             revision.json["spec", "variables"] = [variable.json]
-            site.plane.put(revision)
+            site.server.put(revision)
         }
         var source = Secret(namespace: "site", name: "source")
         source.uid = uid
         for password in ["1234", "5678"] {
             source.json["data"] = ["password": .string(Base64.encode(Array(password.utf8)))]
-            site.plane.put(source)
+            site.server.put(source)
             site.run()
         }
-        let stored = site.plane.snapshot[Secret.key(namespace: "web", name: "credentials")]
+        let stored = site.server.snapshot[Secret.key(namespace: "web", name: "credentials")]
         #expect(stored?.json["data", "password"] == "NTY3OA==")
-        let inventory = try #require(site.plane.get(ConfigMap.self, "edge-layer-web"))
+        let inventory = try #require(site.server.get(ConfigMap.self, "edge-layer-web"))
         let objects = try JSONValue(parsing: inventory.data["objects"] ?? "").arrayValue ?? []
-        let pods = site.plane.snapshot[Deployment.key(namespace: "web", name: "reader")]?.spec["template"]
+        let pods = site.server.snapshot[Deployment.key(namespace: "web", name: "reader")]?.spec["template"]
         return [
             objects.first { $0["name"] == "credentials" }?["digest"],
             objects.first { $0["name"] == "reader" }?["configuration"],
@@ -251,12 +253,12 @@ import Testing
     }
 
     @Test("Pods of a layer installed before their configuration was tracked are not restarted for that")
-    func adoptsPods() throws {
+    func adoptsPodsWithoutRestart() throws {
         var map = object("v1", "ConfigMap", "settings")
         map["data"] = ["color": "blue"]
         var site = LayeredSite([map, reader(of: "settings")])
         site.run()
-        var inventory = try #require(site.plane.get(ConfigMap.self, "edge-layer-web"))
+        var inventory = try #require(site.server.get(ConfigMap.self, "edge-layer-web"))
         let objects = try JSONValue(parsing: inventory.data["objects"] ?? "").arrayValue ?? []
         #expect(objects.contains { $0["configuration"] != nil })
         inventory.data["objects"] =
@@ -267,14 +269,14 @@ import Testing
                     return old
                 }
             ).encodedText
-        site.plane.put(inventory)
-        site.plane.clearLog()
+        site.server.put(inventory)
+        site.server.clearLog()
         site.run()
-        #expect(site.plane.log == ["update ConfigMap edge-layer-web"])
+        #expect(site.server.log == ["update ConfigMap edge-layer-web"])
         map["data"] = ["color": "red"]
         site.add([map])
         site.run()
-        #expect(site.plane.log.contains("apply Deployment reader"))
+        #expect(site.server.log.contains("apply Deployment reader"))
     }
 
     @Test("A cluster-scoped object is found even if its manifest names a namespace")
@@ -282,11 +284,11 @@ import Testing
         let role = object("rbac.authorization.k8s.io/v1", "ClusterRole", "reader")
         var site = LayeredSite([role])
         site.run()
-        #expect(site.plane.snapshot[ClusterRole.key(name: "reader")] != nil)
+        #expect(site.server.snapshot[ClusterRole.key(name: "reader")] != nil)
         #expect(site.waits == [])
-        site.plane.clearLog()
+        site.server.clearLog()
         site.run()
-        #expect(site.plane.log == [])
+        #expect(site.server.log == [])
     }
 
     /// Returns a layer with an operator as its Deployment, and the objects that operators come with.
@@ -303,47 +305,47 @@ import Testing
 
     private static let pool = GroupKind("metallb.io", "IPAddressPool")
 
-    private func hold(_ kind: GroupKind, in site: inout LayeredSite) {
-        for var object in site.plane.snapshot.list(kind) {
+    private func addFinalizers(_ kind: GroupKind, in site: inout LayeredSite) {
+        for var object in site.server.snapshot.list(kind) {
             object.finalizers = ["example.com/holds"]
-            site.plane.put(object)
+            site.server.put(object)
         }
     }
 
     private func release(_ kind: GroupKind, in site: inout LayeredSite) {
-        for object in site.plane.snapshot.list(kind) { site.plane.remove(object.key) }
+        for object in site.server.snapshot.list(kind) { site.server.remove(object.key) }
     }
 
-    private func left(of site: LayeredSite) -> [String] {
+    private func remainingKinds(of site: LayeredSite) -> [String] {
         let kinds = [
             GroupKind("admissionregistration.k8s.io", "ValidatingWebhookConfiguration"),
             Self.pool, CustomResourceDefinition.groupKind, Deployment.groupKind,
             GroupKind("networking.k8s.io", "Ingress"), Namespace.groupKind,
         ]
         // The Namespace `site` belongs to the cluster's own objects.
-        return kinds.filter { site.plane.snapshot.list($0).contains { $0.name != "site" } }.map(\.kind)
+        return kinds.filter { site.server.snapshot.list($0).contains { $0.name != "site" } }.map(\.kind)
     }
 
     @Test("A layer is removed in an order that lets its operator release its resources, and what blocks it is reported")
-    func removal() {
+    func removesLayerInOrder() {
         var site = operatorSite()
-        #expect(left(of: site).count == 6)
-        hold(Self.pool, in: &site)
-        hold(CustomResourceDefinition.groupKind, in: &site)
+        #expect(remainingKinds(of: site).count == 6)
+        addFinalizers(Self.pool, in: &site)
+        addFinalizers(CustomResourceDefinition.groupKind, in: &site)
         site.removeLayer()
         site.run()
-        let rest = ["IPAddressPool", "CustomResourceDefinition", "Deployment", "Ingress", "Namespace"]
-        #expect(left(of: site) == rest)
+        let remaining = ["IPAddressPool", "CustomResourceDefinition", "Deployment", "Ingress", "Namespace"]
+        #expect(remainingKinds(of: site) == remaining)
         #expect(site.waits.contains { $0.hasSuffix("\(Self.pool) web/pool remains") }, "\(site.waits)")
         release(Self.pool, in: &site)
         site.run()
-        #expect(left(of: site) == Array(rest.dropFirst()))
+        #expect(remainingKinds(of: site) == Array(remaining.dropFirst()))
         #expect(site.waits.contains { $0.hasSuffix("held by its finalizers: example.com/holds") }, "\(site.waits)")
         release(CustomResourceDefinition.groupKind, in: &site)
         site.run()
-        #expect(left(of: site) == [])
+        #expect(remainingKinds(of: site) == [])
         #expect(site.waits == [])
-        #expect(site.plane.get(ConfigMap.self, "edge-layer-web") == nil)
+        #expect(site.server.get(ConfigMap.self, "edge-layer-web") == nil)
     }
 
     @Test("A removed layer leaves the Namespaces and definitions that the cluster itself needs")
@@ -358,53 +360,55 @@ import Testing
             object("v1", "Namespace", "web"),
         ])
         site.run()
-        #expect(kept.allSatisfy { site.plane.snapshot[$0]?.label("corbel.dev/layer") == "web" })
+        #expect(kept.allSatisfy { site.server.snapshot[$0]?.label("corbel.dev/layer") == "web" })
         site.removeLayer()
         site.run()
-        #expect(kept.allSatisfy { site.plane.snapshot[$0] != nil })
-        #expect(site.plane.snapshot[Namespace.key(name: "web")] == nil)
-        #expect(site.plane.get(ConfigMap.self, "edge-layer-web") == nil)
+        #expect(kept.allSatisfy { site.server.snapshot[$0] != nil })
+        #expect(site.server.snapshot[Namespace.key(name: "web")] == nil)
+        #expect(site.server.get(ConfigMap.self, "edge-layer-web") == nil)
         #expect(site.waits == [])
     }
 
-    @Test("A layer that comes back before it is gone gets all of its objects again")
-    func comesBack() {
+    @Test("A layer that is added again during its removal gets all of its objects again")
+    func reinstallsRestoredLayer() {
         var site = operatorSite()
-        let revisions = site.plane.snapshot.list(ClusterRevision.self)
-        hold(CustomResourceDefinition.groupKind, in: &site)
+        let revisions = site.server.snapshot.list(ClusterRevision.self)
+        addFinalizers(CustomResourceDefinition.groupKind, in: &site)
         site.removeLayer()
         site.run()
-        #expect(left(of: site) == ["CustomResourceDefinition", "Deployment", "Ingress", "Namespace"])
+        #expect(remainingKinds(of: site) == ["CustomResourceDefinition", "Deployment", "Ingress", "Namespace"])
         release(CustomResourceDefinition.groupKind, in: &site)
-        for revision in revisions { site.plane.put(revision) }
+        for revision in revisions { site.server.put(revision) }
         site.run()
-        #expect(left(of: site).count == 6)
+        #expect(remainingKinds(of: site).count == 6)
         #expect(site.waits == [])
     }
 
     @Test("An object that moves to another layer stays, even if only the new manifest names its namespace")
-    func keepsMoved() {
+    func keepsMovedObject() {
         var pool = object("metallb.io/v1beta1", "IPAddressPool", "pool")
         pool["metadata", "namespace"] = nil
         var site = LayeredSite([pool])
         site.run()
         let key = Unstructured(json: pool).key
-        #expect(site.plane.snapshot[key] != nil)
+        #expect(site.server.snapshot[key] != nil)
         pool["metadata", "namespace"] = "default"
         site.change { $0.filter { $0.kind != "IPAddressPool" } + [Unstructured(json: pool)] }
         site.renameLayer(to: "shop")
         site.run()
-        #expect(site.plane.get(ConfigMap.self, "edge-layer-web") == nil)
-        #expect(site.plane.snapshot[key] != nil)
+        #expect(site.server.get(ConfigMap.self, "edge-layer-web") == nil)
+        #expect(site.server.snapshot[key] != nil)
     }
 
     @Test("A webhook that a layer drops is deleted, but custom resources, their definitions and Namespaces stay")
-    func drops() {
+    func prunesOnlySafeKinds() {
         var site = operatorSite()
         site.change { $0.filter { $0.kind == "Deployment" } }
         site.run()
         #expect(
-            left(of: site) == ["IPAddressPool", "CustomResourceDefinition", "Deployment", "Ingress", "Namespace"])
+            remainingKinds(of: site) == [
+                "IPAddressPool", "CustomResourceDefinition", "Deployment", "Ingress", "Namespace",
+            ])
         #expect(site.waits == [])
     }
 }

@@ -1,6 +1,7 @@
-import ControlLoop
-import CorbelAPI
 import ClusterControllers
+import ControlLoop
+import ControllerTestSupport
+import CorbelAPI
 import Testing
 
 /// How changes that other clients make to the objects of a layer are handled.
@@ -17,24 +18,24 @@ import Testing
         through subresource: String? = nil,
         owning fields: JSONValue = [:], _ body: (inout JSONValue) -> Void
     ) {
-        guard var object = site.plane.snapshot[key] else { return }
+        guard var object = site.server.snapshot[key] else { return }
         body(&object.json)
         var entry: JSONValue = ["manager": .string(manager), "operation": "Update", "fieldsV1": fields]
         entry["subresource"] = subresource.map { .string($0) }
         let own: JSONValue = ["manager": "corbel-layers", "operation": "Apply", "fieldsV1": ["f:spec": [:]]]
         object.json["metadata", "managedFields"] = [own, entry]
-        site.plane.put(object)
+        site.server.put(object)
     }
 
     @Test("Objects of kinds without a generation are repaired as often as they are changed")
-    func repairsAgain() {
+    func repairsKindsWithoutGeneration() {
         let key = ConfigMap.key(namespace: "web", name: "settings")
         var site = LayeredSite([Self.settings])
         site.run()
         for _ in 0..<3 {
             change(key, of: &site) { $0["data", "color"] = "red" }
             site.run(minutes: 3)
-            #expect(site.plane.snapshot[key]?.json["data", "color"] == "blue")
+            #expect(site.server.snapshot[key]?.json["data", "color"] == "blue")
         }
     }
 
@@ -53,24 +54,24 @@ import Testing
             $0["spec", "template", "spec"] = ["containers": [["name": "cache", "args": ["--size=1", "--debug"]]]]
         }
         site.run()
-        #expect(site.plane.snapshot[key]?.spec["template", "spec", "containers"] == [container])
-        site.plane.clearLog()
+        #expect(site.server.snapshot[key]?.spec["template", "spec", "containers"] == [container])
+        site.server.clearLog()
         change(key, of: &site) { $0["spec", "template", "spec"] = ["containers": [container, ["name": "sidecar"]]] }
         site.run()
-        #expect(site.plane.log == [])
+        #expect(site.server.log == [])
     }
 
     @Test("An object that another client changes back each time is repaired with backoff and reported")
-    func backsOff() {
+    func backsOffAfterRepeatedChanges() {
         let key = ConfigMap.key(namespace: "web", name: "settings")
         var site = LayeredSite([Self.settings])
         site.run()
-        site.plane.clearLog()
+        site.server.clearLog()
         for _ in 0..<60 {
             change(key, of: &site) { $0["data", "color"] = "red" }
             site.run(minutes: 1)
         }
-        let corrections = site.plane.log.count { $0 == "apply ConfigMap settings" }
+        let corrections = site.server.log.count { $0 == "apply ConfigMap settings" }
         #expect((8...12).contains(corrections), "\(corrections) times in an hour")
         #expect(site.waits.contains { $0.hasPrefix("ConfigMap web/settings at data.color is changed back") })
     }
@@ -80,44 +81,44 @@ import Testing
         let key = ConfigMap.key(namespace: "web", name: "settings")
         var site = LayeredSite([Self.settings])
         site.run()
-        site.plane.clearLog()
+        site.server.clearLog()
         for _ in 0..<60 {
-            site.plane.remove(key)
+            site.server.remove(key)
             site.run(minutes: 1)
         }
-        let corrections = site.plane.log.count { $0 == "apply ConfigMap settings" }
+        let corrections = site.server.log.count { $0 == "apply ConfigMap settings" }
         #expect((8...12).contains(corrections), "\(corrections) times in an hour")
         #expect(site.waits.contains { $0.hasPrefix("ConfigMap web/settings is changed back") })
         #expect(site.waits.contains { $0.hasSuffix("ConfigMap web/settings: another client deletes it each time") })
     }
 
     @Test("A value that the server normalises is not taken for a change by another client")
-    func normalizes() throws {
+    func ignoresNormalizedValue() throws {
         var site = LayeredSite([])
         site.run()
-        var deployment = try #require(site.plane.snapshot[web])
+        var deployment = try #require(site.server.snapshot[web])
         deployment.json["spec", "replicas"] = "2"
-        site.plane.put(deployment)
-        let version = try #require(site.plane.snapshot[web]).generation
-        var inventory = try #require(site.plane.get(ConfigMap.self, "edge-layer-web"))
+        site.server.put(deployment)
+        let version = try #require(site.server.snapshot[web]).generation
+        var inventory = try #require(site.server.get(ConfigMap.self, "edge-layer-web"))
         // The third repair has just happened, and has changed nothing.
-        let correction = #""mended":"\#(version)","mendedAt":"\#(site.now.rfc3339)","mends":3,"name":"web""#
+        let correction = #""corrected":"\#(version)","correctedAt":"\#(site.now.rfc3339)","corrections":3,"name":"web""#
         inventory.data["objects"] = inventory.data["objects"]?.replacing(#""name":"web""#, with: correction)
-        site.plane.put(inventory)
-        site.plane.clearLog()
+        site.server.put(inventory)
+        site.server.clearLog()
         site.run(minutes: 2)
-        #expect(site.plane.log == ["update ConfigMap edge-layer-web"])
-        #expect(site.plane.get(ConfigMap.self, "edge-layer-web")?.data["objects"]?.contains("mends") == false)
+        #expect(site.server.log == ["update ConfigMap edge-layer-web"])
+        #expect(site.server.get(ConfigMap.self, "edge-layer-web")?.data["objects"]?.contains("corrections") == false)
         #expect(!site.waits.contains { $0.contains("is changed back") })
     }
 
     @Test("A replica count that was scaled is kept, and one that was edited is repaired")
-    func scaled() {
+    func keepsScaledReplicas() {
         var site = LayeredSite([])
         site.run()
         change(web, of: &site) { $0["spec", "replicas"] = 5 }
         site.run()
-        #expect(site.plane.snapshot[web]?.spec["replicas"] == 2)
+        #expect(site.server.snapshot[web]?.spec["replicas"] == 2)
         let count: JSONValue = ["f:spec": ["f:replicas": [:]]]
         change(web, of: &site, by: "kube-controller-manager", through: "scale", owning: count) {
             $0["spec", "replicas"] = 5
@@ -130,12 +131,12 @@ import Testing
             }
         }
         site.run()
-        #expect(site.plane.snapshot[web]?.spec["replicas"] == 5)
-        #expect(site.plane.snapshot[web]?.spec["paused"] == false)
+        #expect(site.server.snapshot[web]?.spec["replicas"] == 5)
+        #expect(site.server.snapshot[web]?.spec["paused"] == false)
     }
 
     @Test("The CA bundle of a webhook belongs to its controller once that has written it")
-    func authorities() {
+    func keepsInjectedCABundle() {
         let kind = GroupKind("admissionregistration.k8s.io", "ValidatingWebhookConfiguration")
         let key = ObjectKey(kind, namespace: "", name: "gate")
         let placeholder: JSONValue = [["name": "a.example.com", "clientConfig": ["caBundle": "Cg=="]]]
@@ -146,15 +147,15 @@ import Testing
             ]
         ])
         site.run()
-        #expect(site.plane.snapshot[key]?.json["webhooks"] == placeholder)
+        #expect(site.server.snapshot[key]?.json["webhooks"] == placeholder)
         let owned: JSONValue = [
             "f:webhooks": [#"k:{"name":"a.example.com"}"#: ["f:clientConfig": ["f:caBundle": [:]]]]
         ]
         let real: JSONValue = [["name": "a.example.com", "clientConfig": ["caBundle": "cmVhbA=="]]]
         change(key, of: &site, by: "cainjector", owning: owned) { $0["webhooks"] = real }
-        site.plane.clearLog()
+        site.server.clearLog()
         site.run()
-        #expect(site.plane.snapshot[key]?.json["webhooks"] == real)
-        #expect(site.plane.log == [])
+        #expect(site.server.snapshot[key]?.json["webhooks"] == real)
+        #expect(site.server.log == [])
     }
 }

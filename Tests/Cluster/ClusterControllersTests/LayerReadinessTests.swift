@@ -7,7 +7,7 @@ import Testing
 /// When an object of a layer counts as ready. The expected results match `kubectl rollout status`, except for pods
 /// without an available host.
 @Suite struct LayerReadinessTests {
-    private func obstacle(
+    private func blocker(
         _ kind: String, _ spec: JSONValue, _ status: JSONValue, in snapshot: Snapshot = Snapshot()
     ) -> String? {
         let object = Unstructured(json: [
@@ -15,10 +15,10 @@ import Testing
             "metadata": ["namespace": "web", "name": "web", "uid": "u", "generation": 2], "spec": spec,
             "status": status,
         ])
-        return LayerReadiness.obstacle(of: object, in: snapshot)
+        return LayerReadiness.blocker(of: object, in: snapshot)
     }
 
-    /// The desired, existing, updated and available pods; the `Available` condition; and the expected obstacle.
+    /// The desired, existing, updated and available pods; the `Available` condition; and the expected blocker.
     private static let deployments: [(Int, Int, Int, Int, Bool, String?)] = [
         (1, 1, 1, 1, true, nil),
         (1, 2, 1, 1, true, "1 of its pods still run the old version"),
@@ -32,19 +32,20 @@ import Testing
     @Test(
         "A Deployment is ready when enough of its new pods are available and no old pod is left",
         arguments: deployments)
-    func deployment(desired: Int, existing: Int, updated: Int, available: Int, isEnough: Bool, expected: String?) {
+    func checksDeployment(desired: Int, existing: Int, updated: Int, available: Int, isEnough: Bool, expected: String?)
+    {
         let status: JSONValue = [
             "observedGeneration": 2, "replicas": JSONValue(existing), "updatedReplicas": JSONValue(updated),
             "availableReplicas": JSONValue(available),
             "conditions": [["type": "Available", "status": .string(isEnough ? "True" : "False")]],
         ]
-        #expect(obstacle("Deployment", ["replicas": JSONValue(desired)], status) == expected)
+        #expect(blocker("Deployment", ["replicas": JSONValue(desired)], status) == expected)
     }
 
     @Test("The status of an older generation does not count")
-    func stale() {
+    func ignoresStaleStatus() {
         let status: JSONValue = ["observedGeneration": 1, "updatedReplicas": 1, "availableReplicas": 1]
-        #expect(obstacle("Deployment", ["replicas": 1], status) == "its controller has not seen the change yet")
+        #expect(blocker("Deployment", ["replicas": 1], status) == "its controller has not seen the change yet")
     }
 
     @Test(
@@ -54,12 +55,12 @@ import Testing
             (["type": "RollingUpdate", "rollingUpdate": ["partition": 2]], 1, nil),
             (["type": "RollingUpdate", "rollingUpdate": ["partition": 1]], 1, "1 of 2 pods run the new version"),
         ] as [(JSONValue, Int, String?)])
-    func statefulSet(strategy: JSONValue, updated: Int, expected: String?) {
+    func checksStatefulSet(strategy: JSONValue, updated: Int, expected: String?) {
         let status: JSONValue = ["observedGeneration": 2, "readyReplicas": 3, "updatedReplicas": JSONValue(updated)]
-        #expect(obstacle("StatefulSet", ["replicas": 3, "updateStrategy": strategy], status) == expected)
+        #expect(blocker("StatefulSet", ["replicas": 3, "updateStrategy": strategy], status) == expected)
     }
 
-    /// Returns the obstacle of a DaemonSet on two hosts, of which only one is Ready. `updated` of its pods are of
+    /// Returns the blocker of a DaemonSet on two hosts, of which only one is Ready. `updated` of its pods are of
     /// the new version.
     private func daemonSet(
         updated: Int, ready: Int, lostPodIsEnding: Bool = false, other: Condition.Status = .unknown
@@ -67,8 +68,8 @@ import Testing
         var objects: [Unstructured] = []
         for (name, status) in [("a", .isTrue), ("b", other)] as [(String, Condition.Status)] {
             var (node, pod) = (Node(name: name), Pod(namespace: "web", name: "web-\(name)"))
-            node.set(Condition("Ready", status, reason: "Test"), now: Timestamp(seconds: 0))
-            pod.set(Condition("Ready", .init(status == .isTrue), reason: "Test"), now: Timestamp(seconds: 0))
+            node.set(Condition(.ready, status, reason: "Test"), now: Timestamp(seconds: 0))
+            pod.set(Condition(.ready, .init(status == .isTrue), reason: "Test"), now: Timestamp(seconds: 0))
             pod.nodeName = name
             pod.json["metadata", "ownerReferences"] = [
                 ["apiVersion": "apps/v1", "kind": "DaemonSet", "name": "web", "uid": "u", "controller": true]
@@ -80,11 +81,11 @@ import Testing
             "observedGeneration": 2, "desiredNumberScheduled": 2, "updatedNumberScheduled": JSONValue(updated),
             "numberReady": JSONValue(ready),
         ]
-        return obstacle("DaemonSet", [:], status, in: Snapshot(objects))
+        return blocker("DaemonSet", [:], status, in: Snapshot(objects))
     }
 
-    @Test("A host that is off does not hold up a DaemonSet, but one that is not Ready does, and so does an old pod")
-    func lostHost() {
+    @Test("An unreachable node does not block a DaemonSet, but an unready node or an old pod does")
+    func daemonSetIgnoresUnreachableNode() {
         #expect(daemonSet(updated: 2, ready: 1) == nil)
         #expect(daemonSet(updated: 2, ready: 0) == "0 of 2 pods are ready")
         #expect(daemonSet(updated: 2, ready: 1, other: .isFalse) == "1 of 2 pods are ready")

@@ -1,6 +1,7 @@
-import ControlLoop
-import CorbelAPI
 import ClusterControllers
+import ControlLoop
+import ControllerTestSupport
+import CorbelAPI
 import Testing
 
 @Suite struct LayerTests {
@@ -19,7 +20,7 @@ import Testing
     }
 
     @Test("A deleted object is created again")
-    func restores() {
+    func recreatesDeletedObject() {
         var world = TestWorld.running()
         world.site.remove(DaemonSet.key(namespace: "kube-system", name: "cni"))
         world.step()
@@ -27,7 +28,7 @@ import Testing
     }
 
     @Test("A layer that a revision drops is pruned, and its inventory with it")
-    func prunes() {
+    func prunesRemovedLayer() {
         var world = TestWorld.running()
         world.approveUpdate(of: "web", to: "none")
         world.run { $0.update?.phase == .completed }
@@ -63,7 +64,7 @@ import Testing
     }
 
     @Test("A value that the server normalises is repaired only once")
-    func endsWithNormalization() throws {
+    func repairsNormalizedValueOnce() throws {
         var world = TestWorld.running()
         let key = Deployment.key(namespace: "web", name: "web")
         var web = try #require(world.site.snapshot[key])
@@ -72,7 +73,7 @@ import Testing
         world.site.put(web)
         let generation = world.site.snapshot[key]?.generation ?? 0
         map.data["objects"] = map.data["objects"]?.replacing(
-            "\"name\":\"web\"", with: "\"mended\":\(generation),\"name\":\"web\"")
+            "\"name\":\"web\"", with: "\"corrected\":\(generation),\"name\":\"web\"")
         world.site.put(map)
         world.site.clearLog()
         world.step()
@@ -85,33 +86,33 @@ import Testing
         var site = world.site.snapshot
         let key = Deployment.key(namespace: "web", name: "web")
         site.remove(key)
-        let refusal = Wait("WriteRefused", "spec.selector: field is immutable", on: key, unblockedBy: "an operator")
+        let rejection = Wait(.writeRefused, "spec.selector: field is immutable", on: key, unblockedBy: "an operator")
         let cluster = Cluster.key(namespace: "site", name: "edge")
-        _ = site.note([RefusedWrite(of: key, refusal)], to: "layers", at: cluster)
-        #expect(LayerReconciler().reconcile(cluster, in: site, now: world.now).waits == [refusal])
+        _ = site.record([RefusedWrite(of: key, rejection)], to: "layers", at: cluster)
+        #expect(LayerReconciler().reconcile(cluster, in: site, now: world.now).waits == [rejection])
         let status = ClusterStatusReconciler(gathering: [LayerReconciler()], reportsLayers: true)
             .reconcile(world.edgeCluster.key, in: site, now: world.now)
         guard case .updateStatus(let written)? = status.mutations.first else {
             Issue.record("\(status)")
             return
         }
-        #expect(written.json["status", "layers"]?.arrayValue?.last?["message"] == .string(refusal.message))
+        #expect(written.json["status", "layers"]?.arrayValue?.last?["message"] == .string(rejection.message))
         let waits = written.json["status", "waits"]?.arrayValue ?? []
-        #expect(waits.compactMap { $0["message"]?.stringValue } == [refusal.message])
+        #expect(waits.compactMap { $0["message"]?.stringValue } == [rejection.message])
     }
 
     @Test("Undoing a change that never became ready does not make the layer count as ready")
-    func forgetsReadiness() {
+    func revertDoesNotRestoreReadiness() {
         var site = LayeredSite([])
         site.run()
-        func settled() -> String? { site.plane.get(ConfigMap.self, "edge-layer-web")?.data["settled"] }
+        func settled() -> String? { site.server.get(ConfigMap.self, "edge-layer-web")?.data["settled"] }
         #expect(settled() != nil)
-        guard var live = site.plane.snapshot[Deployment.key(namespace: "web", name: "web")] else {
+        guard var live = site.server.snapshot[Deployment.key(namespace: "web", name: "web")] else {
             Issue.record("no deployment")
             return
         }
         live.json["status", "updatedReplicas"] = 0
-        site.plane.put(live)
+        site.server.put(live)
         site.add([["apiVersion": "v1", "kind": "ConfigMap", "metadata": ["name": "new", "namespace": "web"]]])
         site.run()
         #expect(settled() == nil)
@@ -122,7 +123,7 @@ import Testing
     }
 
     @Test("A layer waits for the one below it only while that one is new", arguments: [true, false])
-    func gates(isNew: Bool) throws {
+    func waitsOnlyForNewLowerLayer(isNew: Bool) throws {
         var world = TestWorld.running()
         let revision = world.site.snapshot.list(ClusterRevision.self)[0]
         let web = Deployment.key(namespace: "web", name: "web")
@@ -138,6 +139,6 @@ import Testing
             Cluster.key(namespace: "site", name: "edge"), in: world.site.snapshot, now: world.now)
         #expect(revision.layers.map(\.name) == ["os", "k8s", "cni", "web"])
         #expect(outcome.mutations.compactMap(\.target).contains(web) == !isNew)
-        #expect(outcome.waits.map(\.reason) == (isNew ? ["LayerNotReady"] : ["LayerNotReady", "ApplyingLayer"]))
+        #expect(outcome.waits.map(\.reason) == (isNew ? [.layerNotReady] : [.layerNotReady, .applyingLayer]))
     }
 }

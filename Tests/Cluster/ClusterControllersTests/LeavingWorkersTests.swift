@@ -1,6 +1,7 @@
-import ControlLoop
-import CorbelAPI
 import ClusterControllers
+import ControlLoop
+import ControllerTestSupport
+import CorbelAPI
 import Testing
 
 /// When workers may leave their pool: those that are lost, and those that are still needed.
@@ -19,22 +20,22 @@ import Testing
         #expect(world.members == ["a", "b", "c", "v"])
     }
 
-    @Test("Workers that others replace stay as long as too few hosts would serve without them")
-    func awaitsSuccessors() {
+    @Test("Replaced workers stay while more than maxUnavailable hosts would be missing without them")
+    func keepsWorkersUntilSuccessorsJoin() {
         var world = TestWorld.running(workers: ["w", "v"])
         world.agents.dead = ["x", "y"]
         world.setHosts(["x", "y"], pool: 1)
         world.run(rounds: 100)
         let left = ["w", "v"].filter(world.members.contains)
         #expect(left.count == 1, "maxUnavailable is 1")
-        #expect(world.remedies(of: "WaitingForSuccessor") == ["y serves, or the pool no longer names it"])
+        #expect(world.remedies(of: "WaitingForSuccessor") == ["y is available, or the pool no longer names it"])
         world.agents.dead = []
         world.run(rounds: 100) { $0.members == ["a", "b", "c", "x", "y"] }
         #expect(world.members == ["a", "b", "c", "x", "y"], "\(world.waitReasons)")
     }
 
     /// Returns a cluster whose second worker, v, went off while it was joining.
-    private func losingNewcomer() -> TestWorld {
+    private func withLostJoiningWorker() -> TestWorld {
         var world = TestWorld.running(workers: ["w"])
         world.setHosts(["w", "v"], pool: 1)
         world.run(rounds: 10) { $0.site.get(HostMachine.self, "edge-v")?.isProvisioned == true }
@@ -45,7 +46,7 @@ import Testing
 
     @Test("A worker that went off while joining does not hold up an update once it is removed from its pool")
     func joiningWorkerLeaves() {
-        var world = losingNewcomer()
+        var world = withLostJoiningWorker()
         world.approveUpdate(of: "os", to: "2.0.0")
         world.run(rounds: 150) { $0.waitReasons.contains("HostJoining") }
         #expect(world.waitReasons.contains("HostJoining"))
@@ -73,12 +74,12 @@ import Testing
 
     @Test("A worker lost while rebooting to join does not hold up an update once it is removed from its pool")
     func rebootedWorkerLeaves() {
-        var world = losingNewcomer()
-        let moment = world.now
+        var world = withLostJoiningWorker()
+        let time = world.now
         world.site.change(HostMachine.self, "edge-v") {
             // While its new slot is on trial, a host reports the target state as running.
             $0.running = $0.task?.target
-            $0.taskStatus = HostTaskStatus(id: $0.task?.id ?? "", phase: .rebooting, since: moment)
+            $0.taskStatus = HostTaskStatus(id: $0.task?.id ?? "", phase: .rebooting, since: time)
         }
         #expect(world.site.get(HostMachine.self, "edge-v")?.running != nil)
         world.approveUpdate(of: "os", to: "2.0.0")
@@ -101,8 +102,8 @@ import Testing
         return (down, ["u", "v", "w"].filter { $0 != down })
     }
 
-    @Test("During an abort, no serving worker leaves while another one is down because of the update")
-    func keepsServingWorkersInAborts() throws {
+    @Test("During an abort, no available worker leaves while another one is down because of the update")
+    func keepsAvailableWorkersDuringAbort() throws {
         var world = TestWorld.running(workers: ["u", "v", "w"])
         let (down, others) = try loseOne(of: &world)
         world.setHosts([down, others[0]], pool: 1)
@@ -110,19 +111,19 @@ import Testing
         world.hub.change(ClusterUpdate.self, world.update?.name ?? "") { $0.json["spec", "aborted"] = true }
         world.run(rounds: 10)
         #expect(world.members == ["a", "b", "c", "u", "v", "w"])
-        #expect(world.waitReasons.contains("Aborting") && world.waitReasons.contains("UpdateUnderWay"))
+        #expect(world.waitReasons.contains("Aborting") && world.waitReasons.contains("UpdateInProgress"))
         let remedy =
             "the hosts that the update \(world.update?.name ?? "") is changing finish or roll back, or workers among "
             + "them leave their pools"
-        #expect(world.remedies(of: "UpdateUnderWay") == [remedy])
+        #expect(world.remedies(of: "UpdateInProgress") == [remedy])
         world.agents.dead = []
         world.run(rounds: 30) { $0.members.count == 5 }
         #expect(world.update?.phase == .aborted, "\(world.waitReasons)")
         #expect(world.members == ["a", "b", "c"] + [down, others[0]].sorted())
     }
 
-    @Test("During a pause, no serving worker leaves while another one is down, and the remedy names that one")
-    func keepsServingWorkersInPauses() throws {
+    @Test("During a pause, no available worker leaves while another one is down, and the remedy names that host")
+    func keepsAvailableWorkersDuringPause() throws {
         var world = TestWorld.running(workers: ["u", "v", "w"])
         let (down, others) = try loseOne(of: &world)
         world.hub.change(ClusterUpdate.self, world.update?.name ?? "") { $0.json["spec", "paused"] = true }
@@ -140,8 +141,8 @@ import Testing
     @Test("An update disrupts no worker while another one is being drained to leave the pool")
     func waitsForLeavingWorkers() {
         var world = TestWorld.running(workers: ["w", "v"])
-        world.run("held", on: "v")
-        world.hold("held")
+        world.addPod("held", on: "v")
+        world.setBudget("held")
         world.setHosts(["w"], pool: 1)
         world.run(rounds: 10) { $0.waitReasons.contains("EvictionRefused") }
         world.approveUpdate(of: "os", to: "2.0.0")
@@ -150,17 +151,17 @@ import Testing
         #expect(world.remedies(of: "MaxUnavailable") == [remedy])
         world.run(rounds: 5)
         #expect(world.site.get(Node.self, "w")?.isUnschedulable == false)
-        world.hold("held", disruptionsAllowed: 1)
+        world.setBudget("held", disruptionsAllowed: 1)
         world.run(rounds: 60) { $0.update?.phase == .completed }
         #expect(world.update?.phase == .completed, "\(world.waitReasons)")
         #expect(world.members == ["a", "b", "c", "w"])
     }
 
-    @Test("A worker that an update is draining is uncordoned when another one begins to leave the pool")
-    func makesWayForLeavingWorkers() throws {
+    @Test("A worker that an update is draining is uncordoned when another one starts to leave the pool")
+    func yieldsToLeavingWorker() throws {
         var world = TestWorld.running(workers: ["w", "v"])
-        for host in ["w", "v"] { world.run("held-\(host)", on: host) }
-        for host in ["w", "v"] { world.hold("held-\(host)") }
+        for host in ["w", "v"] { world.addPod("held-\(host)", on: host) }
+        for host in ["w", "v"] { world.setBudget("held-\(host)") }
         world.approveUpdate(of: "os", to: "2.0.0")
         func drained(_ world: TestWorld) -> [String] {
             world.site.snapshot.list(Node.self).filter(\.isUnschedulable).map(\.name)
@@ -168,9 +169,9 @@ import Testing
         world.run(rounds: 150) { $0.waitReasons.contains("EvictionRefused") }
         let first = try #require(drained(world).first)
         let other = first == "w" ? "v" : "w"
-        let moment = world.now
+        let time = world.now
         world.site.change(Machine.self, "edge-\(other)") {
-            $0.json["metadata", "deletionTimestamp"] = .string(moment.rfc3339)
+            $0.json["metadata", "deletionTimestamp"] = .string(time.rfc3339)
         }
         world.run(rounds: 5)
         #expect(drained(world) == [other])
@@ -179,7 +180,7 @@ import Testing
 
     @Test(
         "A worker that leaves waits for its volumes to be detached, except those of pods that stay",
-        arguments: ["detached", "given up"])
+        arguments: ["detached", "timed out"])
     func detachesVolumes(end: String) {
         var world = TestWorld.running(workers: ["w", "v"])
         var pod = Pod(namespace: "web", name: "logs")
@@ -207,8 +208,8 @@ import Testing
         #expect(world.members == ["a", "b", "c", "w"], "\(world.waitReasons)")
     }
 
-    @Test("The hosts of a pool leave together if none of them serves, but not after a short silence")
-    func emptiesUnhealthyPools() {
+    @Test("Unreachable workers leave their pool together, but only after a grace period")
+    func removesUnreachableWorkersTogether() {
         var world = TestWorld.running(workers: ["w", "v"])
         for host in ["w", "v"] { world.powerOff(host) }
         world.removeWorkerPools()
@@ -218,31 +219,31 @@ import Testing
         #expect(world.members == ["a", "b", "c"], "\(world.waitReasons)")
     }
 
-    /// Runs only the Machine's reconciler: the others would hand the host back before it could return.
-    @Test("A worker that comes back as it is given up for dead gets no new pods, and is drained")
-    func returnsAsItIsGivenUp() throws {
+    /// Runs only `MachineReconciler`: the others would add the host to `pendingReset` before it could return.
+    @Test("A worker that returns just as it is marked as dead gets no new pods, and is drained")
+    func drainsWorkerThatReturns() throws {
         var world = TestWorld.running(workers: ["w"])
-        world.run("held", on: "w")
-        world.hold("held")
+        world.addPod("held", on: "w")
+        world.setBudget("held")
         world.powerOff("w")
-        let silence = world.now
-        let moment = silence + HealthThresholds.unreachableAfter
+        let lastReport = world.now
+        let time = lastReport + HealthThresholds.unreachableAfter
         world.site.change(Machine.self, "edge-w") {
-            $0.set(Condition("NodeReady", .unknown, reason: "NodeStatusUnknown"), now: silence)
-            $0.json["metadata", "deletionTimestamp"] = .string(moment.rfc3339)
+            $0.set(Condition(.nodeReady, .unknown, reason: "NodeStatusUnknown"), now: lastReport)
+            $0.json["metadata", "deletionTimestamp"] = .string(time.rfc3339)
         }
         let reconciler = MachineReconciler(term: LeadershipTerm(transitions: 1))
         let machine = Machine.key(namespace: "site", name: "edge-w")
         var snapshot = world.site.snapshot
-        snapshot.watchedSince = moment - .seconds(60)
-        let kept = reconciler.reconcile(machine, in: snapshot, now: moment)
+        snapshot.watchedSince = time - .seconds(60)
+        let kept = reconciler.reconcile(machine, in: snapshot, now: time)
         #expect(!kept.mutations.contains { $0.target?.kind == HostMachine.groupKind }, "its clock was set a minute ago")
-        let givenUp = reconciler.reconcile(machine, in: world.site.snapshot, now: moment)
-        for intent in givenUp.mutations { try world.site.perform(intent, now: moment) }
+        let markedDead = reconciler.reconcile(machine, in: world.site.snapshot, now: time)
+        for mutation in markedDead.mutations { try world.site.perform(mutation, now: time) }
         #expect(world.site.get(HostMachine.self, "edge-w")?.isDeleting == true)
         #expect(world.site.get(Node.self, "w")?.isUnschedulable == true)
         world.powerOn("w")
-        let returned = reconciler.reconcile(machine, in: world.site.snapshot, now: moment)
-        #expect(returned.waits.map(\.reason) == ["EvictionRefused"])
+        let returned = reconciler.reconcile(machine, in: world.site.snapshot, now: time)
+        #expect(returned.waits.map(\.reason) == [.evictionRefused])
     }
 }

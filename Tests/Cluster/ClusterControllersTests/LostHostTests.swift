@@ -1,12 +1,13 @@
-import ControlLoop
-import CorbelAPI
 import ClusterControllers
+import ControlLoop
+import ControllerTestSupport
+import CorbelAPI
 import Testing
 
 /// Hosts that are lost for good during an update. Only time shows that they are not merely booting.
 @Suite struct LostHostTests {
-    @Test("A member whose node a user has deleted is not taken for one of an earlier cluster, and reset")
-    func survivesWithoutNode() {
+    @Test("A member whose Node a user has deleted is not reset as an orphan")
+    func memberWithoutNodeIsNoOrphan() {
         var world = TestWorld.running()
         world.site.change(HostMachine.self, "edge-a") {
             $0.task = nil
@@ -18,8 +19,8 @@ import Testing
         #expect(world.site.get(HostMachine.self, "edge-a")?.task == nil)
     }
 
-    @Test("A worker that is lost in its own part of an update leaves once it would have rolled back")
-    func leavesAfterItsLimit() throws {
+    @Test("A worker that is lost while it is updated leaves once it would have rolled back")
+    func leavesAfterReturnTimeout() throws {
         func hasProceeded(_ host: HostMachine) -> Bool {
             host.role == .worker && host.task?.type == .repave && host.task?.gate == .proceed
         }
@@ -37,7 +38,7 @@ import Testing
         world.run(rounds: 10)
         #expect(world.members == ["a", "b", "c", "v", "w"])
         #expect(
-            world.remedies(of: "NodeNotReady").contains("the node becomes ready, or has not been ready for 80 minutes"))
+            world.remedies(of: "NodeNotReady").contains("the node becomes ready, or has not been ready for 1h20m"))
         world.now = world.now + .seconds(1200)
         world.run(rounds: 120) { $0.update?.phase == .completed }
         #expect(world.update?.phase == .completed, "\(world.waitReasons)")
@@ -45,7 +46,7 @@ import Testing
     }
 
     @Test("Hosts join while an update waits for one that is lost", arguments: ["c", "w"])
-    func othersJoin(lost: String) {
+    func hostsJoinWhileOneIsLost(lost: String) {
         var world = TestWorld.running(workers: ["w"])
         world.approveUpdate(of: "os", to: "2.0.0")
         world.run { $0.site.get(HostMachine.self, "edge-\(lost)")?.taskStatus?.phase == .prepared }

@@ -1,6 +1,7 @@
-import ControlLoop
-import CorbelAPI
 import ClusterControllers
+import ControlLoop
+import ControllerTestSupport
+import CorbelAPI
 import Testing
 
 /// Hosts that users are working on, which nothing else may touch.
@@ -8,9 +9,9 @@ import Testing
     private static let shop = TestWorld.running(["a"], workers: ["v", "w"])
 
     @Test("An update leaves a host in maintenance alone, says since when, and updates it afterwards")
-    func updatesLater() throws {
+    func updatesHostAfterMaintenance() throws {
         var world = TestWorld.running(workers: ["w"])
-        let begin = world.now
+        let start = world.now
         world.maintain("w")
         world.approveUpdate(of: "os", to: "2.0.0")
         world.run(rounds: 120) { $0.update?.json["status", "updatedHosts"] == 3 }
@@ -19,7 +20,7 @@ import Testing
         #expect(world.site.get(HostMachine.self, "edge-w")?.task?.type == .bootstrap)
         let waits = world.update?.json["status", "waits"]?.arrayValue ?? []
         #expect(waits.map { $0["reason"] } == ["HostInMaintenance"])
-        #expect(waits.map { $0["since"] } == [JSONValue.string(begin.rfc3339)])
+        #expect(waits.map { $0["since"] } == [JSONValue.string(start.rfc3339)])
         let remedy = "spec.maintenance is cleared on the EdgeHost w at the hub"
         #expect(world.remedies(of: "HostInMaintenance") == [remedy])
         world.maintain("w", false)
@@ -28,27 +29,27 @@ import Testing
         #expect(world.site.get(HostMachine.self, "edge-w")?.running?.osVersion == "2.0.0")
     }
 
-    @Test("Maintenance ends a host's drain, but not an update that the host has already been told to carry out")
-    func duringUpdate() {
+    @Test("Maintenance ends a host's drain, but not a task whose gate is already open")
+    func maintenanceEndsOnlyDrain() {
         var world = TestWorld.drainingWorker()
         #expect(world.site.get(Node.self, "w")?.isUnschedulable == true)
-        var begun = world
+        var proceeding = world
         world.maintain("w")
         world.run(rounds: 3)
-        world.hold("held", disruptionsAllowed: 1)
+        world.setBudget("held", disruptionsAllowed: 1)
         world.run(rounds: 10)
         #expect(world.site.get(Node.self, "w")?.isUnschedulable == false)
         #expect(world.site.get(HostMachine.self, "edge-w")?.task?.gate == .prepare)
         #expect(world.waitReasons.contains("HostInMaintenance"))
-        begun.hold("held", disruptionsAllowed: 1)
-        begun.run { $0.site.get(HostMachine.self, "edge-w")?.task?.gate == .proceed }
-        begun.maintain("w")
-        begun.run { $0.update?.phase == .completed }
-        #expect(begun.update?.phase == .completed, "\(begun.waitReasons)")
+        proceeding.setBudget("held", disruptionsAllowed: 1)
+        proceeding.run { $0.site.get(HostMachine.self, "edge-w")?.task?.gate == .proceed }
+        proceeding.maintain("w")
+        proceeding.run { $0.update?.phase == .completed }
+        #expect(proceeding.update?.phase == .completed, "\(proceeding.waitReasons)")
     }
 
     @Test("No control-plane host is disrupted while another one is in maintenance, even if that one is up")
-    func controlPlane() {
+    func maintenanceBlocksControlPlane() {
         var world = TestWorld.running()
         world.maintain("c")
         world.approveUpdate(of: "os", to: "2.0.0")
@@ -59,7 +60,7 @@ import Testing
     }
 
     @Test("Workers are updated beside one in maintenance as far as maxUnavailable allows", arguments: [1, 2])
-    func workers(maxUnavailable: Int) {
+    func maintenanceCountsAsUnavailable(maxUnavailable: Int) {
         var world = Self.shop
         world.edit { $0.changePool(1) { $0["maxUnavailable"] = JSONValue(maxUnavailable) } }
         world.maintain("v")
@@ -72,12 +73,12 @@ import Testing
     }
 
     @Test(
-        "A host that is being drained serves again while another one of its pool is in maintenance or lost",
+        "A draining host is uncordoned while another host of its pool is in maintenance or lost",
         arguments: [true, false])
-    func makesWay(isLost: Bool) {
+    func uncordonsWhileNeighbourIsAbsent(isLost: Bool) {
         var world = Self.shop
-        world.run("held", on: "v")
-        world.hold("held")
+        world.addPod("held", on: "v")
+        world.setBudget("held")
         world.setVariable("os", "2.0.0")
         world.run(rounds: 3)
         world.approve(downtime: true)
@@ -120,7 +121,7 @@ import Testing
     }
 
     @Test("A failed host is replaced by a spare that is not in maintenance")
-    func spares() {
+    func skipsSpareInMaintenance() {
         var world = TestWorld.running(spares: ["s", "t"])
         world.maintain("s")
         world.powerOff("c")
@@ -128,8 +129,8 @@ import Testing
         #expect(world.members == ["a", "b", "t"], "\(world.waitReasons)")
     }
 
-    @Test("A host in maintenance is not told to join, and no update waits for it")
-    func joinsLater() {
+    @Test("A host in maintenance gets no Bootstrap task, and no update waits for it")
+    func joinsAfterMaintenance() {
         var world = TestWorld.running()
         world.agents.dead = ["w"]
         world.addWorker()

@@ -1,6 +1,7 @@
-import ControlLoop
-import CorbelAPI
 import ClusterControllers
+import ControlLoop
+import ControllerTestSupport
+import CorbelAPI
 import Testing
 
 /// Updates of a cluster whose hosts may go down only on Saturdays.
@@ -27,24 +28,24 @@ import Testing
     }
 
     @Test("Outside its window, an approved update prepares every host, and takes none down")
-    func waits() {
+    func preparesOutsideWindow() {
         var world = Self.waiting(workers: ["w"])
         #expect(world.update?.phase == .pendingApproval && world.waitReasons.contains("OutsideWindow"))
         let message = world.update?.json["status", "waits"]?.arrayValue?.first?["message"]?.stringValue ?? ""
         #expect(message.hasSuffix("the next one opens on Sat 2027-01-16 at 02:00 (Europe/Berlin)"), "\(message)")
-        #expect(world.edgeCluster.condition("UpToDate")?.reason == "OutsideWindow")
-        #expect(world.edgeCluster.condition("Reconciling") == nil, "Flux would wait for days")
+        #expect(world.edgeCluster.condition(.upToDate)?.reason == "OutsideWindow")
+        #expect(world.edgeCluster.condition(.reconciling) == nil, "Flux would wait for days")
         #expect(world.site.snapshot.list(HostMachine.self).allSatisfy { $0.taskStatus?.phase == .prepared })
         #expect(world.site.snapshot.list(Node.self).allSatisfy { $0.isReady && !$0.isUnschedulable })
         world.now = Self.opening
         world.run(rounds: 120) { $0.update?.phase == .completed }
         #expect(world.update?.phase == .completed)
-        let begun = world.update?.json["status", "startedAt"]?.stringValue.flatMap(Timestamp.init(rfc3339:))
-        #expect(begun.map { $0 >= Self.opening } == true, "the forecast counts from then")
+        let started = world.update?.json["status", "startedAt"]?.stringValue.flatMap(Timestamp.init(rfc3339:))
+        #expect(started.map { $0 >= Self.opening } == true, "the forecast counts from then")
     }
 
-    @Test("When the window closes, the host that has begun finishes, and the others wait for the next window")
-    func closes() {
+    @Test("When the window closes, the disrupted host finishes, and the others wait for the next window")
+    func pausesWhenWindowCloses() {
         var world = Self.waiting()
         func updated(_ world: TestWorld) -> Int {
             world.site.snapshot.list(HostMachine.self).count { $0.running?.osVersion == "2.0.0" }
@@ -67,11 +68,11 @@ import Testing
         #expect(world.update?.phase == .completed && updated(world) == 3)
     }
 
-    @Test("A host that is still being drained when the window closes serves again")
-    func undoesDrain() {
+    @Test("A host that is still being drained when the window closes is uncordoned")
+    func uncordonsWhenWindowCloses() {
         var world = Self.waiting()
-        world.run("held", on: "b")
-        world.hold("held")
+        world.addPod("held", on: "b")
+        world.setBudget("held")
         world.now = Self.opening
         world.run { $0.waitReasons.contains("EvictionRefused") }
         #expect(world.site.get(Node.self, "b")?.isUnschedulable == true)
@@ -82,13 +83,13 @@ import Testing
     }
 
     @Test("A later change waits for the window too, and keeps no tool waiting")
-    func laterChange() {
+    func laterChangeWaitsForWindow() {
         var world = Self.waiting()
         world.setVariable("web", "two")
         world.run(rounds: 3)
         #expect(world.edgeCluster.latestRevision != world.update?.name)
-        #expect(world.edgeCluster.condition("UpToDate")?.reason == "OutsideWindow")
-        #expect(world.edgeCluster.condition("Reconciling") == nil)
+        #expect(world.edgeCluster.condition(.upToDate)?.reason == "OutsideWindow")
+        #expect(world.edgeCluster.condition(.reconciling) == nil)
     }
 
     @Test("A later change waits for the approved update even if an earlier one has halted")
@@ -104,15 +105,15 @@ import Testing
         world.setVariable("web", "two")
         world.run(rounds: 5)
         #expect(world.updatePhases == [.halted, .pendingApproval], "two approved updates would fight over the hosts")
-        #expect(world.edgeCluster.condition("UpToDate")?.reason == "OutsideWindow")
+        #expect(world.edgeCluster.condition(.upToDate)?.reason == "OutsideWindow")
         world.now = Self.opening
         world.run(rounds: 120) { $0.update?.phase == .completed }
         world.run(rounds: 3)
         #expect(world.updatePhases == [.superseded, .completed, .pendingApproval])
     }
 
-    @Test("An urgent update begins outside the windows if a user approves that")
-    func urgent() {
+    @Test("An urgent update starts outside the windows if a user approves that")
+    func approvalOverridesWindow() {
         var world = Self.waiting()
         world.hub.change(ClusterUpdate.self, world.update?.name ?? "") {
             $0.json["spec", "approval", "outsideWindows"] = true
@@ -122,14 +123,14 @@ import Testing
     }
 
     @Test("A change that takes no host down needs no window")
-    func harmless() {
+    func workloadChangeNeedsNoWindow() {
         var world = Self.waiting("web", "two")
         world.run { $0.update?.phase == .completed }
         #expect(world.update?.phase == .completed)
     }
 
     @Test("Hosts join while an update waits for its window")
-    func joins() {
+    func hostsJoinOutsideWindow() {
         var world = Self.waiting()
         world.addWorker()
         world.run { $0.site.get(HostMachine.self, "edge-w")?.running != nil }
@@ -137,8 +138,8 @@ import Testing
         #expect(world.update?.phase == .pendingApproval)
     }
 
-    @Test("Before another minor version of Kubernetes, etcd is saved in the window, when its host has already prepared")
-    func savesEtcd() {
+    @Test("The etcd snapshot is taken inside the window, although its host has already prepared")
+    func takesSnapshotInsideWindow() {
         var world = Self.waiting("kubernetes", "1.34.1")
         #expect(world.site.snapshot.list(EtcdSnapshot.self).isEmpty)
         world.now = Self.opening

@@ -1,6 +1,7 @@
 import APIMachinery
-import CorbelAPI
 import ClusterControllers
+import ControllerTestSupport
+import CorbelAPI
 import Testing
 
 @Suite("Changes to the labels and taints of a pool")
@@ -13,11 +14,11 @@ struct NodePropagationTests {
             cluster.json["spec", "pools"] = .array(pools)
         }
         world.run(rounds: 5)
-        #expect(world.pendingWrites(of: world.site) == [], "a second look wants nothing")
+        #expect(world.pendingWrites(of: world.site) == [], "the reconcilers have settled")
     }
 
-    @Test("They reach the pool's nodes in place, and what others have set there stays")
-    func reachesNodes() throws {
+    @Test("Changes reach the pool's nodes in place, and labels and taints of other clients stay")
+    func updatesNodesInPlace() throws {
         var world = TestWorld.running(workers: ["w"])
         let others = ["example.com/by-hand": "yes", "kubernetes.io/os": "linux"]
         world.site.change(Node.self, "w") {
@@ -45,8 +46,8 @@ struct NodePropagationTests {
         #expect(log == Array(repeating: "update Node w", count: 3))
     }
 
-    @Test("What a node joined with is removed with the pool's setting, and a taint that others removed stays removed")
-    func joinedWith() throws {
+    @Test("Settings from the join are removed with the pool's, and a taint that another client removed stays removed")
+    func removesInitialSettings() throws {
         var world = TestWorld(controlPlane: ["a"], workers: ["w"]) { cluster in
             var pools = cluster.spec["pools"]?.arrayValue ?? []
             pools[1]["labels"] = ["tier": "till"]
@@ -69,8 +70,8 @@ struct NodePropagationTests {
         #expect(node.labels.isEmpty && node.taints.isEmpty)
     }
 
-    @Test("A node gets pods once its site knows the host, and none if the host comes back after its removal")
-    func registration() {
+    @Test("A node loses its uninitialized taint if it has a Machine, and keeps it if its host was removed")
+    func removesUninitializedTaint() {
         var world = TestWorld.running(workers: ["w"])
         let registered = [Taint("by-hand", .noSchedule), Taint(WellKnown.uninitializedNode, .noSchedule)]
         world.site.change(Node.self, "w") { $0.taints = registered }
@@ -93,7 +94,7 @@ struct NodePropagationTests {
         arguments: [
             (nil, [WellKnown.controlPlaneNode]), ([], []), ([["key": "quiet", "effect": "NoSchedule"]], ["quiet"]),
         ] as [(JSONValue?, [String])])
-    func controlPlane(taints: JSONValue?, expected: [String]) throws {
+    func keepsDefaultControlPlaneTaint(taints: JSONValue?, expected: [String]) throws {
         var world = TestWorld.running(workers: ["w"])
         world.site.change(Node.self, "a") { $0.taints = [Taint(WellKnown.controlPlaneNode, .noSchedule)] }
         change(0, &world, labels: ["tier": "control"], taints: taints)

@@ -1,13 +1,15 @@
-import ControlLoop
-import CorbelAPI
 import ClusterControllers
+import ControlLoop
+import ControllerTestSupport
+import CorbelAPI
+import HubSync
 import Testing
 
 @Suite struct ProvisioningTests {
     @Test(
-        "Clusters of one, three and five control-plane hosts come up, pivot and turn green",
+        "Clusters of one, three and five control-plane hosts are provisioned, pivot and turn green",
         arguments: [(1, 0), (3, 0), (3, 2), (5, 0)])
-    func comesUp(controlPlanes: Int, workers: Int) {
+    func provisionsAndPivots(controlPlanes: Int, workers: Int) {
         let names = (1...controlPlanes).map { "host-\($0)" }
         var world = TestWorld(controlPlane: names, workers: (0..<workers).map { "worker-\($0)" })
         world.run { $0.edgeCluster.phase == .running && $0.clusterAtSite.healthLevel == "Green" }
@@ -19,13 +21,13 @@ import Testing
         #expect(world.site.snapshot.list(Machine.self).count == controlPlanes + workers)
         #expect(world.site.snapshot.list(Machine.self).allSatisfy { $0.phase == .running && $0.nodeName != nil })
         #expect(world.edgeCluster.epoch == 2)
-        #expect(world.pendingWrites(of: world.site) == [], "reconciling an unchanged plane writes nothing")
+        #expect(world.pendingWrites(of: world.site) == [], "reconciling unchanged objects writes nothing")
         #expect(world.pendingWrites(of: world.hub) == [])
         #expect(PivotKinds.all.allSatisfy { world.hub.snapshot.list($0).isEmpty }, "the hub keeps nothing")
     }
 
     @Test("The first node reports which layer brings its pod network, and the other hosts join once that runs")
-    func networkComesWithItsLayer() {
+    func waitsForNetworkLayer() {
         var world = TestWorld(controlPlane: ["a", "b", "c"])
         world.networkRuns = false
         world.run()
@@ -45,7 +47,7 @@ import Testing
             ([], nil, []), (["w"], nil, nil), (["w"], [], []),
             ([], [["key": "quiet", "effect": "NoSchedule"]], [["key": "quiet", "effect": "NoSchedule"]]),
         ] as [([String], JSONValue?, JSONValue?)])
-    func taints(workers: [String], pool: JSONValue?, expected: JSONValue?) throws {
+    func taintsControlPlaneWithWorkers(workers: [String], pool: JSONValue?, expected: JSONValue?) throws {
         var world = TestWorld(controlPlane: ["a"], workers: workers) { cluster in
             cluster.changePool(0) { $0["taints"] = pool }
         }
@@ -56,9 +58,9 @@ import Testing
     }
 
     @Test(
-        "A control-plane host that keeps failing to join makes way for the next one, and joins after it",
+        "A control-plane host that keeps failing to join yields to the next one, and joins after it",
         arguments: [Duration.zero, .seconds(86_400)])
-    func failingHostMakesWay(clockAhead: Duration) {
+    func requeuesFailingHost(clockAhead: Duration) {
         // Its pool replaces no hosts, so the spare does not matter.
         var world = TestWorld(controlPlane: ["a", "b", "c"]) { $0.changePool(0) { $0["spares"] = ["s"] } }
         world.register("s")
@@ -75,8 +77,8 @@ import Testing
         #expect(world.edgeCluster.phase == .running, "\(world.waitReasons)")
     }
 
-    @Test("A first host that keeps failing to start the cluster makes way for the next one, and joins after it")
-    func firstHostMakesWay() {
+    @Test("A first host that keeps failing to initialise the cluster yields to the next one, and joins after it")
+    func reassignsInitialization() {
         var world = TestWorld(controlPlane: ["a", "b", "c"])
         world.agents.faults = ["a": .fails]
         world.run(rounds: 600) { $0.isPivoted }
@@ -86,8 +88,8 @@ import Testing
         #expect(world.members == ["a", "b", "c"], "\(world.waitReasons)")
     }
 
-    @Test("A cluster starts although its first host, which another one replaces, was lost while it began")
-    func firstHostIsLost() {
+    @Test("A cluster starts if its first host is lost while bootstrapping, and the pool names another")
+    func replacesLostFirstHost() {
         var world = TestWorld(controlPlane: ["a", "b", "c"])
         world.run { $0.hub.get(HostMachine.self, "edge-a")?.taskStatus?.phase == .applying }
         world.agents.dead = ["a"]
@@ -97,7 +99,7 @@ import Testing
     }
 
     @Test("A cluster starts with the latest desired revision only if its first host fails")
-    func firstHostFails() {
+    func adoptsLatestRevisionAfterFailure() {
         for fails in [true, false] {
             var world = TestWorld(controlPlane: ["a", "b", "c"])
             world.agents.faults = fails ? ["a": .fails, "b": .fails, "c": .fails] : [:]
@@ -116,7 +118,7 @@ import Testing
     }
 
     @Test("After its first host has run a system and rolled back, a cluster starts with the latest desired revision")
-    func firstHostRollsBack() {
+    func adoptsLatestRevisionAfterRollback() {
         var world = TestWorld(controlPlane: ["a"])
         world.agents.faults = ["a": .reverts(.host)]
         world.run { $0.hub.get(HostMachine.self, "edge-a")?.taskStatus?.phase == .applying }

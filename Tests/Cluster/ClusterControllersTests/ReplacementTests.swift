@@ -1,12 +1,13 @@
-import ControlLoop
-import CorbelAPI
 import ClusterControllers
+import ControlLoop
+import ControllerTestSupport
+import CorbelAPI
 import Testing
 
 /// Hosts that others replace: failed ones by spares, and members by hosts that the pool names in their place.
 @Suite struct ReplacementTests {
-    @Test("A spare that no pool names any more makes way for the host that it has replaced")
-    func releasesSpare() {
+    @Test("A spare that no pool lists any more yields to the host that it has replaced")
+    func releasesUnlistedSpare() {
         var world = TestWorld.running(spares: ["s"])
         world.powerOff("c")
         world.run(rounds: 120) { $0.members == ["a", "b", "s"] && $0.clusterAtSite.healthLevel == "Green" }
@@ -17,8 +18,8 @@ import Testing
         #expect(world.hub.get(EdgeHost.self, "s")?.consumerCluster == nil)
     }
 
-    @Test("A spare that is switched off makes way for the next one within minutes")
-    func skipsSilentSpare() {
+    @Test("A powered-off spare is replaced by the next one within minutes")
+    func skipsUnresponsiveSpare() {
         var world = TestWorld.running(spares: ["s", "t"])
         world.agents.dead = ["s"]
         world.powerOff("c")
@@ -26,8 +27,8 @@ import Testing
         #expect(world.members == ["a", "b", "t"], "\(world.waitReasons)")
     }
 
-    @Test("A host serves again if the spare that has replaced it fails", arguments: [true, false])
-    func returnsForFailedSpare(hasJoined: Bool) {
+    @Test("A host joins again if the spare that has replaced it fails", arguments: [true, false])
+    func hostReplacesFailedSpare(hasJoined: Bool) {
         var world = TestWorld.running(spares: ["s"])
         if !hasJoined { world.agents.dead = ["s"] }
         world.powerOff("c")
@@ -45,8 +46,8 @@ import Testing
         #expect(controlPlane != nil && controlPlane?.annotation(Annotation.replacements) == nil)
     }
 
-    @Test("A host that a spare has replaced serves again if another one fails")
-    func returnsForAnotherHost() {
+    @Test("A host that a spare has replaced joins again if another host fails")
+    func replacedHostReplacesAnother() {
         var world = TestWorld.running(spares: ["s"])
         world.powerOff("c")
         world.run(rounds: 120) { $0.members == ["a", "b", "s"] && $0.clusterAtSite.healthLevel == "Green" }
@@ -59,22 +60,22 @@ import Testing
         #expect(controlPlane?.annotation(Annotation.replacements) == #"{"b":"s"}"#)
     }
 
-    @Test("A failed host that no spare can replace makes way for one that waits to join, since etcd admits none before")
-    func makesWay() {
+    @Test("A failed member without a spare is removed for a waiting host, because etcd would refuse the join")
+    func removesFailedMemberWithoutSpare() {
         var world = TestWorld.running(["a", "b", "c", "d", "e"], spares: ["s"])
         for host in ["d", "e"] { world.powerOff(host) }
         world.run(rounds: 200) { $0.members.contains("s") && $0.clusterAtSite.healthLevel == "Yellow" }
         #expect(world.members.contains("s"), "\(world.waitReasons)")
         world.run(rounds: 10)
         let controlPlane = world.site.get(EdgeControlPlane.self, "edge-control-plane")
-        #expect(controlPlane?.json["status", "etcd", "unhealthy"] == [])
+        #expect(controlPlane?.json["status", "datastore", "unhealthy"] == [])
         for host in ["d", "e"] { world.powerOn(host) }
         world.run(rounds: 200) { $0.members.count == 5 && $0.clusterAtSite.healthLevel == "Green" }
         #expect(world.members.count == 5, "\(world.waitReasons)")
     }
 
     @Test("A revoked spare replaces no host")
-    func sparesNoRevokedHost() {
+    func skipsRevokedSpare() {
         var world = TestWorld.running(spares: ["s"])
         world.hub.change(EdgeHost.self, "s") { $0.json["spec", "revoked"] = true }
         world.run(rounds: 5)
@@ -84,8 +85,8 @@ import Testing
         #expect(world.members == ["a", "b", "c"])
     }
 
-    @Test("A host that was given up as dead replaces no other host before its reset")
-    func sparesNoDeadHost() {
+    @Test("A host that was marked as dead replaces no other host before its reset")
+    func skipsSparePendingReset() {
         var world = TestWorld.running(spares: ["s"])
         world.powerOff("c")
         world.run(rounds: 120) { $0.members == ["a", "b", "s"] && $0.clusterAtSite.healthLevel == "Green" }
@@ -141,14 +142,15 @@ import Testing
         world.powerOff("c")
         world.run(rounds: 3)
         #expect(world.clusterAtSite.healthLevel == "Yellow")
-        let unhealthy = world.site.get(EdgeControlPlane.self, "edge-control-plane")?.json["status", "etcd", "unhealthy"]
-        #expect(unhealthy == ["c"], "a silent host's last report about its member is not trusted")
+        let unhealthy = world.site.get(EdgeControlPlane.self, "edge-control-plane")?.json[
+            "status", "datastore", "unhealthy"]
+        #expect(unhealthy == ["c"], "an unreachable host's last report about its member is not trusted")
         #expect(world.members == ["a", "b", "c"], "five minutes have not passed")
         var hasLeftEtcd = false
         world.run(rounds: 120) { world in
             // A removal counts from the next round on, so that a spare that joins in the same round is noticed.
             #expect(hasLeftEtcd || !world.members.contains("s"))
-            let removals = world.site.snapshot.list(HostMachine.self).filter { $0.task?.type == .removeEtcdMember }
+            let removals = world.site.snapshot.list(HostMachine.self).filter { $0.task?.type == .removeDatastoreMember }
             hasLeftEtcd = hasLeftEtcd || removals.contains { $0.taskStatus?.phase == .done }
             return world.members == ["a", "b", "s"] && world.clusterAtSite.healthLevel == "Green"
         }
@@ -167,7 +169,7 @@ import Testing
     }
 
     @Test("A dead control-plane host without a spare is replaced by another host that its pool names instead")
-    func replacesDeadHostByHand() {
+    func replacesDeadHostManually() {
         var world = TestWorld.running()
         world.powerOff("c")
         world.run(rounds: 3)
@@ -191,8 +193,8 @@ import Testing
         world.powerOff("c")
         world.run(rounds: 30)
         #expect(world.site.get(Machine.self, "edge-c")?.isDeleting == false, "five minutes have not passed")
-        let moment = world.now
-        world.site.change(Node.self, "c") { $0.set(Condition("Ready", .isTrue, reason: "KubeletReady"), now: moment) }
+        let time = world.now
+        world.site.change(Node.self, "c") { $0.set(Condition(.ready, .isTrue, reason: "KubeletReady"), now: time) }
         world.agents.dead = []
         var fewest = 3
         world.run(rounds: 60) { world in
@@ -207,7 +209,7 @@ import Testing
     }
 
     @Test("Control-plane hosts that are replaced stay while the hub has not claimed their successors")
-    func awaitsClaims() {
+    func waitsForUnclaimedSuccessors() {
         var world = TestWorld.running(["a", "b", "c", "d", "e"])
         world.edit { $0.changePool(0) { $0["hosts"] = ["a", "b", "c", "f", "g"] } }
         world.run(rounds: 20)
@@ -224,11 +226,11 @@ import Testing
         world.powerOff("a")
         world.run(rounds: 70)
         #expect(world.remedies(of: "NodeNotReady") == ["the node a becomes ready"])
-        #expect(world.remedies(of: "ReplacementRefused") == ["the host a comes back"])
+        #expect(world.remedies(of: "ReplacementRefused") == ["a comes back"])
     }
 
-    @Test("A host that has failed is not replaced once its pool replaces no hosts any more")
-    func endsReplacement() {
+    @Test("A failed host is not replaced once its pool turns replaceFailedHosts off")
+    func honoursDisabledReplacement() {
         var world = TestWorld.running(spares: ["s"])
         world.edit { $0.changePool(0) { $0["spares"] = [] } }
         world.powerOff("c")
@@ -245,8 +247,8 @@ import Testing
         #expect(!world.waitReasons.contains("NoSpare"))
     }
 
-    @Test("A host that was given up and is back no longer counts as dead, even if no health check is left to notice")
-    func takesBackHost() {
+    @Test("A host that was marked as dead loses the mark when it returns, even without a health check")
+    func clearsDeadMark() {
         var world = TestWorld.running(workers: ["w"])
         world.site.change(Machine.self, "edge-w") { $0.annotations[Annotation.hostIsDead] = "" }
         world.run(rounds: 5)

@@ -1,6 +1,7 @@
-import ControlLoop
-import CorbelAPI
 import ClusterControllers
+import ControlLoop
+import ControllerTestSupport
+import CorbelAPI
 import Testing
 
 @Suite struct ScalingTests {
@@ -10,14 +11,14 @@ import Testing
         world.setHosts(["a"])
         world.run(rounds: 10)
         #expect(world.members == ["a", "b", "c"])
-        let condition = world.edgeCluster.condition("SpecValid")
+        let condition = world.edgeCluster.condition(.specValid)
         #expect(condition?.status == .isFalse)
         #expect(condition?.message.contains("spec.pools[0].replicas") == true)
         #expect(condition?.message.contains("must be 3 or more") == true)
         #expect(world.waitReasons.contains("InvalidSpec"))
     }
 
-    @Test("The site itself refuses to scale a control plane below three, whatever it is told")
+    @Test("The site itself refuses to scale a control plane below three, whatever its pools say")
     func siteRefusesBelowThree() {
         var world = TestWorld.running()
         world.linkIsUp = false
@@ -27,7 +28,7 @@ import Testing
         world.run(rounds: 10)
         #expect(world.members == ["a", "b", "c"])
         #expect(world.waitReasons.contains("ScaleInRefused"))
-        #expect(world.site.get(EdgeControlPlane.self, "edge-control-plane")?.isTrue("ScaleRefused") == true)
+        #expect(world.site.get(EdgeControlPlane.self, "edge-control-plane")?.isTrue(.scaleRefused) == true)
     }
 
     @Test("Scaling from five to three removes one host at a time: drained, out of etcd, reset, gone and free again")
@@ -101,8 +102,8 @@ import Testing
         #expect(world.edgeCluster.scaledPools == [:], "a pool at its full size follows its list of hosts again")
     }
 
-    @Test("A pool that is scaled to one host keeps one that serves while the first is down")
-    func keepsSubstitutes() {
+    @Test("A pool that is scaled to one host keeps an available one while the first is down")
+    func keepsAvailableHost() {
         var world = TestWorld.running(workers: ["w", "v", "u"])
         world.edit { $0.changePool(1) { $0["maxUnavailable"] = 2 } }
         world.powerOff("w")
@@ -110,13 +111,13 @@ import Testing
         scale(MachineDeployment.self, "edge-workers", to: 1, &world)
         world.run(rounds: 60)
         #expect(world.members == ["a", "b", "c", "v", "w"])
-        #expect(world.remedies(of: "WaitingForSuccessor") == ["w serves, or the pool no longer names it"])
+        #expect(world.remedies(of: "WaitingForSuccessor") == ["w is available, or the pool no longer names it"])
         world.powerOn("w")
         world.run(rounds: 30) { $0.members.count == 4 }
         #expect(world.members == ["a", "b", "c", "w"], "\(world.waitReasons)")
     }
 
-    /// Returns a cluster in which the spare s serves in place of v, the second of two workers.
+    /// Returns a cluster in which the spare `s` has replaced `v`, the second of two workers.
     private static func replacingWorker() -> TestWorld {
         var world = TestWorld.running(workers: ["w", "v"])
         world.register("s")
@@ -134,8 +135,8 @@ import Testing
         return world
     }
 
-    @Test("A spare that has replaced two hosts of a scaled pool in turn stands for one of them")
-    func usesSpareOnce() {
+    @Test("A spare that has replaced two hosts of a scaled pool in turn counts for only one of them")
+    func recordsSpareOnce() {
         var world = Self.replacingWorker()
         scale(MachineDeployment.self, "edge-workers", to: 1, &world)
         world.run(rounds: 30) { $0.members == ["a", "b", "c", "w"] }
@@ -149,13 +150,13 @@ import Testing
         #expect(world.members == ["a", "b", "c", "s", "v"], "\(world.waitReasons)")
     }
 
-    @Test("A pool that is scaled to one host keeps a spare that serves while the first is down")
-    func keepsSpare() {
+    @Test("A pool that is scaled to one host keeps an available spare while the first host is down")
+    func keepsAvailableSpare() {
         var world = Self.replacingWorker()
         world.powerOff("w")
         scale(MachineDeployment.self, "edge-workers", to: 1, &world)
         world.run(rounds: 20)
-        #expect(world.members == ["a", "b", "c", "s", "w"], "s is the only worker that serves")
+        #expect(world.members == ["a", "b", "c", "s", "w"], "s is the only available worker")
         world.powerOn("w")
         world.run(rounds: 30) { $0.members.count == 4 }
         #expect(world.members == ["a", "b", "c", "w"], "\(world.waitReasons)")
@@ -270,8 +271,8 @@ import Testing
     @Test("The successor of the only control-plane host waits until that is healthy, and says so")
     func waitsForOnlyHost() {
         var world = TestWorld.running(["a"])
-        let moment = world.now
-        world.site.change(Node.self, "a") { $0.set(Condition("Ready", .isFalse, reason: "KubeletDown"), now: moment) }
+        let time = world.now
+        world.site.change(Node.self, "a") { $0.set(Condition(.ready, .isFalse, reason: "KubeletDown"), now: time) }
         world.setHosts(["d"])
         world.run(rounds: 10)
         #expect(world.members == ["a"])
@@ -279,7 +280,7 @@ import Testing
         #expect(world.remedies(of: "NodeNotReady") == ["the node a becomes ready"])
     }
 
-    @Test("The only control-plane host leaves during an update if its successor joined as the update began")
+    @Test("The only control-plane host leaves during an update if its successor joined as the update started")
     func replacesOnlyHostDuringUpdate() {
         var world = TestWorld.running(["a"])
         world.setVariable("os", "2.0.0")
@@ -316,7 +317,7 @@ import Testing
     }
 
     @Test("A worker pool with the control plane's former name leaves the control plane alone")
-    func reusesName() {
+    func reusesFormerPoolName() {
         var world = TestWorld.running()
         world.register("w")
         let renamed: JSONValue = ["name": "heads", "role": "control-plane", "hosts": ["a", "b", "c"]]
@@ -331,9 +332,9 @@ import Testing
     }
 
     @Test(
-        "A repaired host that a spare has replaced serves again when its pool names it again",
+        "A repaired host that a spare has replaced joins again when its pool names it again",
         arguments: [(["a", "c", "s"], []), (["a", "b", "c"], ["s"])])
-    func takesRepairedHosts(hosts: [String], spares: [String]) {
+    func rejoinsRepairedHost(hosts: [String], spares: [String]) {
         var world = TestWorld.running(spares: ["s"])
         func name(_ hosts: [String], spares: [String]) {
             world.edit { $0.changePool(0) { ($0["hosts"], $0["spares"]) = (JSONValue(hosts), JSONValue(spares)) } }

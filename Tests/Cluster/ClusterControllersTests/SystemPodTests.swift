@@ -1,6 +1,7 @@
-import ControlLoop
-import CorbelAPI
 import ClusterControllers
+import ControlLoop
+import ControllerTestSupport
+import CorbelAPI
 import Testing
 
 /// What an update does while system pods are not ready. Hosts are updated in the order b, c, a, w.
@@ -52,14 +53,14 @@ import Testing
         return world
     }
 
-    @Test("Only a system pod that is not ready on another host keeps a host from beginning", arguments: rows)
-    func definition(_ row: Row) {
+    @Test("Only a system pod that is not ready on another host blocks the next host", arguments: rows)
+    func onlyUnreadySystemPodsBlock(_ row: Row) {
         let world = updating(with: [row.pod])
         #expect((world.hostPhases["b"] == "Prepared") == row.stops, "\(world.hostPhases)")
     }
 
     @Test("The wait names pod, host and reason, and the update continues when the pod recovers")
-    func recovers() {
+    func continuesAfterRecovery() {
         var pod = Pod.failingKubeProxy(on: "w")
         var world = updating(with: [pod])
         let expected =
@@ -73,7 +74,7 @@ import Testing
     }
 
     @Test("A terminated pod of a DaemonSet counts only until it is replaced")
-    func replaced() {
+    func ignoresReplacedPod() {
         var (old, new) = (Pod.failingKubeProxy(on: "w"), Pod.failingKubeProxy(on: "w"))
         old.json["status"] = ["phase": "Failed", "reason": "Terminated"]
         #expect(UnreadySystemPod.all(among: [old]).first?.message.hasSuffix("(Terminated)") == true)
@@ -83,13 +84,13 @@ import Testing
     }
 
     @Test("Pods on a host that is down or in maintenance do not count", arguments: [true, false])
-    func unavailableHost(isDown: Bool) {
+    func ignoresPodsOnUnavailableHost(isDown: Bool) {
         let world = updating(with: [.failingKubeProxy(on: "w")]) { isDown ? $0.powerOff("w") : $0.maintain("w") }
         #expect(world.hostPhases["b"] == "Done")
     }
 
     @Test("A node that has lost its pod network stops the update of other pools")
-    func lostNetwork() {
+    func lostPodNetworkBlocks() {
         let world = updating(with: [.failingKubeProxy(on: "w")]) { world in
             world.networkRuns = false
             world.site.change(Node.self, "w") { $0.set(.noPodNetwork, now: Timestamp(seconds: 0)) }
@@ -98,17 +99,17 @@ import Testing
     }
 
     @Test("A host does not go down if a system pod has failed during its drain")
-    func failsDuringDrain() {
+    func rechecksAfterDrain() {
         var world = TestWorld.draining()
         world.site.put(Pod.failingKubeProxy(on: "a"))
-        world.hold("held", disruptionsAllowed: 1)
+        world.setBudget("held", disruptionsAllowed: 1)
         world.run(rounds: 10)
         #expect(world.hostPhases["b"] == "Drained")
         #expect(world.waitReasons.contains("SystemPodNotReady"))
     }
 
     @Test("A host does not go down while an evicted pod is terminating")
-    func terminating() {
+    func waitsForTerminatingPod() {
         var pod = Pod(namespace: "web", name: "till")
         pod.nodeName = "b"
         pod.json["metadata", "deletionTimestamp"] = "2027-01-01T00:00:00Z"
@@ -128,7 +129,7 @@ import Testing
     }
 
     @Test("An updated host stays cordoned while its Node is Ready only from before the reboot")
-    func staleNode() {
+    func ignoresStaleNodeStatus() {
         var world = updating(with: []) { world in
             world.site.change(HostMachine.self, "edge-b") { $0.json["status", "bootID"] = "new" }
             world.site.change(Node.self, "b") { $0.json["status", "nodeInfo", "bootID"] = "old" }
@@ -140,7 +141,7 @@ import Testing
     }
 
     @Test("An aborted update does not wait for system pods")
-    func aborts() {
+    func abortIgnoresSystemPods() {
         var world = updating(with: [.failingKubeProxy(on: "b")])
         world.hub.change(ClusterUpdate.self, world.update?.name ?? "") { $0.json["spec", "aborted"] = true }
         world.run { $0.update?.phase == .aborted }
@@ -148,7 +149,7 @@ import Testing
     }
 
     @Test("Approved downtime does not turn the checks off, but ignoreSystemPods does")
-    func ignored() {
+    func approvalIgnoresSystemPods() {
         var world = updating(with: ["a", "b", "c", "w"].map(Pod.failingKubeProxy))
         world.approve(downtime: true)
         world.run(rounds: 10)
@@ -158,7 +159,7 @@ import Testing
         }
         world.run { $0.update?.phase == .completed }
         #expect(world.update?.phase == .completed)
-        #expect(world.site.get(HostMachine.self, "edge-w")?.task?.parameters["ignoreSystemPods"] == "true")
+        #expect(world.site.get(HostMachine.self, "edge-w")?.task?.parameters.ignoresSystemPods == true)
     }
 }
 
@@ -178,7 +179,7 @@ extension Pod {
 
     mutating func becomeReady() {
         json["status"] = ["phase": "Running"]
-        set(Condition("Ready", .isTrue, reason: "Test"), now: Timestamp(seconds: 0))
+        set(Condition(.ready, .isTrue, reason: "Test"), now: Timestamp(seconds: 0))
     }
 }
 

@@ -1,6 +1,7 @@
-import ControlLoop
-import CorbelAPI
 import ClusterControllers
+import ControlLoop
+import ControllerTestSupport
+import CorbelAPI
 import Revisions
 import Testing
 
@@ -15,7 +16,9 @@ import Testing
         let remedy = "exactly this revision is approved with `corbel approve \(name) -n site`"
         #expect(world.remedies(of: "PendingApproval") == [remedy])
         #expect(
-            world.site.snapshot.list(HostMachine.self).allSatisfy { $0.running?.osVersion == "1.0.0" && $0.isQuiet })
+            world.site.snapshot.list(HostMachine.self).allSatisfy {
+                $0.running?.osVersion == "1.0.0" && $0.hasNoUpdateTask
+            })
     }
 
     @Test("An OS upgrade takes one host at a time, and etcd's leader last in the control plane")
@@ -24,7 +27,7 @@ import Testing
         world.setVariable("os", "2.0.0")
         world.run(rounds: 3)
         #expect(
-            world.update?.plannedHosts.map(\.host.name) == ["b", "c", "a", "w"], "etcd's leader is last in the plan")
+            world.update?.plan.hosts.map(\.name) == ["b", "c", "a", "w"], "etcd's leader is last in the plan")
         world.approve()
         var order: [String] = []
         var mostDown = 0
@@ -46,32 +49,32 @@ import Testing
         #expect(world.clusterAtSite.healthLevel == "Green")
     }
 
-    @Test("The status records when the update of each host began and ended")
-    func recordsTimes() throws {
+    @Test("The status records when the update of each host started and ended")
+    func recordsHostTimes() throws {
         var world = TestWorld.running(workers: ["w"])
         world.setVariable("os", "2.0.0")
         world.run(rounds: 3)
         let waiting = world.update?.json["status", "hosts"]?.arrayValue ?? []
-        #expect(waiting.allSatisfy { $0["beganAt"] == nil && $0["endedAt"] == nil })
+        #expect(waiting.allSatisfy { $0["startedAt"] == nil && $0["completedAt"] == nil })
         world.approve()
         world.run(rounds: 120) { $0.update?.phase == .completed }
         let status = try #require(world.update?.json["status"])
-        func moment(_ json: JSONValue, _ field: String) throws -> Timestamp {
+        func time(_ json: JSONValue, _ field: String) throws -> Timestamp {
             try #require(json[field]?.stringValue.flatMap(Timestamp.init(rfc3339:)), "\(field) of \(json)")
         }
-        var last = try moment(status, "startedAt")
+        var last = try time(status, "startedAt")
         let entries = Dictionary(
             grouping: status["hosts"]?.arrayValue ?? [], by: { $0["name"]?.stringValue ?? "" })
         for host in ["b", "c", "a", "w"] {
             let entry = try #require(entries[host]?.first)
-            let (began, ended) = (try moment(entry, "beganAt"), try moment(entry, "endedAt"))
-            #expect(last <= began && began < ended, "\(entry)")
-            let phases = try (entry["phases"]?.arrayValue ?? []).map { ($0["phase"], try moment($0, "since")) }
+            let (started, ended) = (try time(entry, "startedAt"), try time(entry, "completedAt"))
+            #expect(last <= started && started < ended, "\(entry)")
+            let phases = try (entry["phases"]?.arrayValue ?? []).map { ($0["phase"], try time($0, "since")) }
             #expect(phases.last?.0 == "Done" && phases.count > 2, "\(entry)")
             #expect(zip(phases, phases.dropFirst()).allSatisfy { $0.1 <= $1.1 && $0.0 != $1.0 }, "\(entry)")
             last = ended
         }
-        #expect(try last <= moment(status, "completedAt"))
+        #expect(try last <= time(status, "completedAt"))
     }
 
     @Test("A change of workloads alone touches no host")
@@ -83,20 +86,20 @@ import Testing
         #expect(!world.site.log.contains { $0.contains("HostMachine") || $0.contains("Node") })
         #expect(world.site.log.contains("apply Deployment web"))
         world.run(rounds: 3)
-        #expect(world.site.snapshot.list(Machine.self).allSatisfy { $0.isTrue("UpToDate") })
+        #expect(world.site.snapshot.list(Machine.self).allSatisfy { $0.isTrue(.upToDate) })
     }
 
     @Test("A host that has fallen back from the system of the cluster's revision is not up to date")
-    func fallback() {
+    func bootFallbackIsNotUpToDate() {
         var world = TestWorld.running(workers: ["w"])
         world.site.change(HostMachine.self, "edge-w") { $0.running?.osDigest = "the one before" }
         world.run(rounds: 3)
         let machines = world.site.snapshot.list(Machine.self)
-        #expect(machines.filter { !$0.isTrue("UpToDate") }.map(\.name) == ["edge-w"])
+        #expect(machines.filter { !$0.isTrue(.upToDate) }.map(\.name) == ["edge-w"])
     }
 
-    @Test("An update that is approved while the link is down is not superseded, since the site may have begun it")
-    func approvedOffline() {
+    @Test("An update that is approved while the link is down is not superseded, since the site may have started it")
+    func keepsUpdateApprovedOffline() {
         var world = TestWorld.running()
         world.setVariable("os", "2.0.0")
         world.run(rounds: 3)
@@ -113,7 +116,7 @@ import Testing
     }
 
     @Test("A paused rollout starts no host, and continues when it is resumed")
-    func pauses() {
+    func pausesAndResumes() {
         var world = TestWorld.running()
         world.setVariable("os", "2.0.0")
         world.run(rounds: 3)
@@ -139,14 +142,14 @@ import Testing
         world.run(rounds: 3)
         #expect(world.update?.phase == .paused && world.waitReasons.contains("PendingApproval"))
         #expect(world.site.get(Node.self, "b")?.isUnschedulable == false)
-        world.hold("held", disruptionsAllowed: 1)
+        world.setBudget("held", disruptionsAllowed: 1)
         world.approve()
         world.run(rounds: 120) { $0.update?.phase == .completed }
         #expect(world.update?.phase == .completed)
     }
 
-    @Test("What an aborted rollout has led to can be requested again")
-    func requestsAgain() {
+    @Test("The target of an aborted rollout can be requested again")
+    func requestsAbortedRevisionAgain() {
         var world = TestWorld.running()
         world.approveUpdate(of: "os", to: "2.0.0")
         world.run { $0.hostPhases.values.contains("Done") }
@@ -160,7 +163,7 @@ import Testing
         #expect(world.site.snapshot.list(HostMachine.self).allSatisfy { $0.running?.osVersion == "2.0.0" })
     }
 
-    @Test("A host that joins again after an aborted rollout is planned to get what it then lacks")
+    @Test("The plan includes a host that has joined again with the old revision after an aborted rollout")
     func plansForReturningHost() {
         var world = TestWorld.running(workers: ["v", "w"])
         world.approveUpdate(of: "os", to: "2.0.0")
@@ -176,12 +179,12 @@ import Testing
         world.run(rounds: 3)
         world.setVariable("os", "2.0.0")
         world.run(rounds: 3)
-        let planned = world.hub.snapshot.list(ClusterUpdate.self).last?.plannedHosts ?? []
-        #expect(planned.map { "\($0.host.name) \($0.impact.rawValue)" }.suffix(2) == ["v Repave", "w NoOp"])
+        let planned = world.hub.snapshot.list(ClusterUpdate.self).last?.plan.hosts ?? []
+        #expect(planned.map { "\($0.name) \($0.impact.rawValue)" }.suffix(2) == ["v Repave", "w NoOp"])
     }
 
     @Test("An aborted rollout stops where it is, and leaves every host healthy")
-    func aborts() {
+    func abortLeavesHostsHealthy() {
         var world = TestWorld.running()
         world.setVariable("os", "2.0.0")
         world.run(rounds: 3)
@@ -192,13 +195,13 @@ import Testing
         world.run { $0.update?.phase == .aborted }
         #expect(world.update?.phase == .aborted)
         #expect(world.site.snapshot.list(Node.self).allSatisfy { $0.isReady && !$0.isUnschedulable })
-        #expect(world.site.snapshot.list(HostMachine.self).allSatisfy { $0.isQuiet })
+        #expect(world.site.snapshot.list(HostMachine.self).allSatisfy { $0.hasNoUpdateTask })
     }
 
     @Test("A single host goes down only if its downtime is approved", arguments: [false, true])
     func approvesDowntime(isApproved: Bool) {
         var world = TestWorld.running(["a"])
-        world.run("web-1", on: "a")
+        world.addPod("web-1", on: "a")
         world.setVariable("os", "2.0.0")
         world.run(rounds: 3)
         world.approve(downtime: isApproved)
@@ -211,7 +214,7 @@ import Testing
     @Test("While an etcd member is unhealthy, its own host alone may go down: perhaps the update repairs it")
     func keepsQuorum() {
         var world = TestWorld.running()
-        world.site.change(HostMachine.self, "edge-c") { $0.json["status", "etcd", "healthy"] = false }
+        world.site.change(HostMachine.self, "edge-c") { $0.json["status", "datastore", "healthy"] = false }
         world.agents.dead = ["c"]
         world.approveUpdate(of: "os", to: "2.0.0")
         world.run(rounds: 10)
@@ -221,13 +224,13 @@ import Testing
         world.run(rounds: 20) { $0.hostPhases["c"] == "Done" }
         #expect(
             world.hostPhases["c"] == "Done" && Set(world.site.log.filter { $0.hasPrefix("update Node") }).count == 1)
-        world.site.change(HostMachine.self, "edge-c") { $0.json["status", "etcd", "healthy"] = true }
+        world.site.change(HostMachine.self, "edge-c") { $0.json["status", "datastore", "healthy"] = true }
         world.run(rounds: 120) { $0.update?.phase == .completed }
         #expect(world.update?.phase == .completed)
     }
 
     @Test("A new leader continues where the last one stopped, with tasks of its own term")
-    func survivesALeader() {
+    func survivesLeaderChange() {
         var world = TestWorld.running()
         world.approveUpdate(of: "os", to: "2.0.0")
         world.run { $0.site.snapshot.list(Node.self).contains { !$0.isReady } }
@@ -238,8 +241,8 @@ import Testing
         #expect(terms.contains(7))
     }
 
-    @Test("A pending update is superseded when the intent changes")
-    func supersedes() {
+    @Test("A pending update is superseded when the spec changes")
+    func supersedesPendingUpdate() {
         var world = TestWorld.running()
         world.setVariable("os", "2.0.0")
         world.run(rounds: 3)
@@ -265,5 +268,5 @@ import Testing
 
 extension HostMachine {
     /// Whether the host has no unfinished task of an update.
-    var isQuiet: Bool { task?.id.hasPrefix("update-") != true || taskStatus?.phase == .done }
+    var hasNoUpdateTask: Bool { self.task == nil || self.task?.type == .bootstrap || self.taskStatus?.phase == .done }
 }

@@ -1,12 +1,15 @@
-import ControlLoop
-import CorbelAPI
 import ClusterControllers
+import ControlLoop
+import ControllerTestSupport
+import CorbelAPI
+import EdgeClusterController
+import HubSync
 import Testing
 
 /// Which reconcilers a change wakes. A real reconciler in a real `ControllerStateMachine` receives only that change.
 @Suite struct WakeTests {
-    @Test("An update that waits for another one begins when that one has finished")
-    func nextUpdateBegins() throws {
+    @Test("An update that waits for another one starts when that one has finished")
+    func nextUpdateStarts() throws {
         var world = TestWorld.running()
         world.approveUpdate(of: "os", to: "2.0.0")
         world.run { $0.update?.phase == .progressing }
@@ -15,10 +18,11 @@ import Testing
         second.name = "later"
         second.json["status"] = nil
         world.site.put(second)
-        var plane = ListeningPlane(ClusterUpdateReconciler(term: LeadershipTerm(transitions: 1)), world.site, world.now)
-        #expect(plane.get(ClusterUpdate.self, second.name)?.phase == .pendingApproval, "one update at a time")
-        plane.change(ClusterUpdate.self, first.name) { $0.phase = .completed }
-        #expect(plane.affected == [second.key])
+        var controller = SettledController(
+            ClusterUpdateReconciler(term: LeadershipTerm(transitions: 1)), world.site, world.now)
+        #expect(controller.get(ClusterUpdate.self, second.name)?.phase == .pendingApproval, "one update at a time")
+        controller.change(ClusterUpdate.self, first.name) { $0.phase = .completed }
+        #expect(controller.affected == [second.key])
     }
 
     @Test("A worker that waits for an update can leave when the update has been aborted")
@@ -30,10 +34,10 @@ import Testing
         world.run(rounds: 2)
         let update = try #require(world.update)
         world.site.change(ClusterUpdate.self, update.name) { $0.json["spec", "aborted"] = true }
-        var plane = ListeningPlane(MachineSetReconciler(), world.site, world.now)
-        #expect(plane.get(Machine.self, "edge-w")?.isDeleting == false)
-        plane.change(ClusterUpdate.self, update.name) { $0.phase = .aborted }
-        #expect(plane.affected == [MachineSet.key(namespace: "site", name: "edge-workers")])
+        var controller = SettledController(MachineSetReconciler(), world.site, world.now)
+        #expect(controller.get(Machine.self, "edge-w")?.isDeleting == false)
+        controller.change(ClusterUpdate.self, update.name) { $0.phase = .aborted }
+        #expect(controller.affected == [MachineSet.key(namespace: "site", name: "edge-workers")])
     }
 
     @Test("A cluster adopts the name of an equivalent revision once no update is under way")
@@ -47,21 +51,22 @@ import Testing
         twin.name = "edge-9-1"
         world.site.put(twin)
         world.site.change(EdgeCluster.self, "edge") { $0.json["status", "latestRevision"] = .string(twin.name) }
-        var plane = ListeningPlane(TopologyReconciler(), world.site, world.now)
+        var controller = SettledController(TopologyReconciler(), world.site, world.now)
         #expect(
-            plane.get(Cluster.self, "edge")?.annotation(Annotation.revision) == running.name, "an update is under way")
-        plane.change(ClusterUpdate.self, first.name) { $0.phase = .aborted }
-        #expect(plane.affected == [cluster.key])
+            controller.get(Cluster.self, "edge")?.annotation(Annotation.revision) == running.name,
+            "an update is under way")
+        controller.change(ClusterUpdate.self, first.name) { $0.phase = .aborted }
+        #expect(controller.affected == [cluster.key])
     }
 
     @Test("A plan on top of a halted update follows the state of its hosts")
     func planFollowsHosts() throws {
         let world = halted()
         let (first, _) = try updates(of: world.hub)
-        var plane = ListeningPlane(
+        var controller = SettledController(
             EdgeClusterReconciler(resolver: TestResolver()) { _ throws(YAMLSyntaxError) in .null }, world.hub,
             world.now)
-        plane.change(ClusterUpdate.self, first.name) { update in
+        controller.change(ClusterUpdate.self, first.name) { update in
             let hosts = update.json["status", "hosts"]?.arrayValue ?? []
             update.json["status", "hosts"] = .array(
                 hosts.map { host in
@@ -70,20 +75,20 @@ import Testing
                     return arrived
                 })
         }
-        #expect(plane.affected == [world.edgeCluster.key])
+        #expect(controller.affected == [world.edgeCluster.key])
     }
 
-    @Test("A pivot is sealed again when a Secret of the user changes, or a status that is only for display")
-    func sealsAgain() {
+    @Test("A pivot is sealed again when a user's Secret or a display-only status field changes")
+    func resealsPivot() {
         var world = TestWorld(controlPlane: ["a"]) { $0.json["spec", "variablesFrom"] = [["name": "codes"]] }
         world.hub.put(Secret(namespace: "site", name: "codes"))
         for _ in 0..<30 where PivotStatus(of: world.edgeCluster) == nil { world.step(pivots: false) }
-        let sealed = ListeningPlane(PivotReconciler(), world.hub, world.now)
+        let sealed = SettledController(PivotReconciler(), world.hub, world.now)
         var (one, other) = (sealed, sealed)
         one.change(Secret.self, "codes") { $0.json["data"] = ["door": "MTIzNA=="] }
         #expect(one.affected == [world.edgeCluster.key])
         other.change(EdgeControlPlane.self, ObjectName.controlPlane("edge")) {
-            $0.json["status", "etcd", "leader"] = "nobody"
+            $0.json["status", "datastore", "leader"] = "nobody"
         }
         #expect(other.affected == [world.edgeCluster.key])
     }
@@ -149,48 +154,48 @@ import Testing
         return world
     }
 
-    private func updates(of plane: TestPlane) throws -> (halted: ClusterUpdate, next: ClusterUpdate) {
-        let updates = plane.snapshot.list(ClusterUpdate.self)
+    private func updates(of server: TestAPIServer) throws -> (halted: ClusterUpdate, next: ClusterUpdate) {
+        let updates = server.snapshot.list(ClusterUpdate.self)
         try #require(updates.map(\.phase) == [.halted, .pendingApproval])
         return (updates[0], updates[1])
     }
 }
 
-/// A reconciler that has settled on everything in a plane, and then receives single changes.
-private struct ListeningPlane {
-    private var plane: TestPlane
+/// A reconciler that has settled on all objects of an API server, and then receives single changes.
+private struct SettledController {
+    private var server: TestAPIServer
     private var machine: ControllerStateMachine
     private var now: Timestamp
     /// The objects for which the last change made the reconciler write.
     private(set) var affected: [ObjectKey] = []
 
-    init(_ reconciler: any Reconciler, _ start: TestPlane, _ now: Timestamp) {
-        plane = start
+    init(_ reconciler: any Reconciler, _ start: TestAPIServer, _ now: Timestamp) {
+        server = start
         self.now = now
         machine = ControllerStateMachine(reconcilers: [reconciler])
         settle(reconciler)
-        receive(machine.kinds.map { .listed($0, plane.snapshot.list($0), resourceVersion: String(plane.version)) })
+        receive(machine.kinds.map { .listed($0, server.snapshot.list($0), resourceVersion: String(server.version)) })
         if !affected.isEmpty { Issue.record("\(reconciler.name) does not settle: \(affected)") }
     }
 
-    func get<Kind: TypedResource>(_ kind: Kind.Type, _ name: String) -> Kind? { plane.get(kind, name) }
+    func get<Kind: TypedResource>(_ kind: Kind.Type, _ name: String) -> Kind? { server.get(kind, name) }
 
     /// Applies the reconciler's writes until there are none.
     private mutating func settle(_ reconciler: any Reconciler) {
         for _ in 0..<20 {
-            let outcomes = plane.snapshot.list(reconciler.primary).map {
-                reconciler.reconcile($0.key, in: plane.snapshot, now: now)
+            let outcomes = server.snapshot.list(reconciler.primary).map {
+                reconciler.reconcile($0.key, in: server.snapshot, now: now)
             }
             let mutations = outcomes.flatMap(\.mutations)
             if mutations.isEmpty { return }
-            for intent in mutations { do { try plane.perform(intent, now: now) } catch { break } }
+            for mutation in mutations { do { try server.perform(mutation, now: now) } catch { break } }
         }
         Issue.record("\(reconciler.name) does not settle")
     }
 
     mutating func change<Kind: TypedResource>(_ kind: Kind.Type, _ name: String, _ body: (inout Kind) -> Void) {
-        plane.change(kind, name, body)
-        guard let changed = plane.get(kind, name) else { return }
+        server.change(kind, name, body)
+        guard let changed = server.get(kind, name) else { return }
         receive([.watched(Kind.groupKind, .stored(Unstructured(changed)))])
     }
 

@@ -140,7 +140,7 @@ extension Mistake {
         Mistake(
             "a Kubernetes version that the system does not contain", .kubernetesNotInImage,
             #"\#(infra), layer k8s: the image of pack edge-native-byoi 2.1.0 contains only Kubernetes 1.33.5, 1.33.6: "#
-                + "name a system that contains this version, or a version that the system contains: "
+                + "use one of these versions, or another image: "
                 + #""edge-k8s 1.34.0""#,
             field: "spec.layers[1].pack"
         ) {
@@ -206,53 +206,53 @@ extension Mistake {
 extension String {
     /// Returns the text before the first separator, and then from each separator to the next.
     fileprivate func components(separatedAt separators: [String]) -> [String] {
-        var rest = self[...]
+        var remaining = self[...]
         var parts: [String] = []
         for separator in separators {
-            guard let range = rest.firstRange(of: separator) else { preconditionFailure("no \(separator)") }
-            parts.append(String(rest[..<range.lowerBound]))
-            rest = rest[range.lowerBound...]
+            guard let range = remaining.firstRange(of: separator) else { preconditionFailure("no \(separator)") }
+            parts.append(String(remaining[..<range.lowerBound]))
+            remaining = remaining[range.lowerBound...]
         }
-        return parts + [String(rest)]
+        return parts + [String(remaining)]
     }
 }
 
 @Suite("Composition of profiles, and changes that a running cluster does not allow")
 struct CompositionTests {
     @Test("Each mistake is reported as one problem with its text and field", arguments: Mistake.ofComposition)
-    func composition(mistake: Mistake) {
-        let refused = StackFixture().with(mistake.change).refused
-        #expect(refused.map(\.description) == [mistake.text])
-        #expect(refused.map(\.reason) == [mistake.reason])
-        #expect(refused.map(\.field) == [mistake.field])
+    func reportsCompositionProblem(mistake: Mistake) {
+        let errors = StackFixture().with(mistake.change).errors
+        #expect(errors.map(\.description) == [mistake.text])
+        #expect(errors.map(\.reason) == [mistake.reason])
+        #expect(errors.map(\.field) == [mistake.field])
     }
 
     @Test("A running cluster rejects a change that a new cluster accepts", arguments: Mistake.ofContinuity)
-    func continuity(mistake: Mistake) {
+    func rejectsChangeOfRunningCluster(mistake: Mistake) {
         let running = StackFixture().revision
         let changed = StackFixture().with(mistake.change)
-        let refused = changed.with { $0.running = running }.refused
-        #expect(refused.map(\.description) == [mistake.text])
-        #expect(refused.map(\.reason) == [mistake.reason])
-        #expect(refused.map(\.field) == [mistake.field])
+        let errors = changed.with { $0.running = running }.errors
+        #expect(errors.map(\.description) == [mistake.text])
+        #expect(errors.map(\.reason) == [mistake.reason])
+        #expect(errors.map(\.field) == [mistake.field])
         #expect(changed.problems == [])
     }
 
     @Test("A running cluster keeps its Kubernetes distribution")
-    func distribution() throws {
+    func keepsDistribution() throws {
         var running = try #require(StackFixture().revision)
         var layers = running.json["spec", "layers"]?.arrayValue ?? []
         layers[1]["pack"] = "edge-k3s"
         running.json["spec", "layers"] = .array(layers)
-        let refused = StackFixture().with { $0.running = running }.refused
-        #expect(refused.map(\.reason) == [.distributionChanged])
-        #expect(refused.first?.message.contains("which is edge-k3s") == true)
+        let errors = StackFixture().with { $0.running = running }.errors
+        #expect(errors.map(\.reason) == [.distributionChanged])
+        #expect(errors.first?.message.contains("which is edge-k3s") == true)
     }
 
     @Test(
         "Other patches, also earlier ones, and upgrades by one minor version are allowed",
         arguments: ["1.33.5", "1.33.6", "1.34.0"])
-    func upgrades(version: String) {
+    func allowsUpgrades(version: String) {
         let running = StackFixture().revision
         let fixture = StackFixture().with {
             $0.running = running
@@ -262,7 +262,7 @@ struct CompositionTests {
     }
 
     @Test("A cluster with some hosts on the next Kubernetes minor version can move there, but not back")
-    func halfway() {
+    func rejectsDowngradeAfterPartialUpgrade() {
         let running = StackFixture().revision
         func problems(_ version: String, newest: String) -> [String] {
             StackFixture().with {
@@ -271,20 +271,20 @@ struct CompositionTests {
                 $0.infra = $0.infra.replacing("1.33.6", with: version)
             }.problems
         }
-        let refused = problems("1.33.6", newest: "1.34.1")
-        #expect(refused.count == 1 && refused[0].contains("has upgraded hosts to 1.34.1; resume it"))
+        let errors = problems("1.33.6", newest: "1.34.1")
+        #expect(errors.count == 1 && errors[0].contains("has upgraded hosts to 1.34.1; resume it"))
         #expect(problems("1.34.0", newest: "1.34.1") == [])
         #expect(problems("1.33.6", newest: "1.33.9") == [])
         #expect(problems("1.35.0", newest: "1.34.1").count == 1, "the other hosts would skip a minor version")
     }
 
     @Test("A system may contain several versions of Kubernetes")
-    func severalKubernetesVersions() {
+    func allowsSeveralKubernetesVersions() {
         #expect(StackFixture().with { $0.kubernetesInSystem = ["1.33.6", "1.34.0"] }.problems == [])
     }
 
     @Test("Two base profiles are rejected")
-    func twoBases() {
+    func rejectsTwoBaseProfiles() {
         let fixture = StackFixture().with {
             $0.extraProfiles = [
                 $0.infra.replacing("{name: infra}", with: "{name: other}").replacing("OSVALUES", with: "{}")
@@ -295,11 +295,11 @@ struct CompositionTests {
             ]
         }
         #expect(fixture.problems.first?.hasSuffix("this one has infra 1.0.0, other 1.0.0") == true)
-        #expect(fixture.refused.filter { $0.reason == .duplicatePack }.count == 4)
+        #expect(fixture.errors.filter { $0.reason == .duplicatePack }.count == 4)
     }
 
     @Test("A full profile has both infrastructure and add-on layers")
-    func full() {
+    func resolvesFullProfile() {
         let fixture = StackFixture().with {
             $0.infra =
                 $0.infra.replacing("type: infra", with: "type: full")

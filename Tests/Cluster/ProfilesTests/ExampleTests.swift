@@ -2,6 +2,7 @@ import CorbelAPI
 import Foundation
 import Profiles
 import Revisions
+import TestSupport
 import Testing
 import YAML
 
@@ -12,9 +13,7 @@ struct ExampleTests {
     private let texts: [String]
 
     init() throws {
-        let root = URL(filePath: #filePath).resolvingSymlinksInPath().deletingLastPathComponent()
-            .deletingLastPathComponent()
-            .deletingLastPathComponent().appending(path: "examples")
+        let root = URL(filePath: packageDirectory + "/examples")
         func read(_ directory: String) throws -> [String] {
             let names = try FileManager.default.contentsOfDirectory(atPath: root.appending(path: directory).path())
                 .sorted()
@@ -38,7 +37,7 @@ struct ExampleTests {
     private func resolve(_ input: ResolutionInput) throws -> ResolvedRevision {
         switch ProfileResolver().resolve(input) {
         case .resolved(let resolved): return resolved
-        case .refused(let problems): throw try #require(problems.first)
+        case .invalid(let problems): throw try #require(problems.first)
         }
     }
 
@@ -47,7 +46,7 @@ struct ExampleTests {
     }
 
     @Test("The profiles resolve to the stack and the versions of the source")
-    func stack() throws {
+    func resolvesStack() throws {
         let revision = try revision(input)
         let stack = revision.layers.map { "\($0.type.rawValue) \($0.pack ?? "") \($0.packVersion ?? "")" }
         #expect(
@@ -68,16 +67,16 @@ struct ExampleTests {
     }
 
     @Test("The stack resolves with a warning that names the samples that would be missing on real machines")
-    func warnings() throws {
+    func warnsAboutSamples() throws {
         #expect(
             try resolve(input).warnings.map(\.message) == [
-                "these packs are samples, and contain nothing of the products that they name: cni-cilium-oss, "
+                "these packs are samples, not the real products: cni-cilium-oss, "
                     + "portworx, metallb, nginx-ingress, prometheus-operator, vmo, vm-migration-assistant"
             ])
     }
 
     @Test("Every workload layer has workloads, with numbers as numbers and no macro left")
-    func manifests() throws {
+    func rendersWorkloads() throws {
         let revision = try revision(input)
         for layer in revision.layers where layer.type > .k8s {
             #expect(layer.manifests.contains { ["Deployment", "DaemonSet"].contains($0.kind) }, "\(layer.name)")
@@ -92,12 +91,12 @@ struct ExampleTests {
             Set(revision.layers.flatMap(\.readyToProceed).map(\.name)) == ["storage-serves", "virtual-machines-move"])
     }
 
-    @Test("Every pack is marked as a stand-in in a comment and an annotation, and named by its version")
-    func standIns() {
+    @Test("Every pack is marked as a sample in a comment and an annotation, and named by its version")
+    func marksPacksAsSamples() {
         #expect(packs.count == 9)
         for (pack, text) in zip(packs, texts) {
-            #expect(pack.annotations[Pack.standInAnnotation]?.hasPrefix("Stands in for") == true)
-            #expect(text.hasPrefix("# A stand-in"))
+            #expect(pack.annotations[Pack.sampleAnnotation]?.hasPrefix("A sample of") == true)
+            #expect(text.hasPrefix("# A sample"))
             #expect(pack.name == Pack.objectName(pack.packName, pack.version))
         }
     }
@@ -133,7 +132,7 @@ struct ExampleTests {
                 impact: .repave),
             Update(name: "a comment", layer: 0, from: "# Runs at", to: "# Goes at", impact: .noOp),
         ])
-    func updates(update: Update) throws {
+    func updatesHaveDocumentedImpact(update: Update) throws {
         var changed = input
         let index = try #require(changed.profiles.firstIndex { $0.profileName == "infrastructure" })
         var layers = changed.profiles[index].json["spec", "layers"]?.arrayValue ?? []

@@ -21,7 +21,7 @@ struct PatternTests {
             (#"\Aab\z"#, "ab", true), (#"^\[\]\\$"#, #"[]\"#, true), ("^ü$", "ü", true), ("", "anything", true),
             ("()*", "", true),
         ])
-    func matches(pattern: String, text: String, expected: Bool) throws {
+    func matchesLikeRE2(pattern: String, text: String, expected: Bool) throws {
         var steps = 1000
         #expect(try Pattern(pattern).matches(text, steps: &steps) == expected)
     }
@@ -42,12 +42,12 @@ struct PatternTests {
             ("(a{1000}){1000}", "the pattern is too large: repetitions multiply to more than 4000 steps"),
             (String(repeating: "(", count: 60), "groups nest deeper than 50"),
         ])
-    func refuses(pattern: String, message: String) {
+    func rejectsInvalidPattern(pattern: String, message: String) {
         #expect(throws: PatternError(message: message)) { try Pattern(pattern) }
     }
 
     @Test("Matching takes linear time where backtracking would never end", .timeLimit(.minutes(1)))
-    func cost() throws {
+    func matchesInLinearTime() throws {
         let text = String(repeating: "a", count: 200) + "!"
         for pattern in ["^(a+)+$", "^(a|a)*$", "^(a*)*$", "^(a?){100}a{100}b$"] {
             var steps = 1_000_000
@@ -56,7 +56,7 @@ struct PatternTests {
     }
 
     @Test("Matching stops when its steps are used up")
-    func steps() throws {
+    func stopsAtStepLimit() throws {
         let pattern = try Pattern("(a?){500}b")
         var steps = 10_000
         #expect(pattern.matches("aab", steps: &steps) == true)
@@ -65,8 +65,8 @@ struct PatternTests {
         #expect(steps <= 0)
     }
 
-    @Test("A value that takes too many steps is refused")
-    func slowValue() {
+    @Test("A value that takes too many steps is rejected")
+    func rejectsSlowValue() {
         let variable = ProfileVariable(json: ["name": "v", "regex": "(a?){500}b"])
         let value = JSONValue.string(String(repeating: "a", count: 100))
         var steps = 10_000
@@ -75,7 +75,7 @@ struct PatternTests {
     }
 
     @Test("Repetitions of nothing are compiled once", .timeLimit(.minutes(1)))
-    func emptyRepetitions() throws {
+    func compilesEmptyRepetitionsOnce() throws {
         var steps = 1000
         #expect(try Pattern("^((((((){1000}){1000}){1000}){1000}){1000}a)$").matches("a", steps: &steps) == true)
     }

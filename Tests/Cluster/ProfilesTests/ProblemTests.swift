@@ -83,7 +83,7 @@ struct Mistake: Sendable, CustomTestStringConvertible {
             field: values
         ) { $0.addOnValues = "a: 'x{{ .corbel.pack.edge-k8s.cluster }}'" },
         Mistake(
-            "a circle", .referenceCycle, "\(web), b: circular reference: web.c -> web.b -> web.c",
+            "a cycle", .referenceCycle, "\(web), b: circular reference: web.c -> web.b -> web.c",
             field: values
         ) { $0.addOnValues = "a: 1\nb: '{{ .corbel.pack.web.c }}'\nc: '{{ .corbel.pack.web.b }}'" },
         Mistake(
@@ -289,18 +289,18 @@ struct ProblemTests {
     @Test(
         "Each mistake is reported as one problem with its text and field",
         arguments: Mistake.ofMacros + Mistake.ofTexts + Mistake.ofInstallation + Mistake.ofSecrets)
-    func problem(mistake: Mistake) {
-        let refused = StackFixture().with(mistake.change).refused.filter {
+    func reportsProblem(mistake: Mistake) {
+        let errors = StackFixture().with(mistake.change).errors.filter {
             $0.reason != .imageMissing || mistake.reason == .imageMissing
         }
-        #expect(refused.map(\.description) == [mistake.text])
-        #expect(refused.map(\.reason) == [mistake.reason])
-        #expect(refused.map(\.field) == [mistake.field])
+        #expect(errors.map(\.description) == [mistake.text])
+        #expect(errors.map(\.reason) == [mistake.reason])
+        #expect(errors.map(\.field) == [mistake.field])
     }
 
     @Test("The API server reports a problem with its field, value and reason")
-    func fieldError() {
-        let problem = StackFixture().with { $0.addOnValues = "a: '{{ .corbel.pack.cni-calico.x }}'" }.refused.first
+    func convertsToFieldError() {
+        let problem = StackFixture().with { $0.addOnValues = "a: '{{ .corbel.pack.cni-calico.x }}'" }.errors.first
         #expect(
             problem?.fieldError.description
                 == #"spec.layers[0].values: Invalid value: "{{ .corbel.pack.cni-calico.x }}": a: "#
@@ -308,23 +308,23 @@ struct ProblemTests {
         )
     }
 
-    @Test("Of many problems, only the first are reported, and without their longest names")
-    func many() {
+    @Test("Of many problems, only the first are reported, and long names are truncated")
+    func limitsProblems() {
         let name = String(repeating: "x", count: 4000)
         let macros = (0..<200).map { "'{{ .corbel.var.\(name)\($0) }}'" }.joined(separator: ", ")
-        let values = StackFixture().with { $0.addOnValues = "a: [\(macros)]" }.refused
+        let values = StackFixture().with { $0.addOnValues = "a: [\(macros)]" }.errors
         let names = StackFixture().with { fixture in
             fixture.cluster["spec", "variables"] = .object(JSONObject((0..<200).map { ("v\($0)", 1) }) { $1 })
-        }.refused
-        for refused in [values, names] {
-            #expect(refused.count == 51)
-            #expect(refused.last?.message == "there may be more problems: correct these first")
-            #expect(refused.allSatisfy { $0.message.count <= 2001 })
+        }.errors
+        for errors in [values, names] {
+            #expect(errors.count == 51)
+            #expect(errors.last?.message == "there may be more problems: correct these first")
+            #expect(errors.allSatisfy { $0.message.count <= 2001 })
         }
     }
 
     @Test("The size of nested references is limited")
-    func growth() {
+    func limitsNestedReferences() {
         let names = Array("abcdefghijklmnopqrstuvwxyz").map(String.init)
         let lines = zip(names, names.dropFirst()).map { name, next in
             "\(name): '\(String(repeating: "{{ .corbel.pack.web.\(next) }}", count: 4))'"
@@ -335,7 +335,7 @@ struct ProblemTests {
     }
 
     @Test("The size of a long value that many small manifests contain is limited")
-    func repetition() {
+    func limitsRepeatedValues() {
         let manifest = "{apiVersion: v1, kind: X, metadata: {name: x}, a: 'x{{ .corbel.pack.web.long }}'}"
         let problems = StackFixture().with {
             $0.webPack = "long: " + String(repeating: "x", count: 900_000)
@@ -344,8 +344,8 @@ struct ProblemTests {
         #expect(problems.contains { $0.contains("the macros insert more than 8388608 bytes in total") })
     }
 
-    @Test("A long line of macros, or of braces that are none, takes linear time", .timeLimit(.minutes(1)))
-    func longLines() {
+    @Test("A long line of macros, or of unclosed braces, takes linear time", .timeLimit(.minutes(1)))
+    func scansLongLinesInLinearTime() {
         let macros = String(repeating: "{{ .corbel.var.count }}", count: 20_000)
         let braces = String(repeating: "{{ .corbel. ", count: 20_000)
         #expect(StackFixture().with { $0.osValues += "\na: '\(macros)'\nb: '\(braces)'" }.problems == [])

@@ -9,7 +9,7 @@ struct ResolutionTests {
     private let fixture = StackFixture()
 
     @Test("A revision has the resolved stack in the order of installation")
-    func stack() throws {
+    func resolvesStack() throws {
         let revision = try #require(fixture.revision, "\(fixture.problems)")
         #expect(revision.distribution == .kubeadm)
         #expect(revision.kubernetesVersion == "1.33.6")
@@ -23,21 +23,39 @@ struct ResolutionTests {
         #expect(fixture.resolved == fixture.resolved)
     }
 
+    @Test("The hashed content has exactly these fields, including empty lists")
+    func pinsHashedFields() throws {
+        var spec = try #require(fixture.resolved).spec
+        #expect(spec["layers"]?.arrayValue?.count == 5 && spec["variables"]?.arrayValue?.count == 2)
+        spec["layers"] = nil
+        spec["variables"] = nil
+        let image = JSONValue.string("registry.example/ubuntu:1\(StackFixture.pin)")
+        let expected: JSONValue = [
+            "clusterName": "berlin", "distribution": "kubeadm", "kubernetesVersion": "1.33.6",
+            "os": ["pack": "edge-native-byoi", "version": "2.1.0", "image": image, "imageInputs": []],
+            "profiles": [
+                ["name": "infra", "version": "1.0.0", "type": "infra"],
+                ["name": "services", "version": "2.0.0", "type": "add-on"],
+            ],
+        ]
+        #expect(spec == expected)
+    }
+
     @Test("The caller's parser reads every text of profiles and packs")
-    func parser() {
+    func usesInjectedParser() {
         let resolver = ProfileResolver { (text) throws(YAMLError) in
             let changed = text.replacing("web:1", with: "web:2").replacing("replicas: 2", with: "replicas: 3")
             return try MacroTemplate(parsing: changed)
         }
         guard case .resolved(let resolved) = resolver.resolve(fixture.input) else {
-            Issue.record("the profiles are refused")
+            Issue.record("the profiles are rejected")
             return
         }
         #expect(resolved.spec["layers"]?.arrayValue?.last?["valuesTree"] == ["image": "web:2", "replicas": 3])
     }
 
     @Test("A revision omits the descriptions of a CustomResourceDefinition")
-    func schemaTexts() throws {
+    func omitsSchemaDescriptions() throws {
         let text = String(repeating: "x", count: 1_490_000)
         let manifest = """
             apiVersion: apiextensions.k8s.io/v1
@@ -51,11 +69,11 @@ struct ResolutionTests {
     }
 
     @Test("Profiles that are too large for a revision are rejected, and the largest layers are named")
-    func tooLarge() throws {
+    func rejectsOversizedRevision() throws {
         // A revision has values both as text and as a tree.
         let fixture = fixture.with { $0.addOnValues = "text: " + String(repeating: "x", count: 745_000) }
-        let problem = try #require(fixture.refused.first)
-        #expect(problem.reason == .revisionTooLarge && fixture.refused.count == 1)
+        let problem = try #require(fixture.errors.first)
+        #expect(problem.reason == .revisionTooLarge && fixture.errors.count == 1)
         #expect(problem.description.contains("1480000 are allowed; the largest layers are web with 1490"))
         #expect(fixture.with { $0.addOnValues = "text: " + String(repeating: "x", count: 730_000) }.revision != nil)
     }
@@ -86,7 +104,7 @@ struct ResolutionTests {
             ("'{{ $labels.pod }} {{ .Values.x }}'", "{{ $labels.pod }} {{ .Values.x }}"),
             ("1 # {{ .corbel.nonsense }}", 1), ("{'k-{{ .corbel.var.num }}': 1}", ["k-3": 1]),
         ] as [(String, JSONValue)])
-    func macros(text: String, expected: JSONValue) throws {
+    func expandsMacros(text: String, expected: JSONValue) throws {
         let fixture = fixture.with {
             $0.addOnVariables =
                 "[{name: num, format: number, default: 3}, {name: str, default: 'x: y'}, {name: "
@@ -99,7 +117,7 @@ struct ResolutionTests {
     }
 
     @Test("The profile's values override the pack's: objects merge, lists are replaced, null removes")
-    func merging() throws {
+    func mergesValues() throws {
         let fixture = fixture.with {
             $0.webPack = "a: {b: 1, c: 2}\nlist: [1, 2]\ngone: 1\nkept: 1"
             $0.addOnValues = "a: {c: 3}\nlist: [3]\ngone: null"
@@ -108,7 +126,7 @@ struct ResolutionTests {
     }
 
     @Test("Add-ons are ordered by priority, and then as they are listed")
-    func order() throws {
+    func ordersAddOns() throws {
         let fixture = fixture.with {
             $0.cluster["spec", "profiles"] = [
                 ["name": "services", "version": "2.0.0"], ["name": "infra", "version": "1.0.0"],
@@ -133,7 +151,7 @@ struct ResolutionTests {
     }
 
     @Test(
-        "Direct and indirect inputs of the image's reference",
+        "A revision records the direct and indirect inputs of the image reference",
         arguments: [
             ("registry.example/a:1", "", []),
             ("{{ .corbel.pack.edge-native-byoi.reg }}/a:1", "reg: r", ["pack.edge-native-byoi.reg"]),
@@ -145,7 +163,7 @@ struct ResolutionTests {
             ),
             ("r/{{ .corbel.system.kubernetes.version }}", "", ["system.kubernetes.version"]),
         ])
-    func imageInputs(uri: String, more: String, inputs: [String]) throws {
+    func recordsImageInputs(uri: String, more: String, inputs: [String]) throws {
         let fixture = fixture.with {
             $0.osValues = "options: {system: {osName: ubuntu, uri: \"\(uri)\(StackFixture.pin)\"}}\n\(more)"
             $0.kubernetesValues = "reg: '{{ .corbel.var.registry }}'\nother: 1"
@@ -154,7 +172,7 @@ struct ResolutionTests {
     }
 
     @Test("A variable that reaches the image's reference through two packs causes a repave, and no other does")
-    func transitive() throws {
+    func transitiveInputRepaves() throws {
         func revision(_ digit: String, count: Int) throws -> ClusterRevision {
             let fixture = fixture.with {
                 $0.osValues = """
@@ -171,12 +189,12 @@ struct ResolutionTests {
         let (before, moved, counted) = try (revision("1", count: 3), revision("2", count: 3), revision("1", count: 4))
         let changes = RevisionDiff(from: before, to: moved).changes
         #expect(changes.map(\.path) == ["options.system.digest", "options.system.uri", "pack.digest"])
-        #expect(changes.allSatisfy { $0.impact == .repave && $0.rule.id == "system-uri" })
+        #expect(changes.allSatisfy { $0.impact == .repave && $0.ruleID == "system-uri" })
         #expect(RevisionDiff(from: before, to: counted).changes.map(\.impact) == [.noOp])
     }
 
     @Test("A sensitive value stays in its Secret")
-    func sensitive() throws {
+    func keepsSensitiveValueInSecret() throws {
         let fixture = fixture.with {
             $0.addOnVariables = "[{name: password, sensitive: true, required: true}]"
             $0.addOnValues = "url: 'u:{{ .corbel.var.password }}@h'"

@@ -129,10 +129,10 @@ struct StackFixture: CustomTestStringConvertible {
     }
 
     /// The problems as human-readable text.
-    var problems: [String] { refused.map(\.description) }
+    var problems: [String] { errors.map(\.description) }
 
-    var refused: [ProfileProblem] {
-        if case .refused(let problems) = ProfileResolver().resolve(input) { problems } else { [] }
+    var errors: [ProfileProblem] {
+        if case .invalid(let problems) = ProfileResolver().resolve(input) { problems } else { [] }
     }
 
     var resolved: ResolvedRevision? {

@@ -61,7 +61,7 @@ struct VariableFormatTests {
     }
 
     @Test("Every format accepts valid values and rejects others with its requirement", arguments: formats)
-    func format(format: Format) {
+    func validatesFormat(format: Format) {
         for value in format.valid {
             #expect(fixture(format.name, value).problems == [], "\(value)")
         }
@@ -72,7 +72,7 @@ struct VariableFormatTests {
     }
 
     @Test("Numbers and booleans given as strings are converted")
-    func normalized() throws {
+    func convertsStrings() throws {
         #expect(try #require(fixture("number", "3").revision).variables.last?.value == 3)
         #expect(try #require(fixture("boolean", "true").revision).variables.last?.value == true)
         #expect(try #require(fixture("string", "3").revision).variables.last?.value == "3")
@@ -154,16 +154,16 @@ extension Mistake {
 @Suite("Properties of variables")
 struct VariablePropertyTests {
     @Test("Each mistake is reported as one problem with its text and field", arguments: Mistake.ofVariables)
-    func mistake(mistake: Mistake) {
-        let refused = StackFixture().with(mistake.change).refused
-        #expect(refused.map(\.description) == [mistake.text])
-        #expect(refused.map(\.reason) == [mistake.reason])
-        #expect(refused.map(\.field) == [mistake.field])
-        #expect(!refused.contains { $0.description.contains("hunter2") })
+    func reportsProblem(mistake: Mistake) {
+        let errors = StackFixture().with(mistake.change).errors
+        #expect(errors.map(\.description) == [mistake.text])
+        #expect(errors.map(\.reason) == [mistake.reason])
+        #expect(errors.map(\.field) == [mistake.field])
+        #expect(!errors.contains { $0.description.contains("hunter2") })
     }
 
     @Test("A value for an undeclared variable is rejected")
-    func undeclared() {
+    func rejectsUndeclaredVariable() {
         let fixture = StackFixture().with { $0.cluster["spec", "variables"] = ["cuont": 4] }
         #expect(
             fixture.problems == ["cuont: no profile of the cluster declares the variable; they declare count, registry"]
@@ -171,20 +171,20 @@ struct VariablePropertyTests {
     }
 
     @Test("A value that is too long is rejected, and a multi-line value may be longer")
-    func length() {
+    func limitsLength() {
         let text = String(repeating: "a", count: 5000)
         func problems(_ type: String) -> [ProfileProblem] {
             StackFixture().with {
                 $0.addOnVariables = "[{name: v, inputType: \(type)}]"
                 $0.cluster["spec", "variables"] = ["v": .string(text)]
-            }.refused
+            }.errors
         }
         #expect(problems("text").map(\.message) == ["must be at most 4096 bytes long"])
         #expect(problems("multiline").isEmpty)
     }
 
     @Test("An immutable variable keeps its first value")
-    func immutable() {
+    func rejectsChangeOfImmutableVariable() {
         let first = StackFixture().with { $0.addOnVariables = "[{name: v, immutable: true, default: a}]" }
         let running = first.revision
         let changed = first.with {
@@ -201,7 +201,7 @@ struct VariablePropertyTests {
     }
 
     @Test("An immutable variable with a value such as 1.0, which revisions contain as 1, has not changed")
-    func immutableNumber() {
+    func comparesWholeNumbers() {
         let fixture = StackFixture().with {
             $0.addOnVariables = "[{name: v, immutable: true, format: number, default: 1.0}]"
         }
@@ -211,7 +211,7 @@ struct VariablePropertyTests {
     }
 
     @Test("An invalid entry of a Secret is reported without its value")
-    func secretEntry() {
+    func hidesInvalidSecretValue() {
         let fixture = StackFixture().with {
             $0.addOnVariables = "[{name: v, sensitive: true, format: ipv4}]"
             $0.cluster["spec", "variablesFrom"] = [["name": "s"]]

@@ -5,22 +5,22 @@ import Testing
 @Suite("Approvals")
 struct ApprovalTests {
     @Test("An approval is for exactly one revision, and must allow its downtime")
-    func approvals() throws {
+    func approvesOneRevision() throws {
         let approval = Approval(by: "ada", time: Timestamp(seconds: 0), allowsDowntime: false)
         let patch = try #require(try approval.patch(Samples.update()))
         #expect(patch["spec", "approval", "revision"] == "site-1-2-0123456789")
         #expect(patch["spec", "approval", "by"] == "ada")
         #expect(try approval.patch(Samples.update([:], spec: Samples.approval)) == nil)
         let down = Samples.update(plan: ["downtime": "the API server is down"])
-        let failure = #expect(throws: Refusal.self) { try approval.patch(down) }
+        let failure = #expect(throws: UserFacingError.self) { try approval.patch(down) }
         #expect(failure?.hint.contains("--downtime") == true)
         let allowed = Approval(by: "ada", time: Timestamp(seconds: 0), allowsDowntime: true)
         #expect(try allowed.patch(down)?["spec", "approval", "downtime"] == true)
-        #expect(throws: Refusal.self) { try approval.patch(Samples.update(["phase": "Completed"])) }
+        #expect(throws: UserFacingError.self) { try approval.patch(Samples.update(["phase": "Completed"])) }
     }
 
     @Test("Downtime that the site discovers later is approved after the update itself")
-    func laterDowntime() throws {
+    func approvesLaterDowntime() throws {
         let waits: JSONValue = [["reason": "DowntimeNotApproved", "message": "two of three members"]]
         let update = Samples.update(["phase": "Progressing", "waits": waits], spec: Samples.approval)
         #expect(update.missingDowntime == "two of three members")
@@ -29,9 +29,9 @@ struct ApprovalTests {
     }
 
     @Test(
-        "An approved update may be allowed to begin outside the maintenance windows, and keeps what was approved before"
+        "An approved update may be allowed to start outside the maintenance windows, and keeps what was approved before"
     )
-    func windows() throws {
+    func approvesOutsideWindows() throws {
         var approval = Approval(by: "ada", time: Timestamp(seconds: 0), allowsDowntime: true)
         #expect(try approval.patch(Samples.update())?["spec", "approval", "outsideWindows"] == .null)
         var update = Samples.update([:], spec: Samples.approval)
@@ -46,7 +46,7 @@ struct ApprovalTests {
     }
 
     @Test("An approved update may be allowed to ignore system pods, and a later approval keeps that")
-    func systemPods() throws {
+    func ignoresSystemPods() throws {
         var approval = Approval(by: "ada", time: Timestamp(seconds: 0), allowsDowntime: false, ignoresSystemPods: true)
         var update = Samples.update([:], spec: Samples.approval)
         #expect(try approval.patch(update)?["spec", "approval", "ignoreSystemPods"] == true)
@@ -57,15 +57,15 @@ struct ApprovalTests {
     }
 
     @Test("The approval of a host applies to the key that was compared")
-    func approval() throws {
+    func approvesHostKey() throws {
         var host = EdgeHost(namespace: "default", name: "a")
         let digest = String(repeating: "ab", count: 32)
         host.json["status", "publicKeyDigest"] = .string(digest)
         let patch = try HostApproval(expectedKey: "ABABABAB").patch(host)
         #expect(patch == ["spec": ["approved": true, "signingRequestDigest": .string(digest)]])
         for (key, reason) in [("cdcdcdcd", "has another key: \(digest)"), ("ab", "\"ab\" is too short")] {
-            let refusal = #expect(throws: Refusal.self) { try HostApproval(expectedKey: key).patch(host) }
-            #expect(refusal?.message.contains(reason) == true)
+            let error = #expect(throws: UserFacingError.self) { try HostApproval(expectedKey: key).patch(host) }
+            #expect(error?.message.contains(reason) == true)
         }
         host.isApproved = true
         #expect(try HostApproval().patch(host) == nil)

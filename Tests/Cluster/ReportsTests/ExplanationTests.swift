@@ -15,7 +15,7 @@ struct ExplanationTests {
     ]
 
     @Test("A wait shows its reason, its object and what ends it, with its age at the time of display")
-    func waits() {
+    func showsWaitDetails() {
         let cluster = Samples.cluster(["phase": "Pending", "waits": Self.waits])
         let explanation = Explanation(cluster, updates: [], hosts: [], now: now)
         for part in [
@@ -31,7 +31,7 @@ struct ExplanationTests {
     }
 
     @Test("The waits of a cluster and its updates are listed together, without duplicates")
-    func updates() {
+    func mergesWaitsOfUpdates() {
         let cluster = Samples.cluster(["waits": Self.waits])
         let same = Samples.update(["waits": Self.waits], spec: Samples.approval)
         let other = Samples.update(["waits": [["reason": "PendingApproval", "message": "no one has approved it"]]])
@@ -41,7 +41,7 @@ struct ExplanationTests {
     }
 
     @Test("A change whose update was aborted stays a finding until the cluster requests something else")
-    func aborted() {
+    func reportsAbortedUpdate() {
         let conditions: JSONValue = [["type": "UpToDate", "status": "False", "reason": "Aborted"]]
         let cluster = Samples.cluster(["latestRevision": "r2", "conditions": conditions])
         let findings = Explanation(cluster, updates: [], hosts: [], now: now).findings
@@ -52,77 +52,78 @@ struct ExplanationTests {
     }
 
     @Test("What a restored update waited for at the time of the backup is not shown")
-    func restored() {
+    func hidesWaitsFromBackup() {
         var update = Samples.update(["phase": "Progressing", "waits": Self.waits], spec: Samples.approval)
         update.annotations["corbel.dev/restored"] = "1970-01-01T00:00:00Z"
         let own = Explanation(update, site: .reachable, now: now)
-        #expect(own.waits.map(\.reason) == ["Restored"] && own.text.contains("a backup of 1970-01-01T00:00:00Z"))
+        #expect(own.waits.map(\.reason) == [.restored] && own.text.contains("a backup of 1970-01-01T00:00:00Z"))
         #expect(Explanation(Samples.cluster(), updates: [update], hosts: [], now: now).waits.isEmpty)
     }
 
     static let unreachable: JSONValue = [
-        "level": "Unknown", "reasons": [["level": "Unknown", "reason": "SiteUnreachable", "message": "silent: a"]],
+        "level": "Unknown",
+        "reasons": [["level": "Unknown", "reason": "SiteUnreachable", "message": "unreachable: a"]],
     ]
 
     /// Returns hosts of the cluster that have been unreachable for the given number of seconds.
-    private func silentHosts(_ silences: [(name: String, seconds: Int)]) -> [EdgeHost] {
-        silences.map { name, seconds in
+    private func unreachableHosts(_ outages: [(name: String, seconds: Int)]) -> [EdgeHost] {
+        outages.map { name, seconds in
             var host = EdgeHost(namespace: "default", name: name)
             host.consumerCluster = "site"
-            host.set(Condition("Reachable", .isFalse, reason: "HeartbeatMissing"), now: now - .seconds(seconds))
+            host.set(Condition(.reachable, .isFalse, reason: "HeartbeatMissing"), now: now - .seconds(seconds))
             return host
         }
     }
 
-    @Test("Stale information is shown with its age, and with what would end the silence")
-    func silence() {
-        let hosts = silentHosts([("a", 720), ("spare", 60)])
+    @Test("Stale information is shown with its age, and with what would end the outage")
+    func showsAgeOfOutage() {
+        let hosts = unreachableHosts([("a", 720), ("spare", 60)])
         func explanation(_ status: JSONValue) -> Explanation {
             Explanation(Samples.cluster(status), updates: [], hosts: hosts, now: now)
         }
         var health = Self.unreachable
         health["reported"] = ["level": "Red", "reasons": [["level": "Red", "message": "etcd has no quorum"]]]
-        let silent = explanation(["plane": "Site", "members": ["a"], "health": health])
+        let offline = explanation(["owner": "Site", "members": ["a"], "health": health])
         #expect(
-            silent.text.contains("The site has been unreachable for 12m. Everything else is from its last report."))
-        #expect(silent.summary.contains("1 of 1 hosts were ready; health Unknown"))
-        #expect(silent.findings == ["Red: etcd has no quorum"])
-        #expect(silent.waits.map(\.message) == ["silent: a"])
-        #expect(silent.waits.first?.unblockedBy.contains("`corbel reclaim site -n default`") == true)
-        #expect(silent.json["silentAgeSeconds"] == 720)
-        let reachable = explanation(["plane": "Site"])
-        #expect(!reachable.text.contains("unreachable") && reachable.json["silentSince"] == nil)
+            offline.text.contains("The site has been unreachable for 12m. Everything else is from its last report."))
+        #expect(offline.summary.contains("1 of 1 hosts were ready; health Unknown"))
+        #expect(offline.findings == ["Red: etcd has no quorum"])
+        #expect(offline.waits.map(\.message) == ["unreachable: a"])
+        #expect(offline.waits.first?.unblockedBy.contains("`corbel force-detach site -n default`") == true)
+        #expect(offline.json["unreachableAgeSeconds"] == 720)
+        let reachable = explanation(["owner": "Site"])
+        #expect(!reachable.text.contains("unreachable") && reachable.json["unreachableSince"] == nil)
     }
 
     @Test(
         "Unreachable hosts are named, unless the site's last report accounts for them",
         arguments: [(3, true), (1, false)])
-    func doubt(readyHosts: Int, isNamed: Bool) {
+    func warnsOfStaleReport(readyHosts: Int, isNamed: Bool) {
         let cluster = Samples.cluster([
-            "plane": "Site", "members": ["a", "b", "c"], "hosts": 3, "readyHosts": JSONValue(readyHosts),
+            "owner": "Site", "members": ["a", "b", "c"], "hosts": 3, "readyHosts": JSONValue(readyHosts),
         ])
-        let hosts = silentHosts([("b", 600), ("c", 600)])
+        let hosts = unreachableHosts([("b", 600), ("c", 600)])
         let waits = Explanation(cluster, updates: [], hosts: hosts, now: now).waits.map(\.message)
-        #expect(waits.contains { $0.hasPrefix("the hub does not hear from b, c: ") } == isNamed, "\(waits)")
+        #expect(waits.contains { $0.hasPrefix("no heartbeat from b, c: ") } == isNamed, "\(waits)")
     }
 
     @Test(
         "An update shows what it waits for, even if its site has not reported anything yet",
         arguments: [
             (Samples.update([:]), .reachable, ["PendingApproval"]),
-            (Samples.update([:], spec: Samples.approval), .reachable, ["NotTakenUp"]),
-            (Samples.update([:], spec: Samples.approval), .silent(since: nil), ["SiteUnreachable"]),
+            (Samples.update([:], spec: Samples.approval), .reachable, ["NotAcknowledged"]),
+            (Samples.update([:], spec: Samples.approval), .unreachable(since: nil), ["SiteUnreachable"]),
             (
                 Samples.update(["waits": [["reason": "PendingApproval"]]], spec: Samples.approval),
-                .silent(since: nil), ["SiteUnreachable"]
+                .unreachable(since: nil), ["SiteUnreachable"]
             ),
             (
                 Samples.update(["phase": "Progressing", "waits": [["reason": "HostApplying"]]]), .reachable,
                 ["HostApplying"]
             ),
-            (Samples.update(["phase": "Completed"]), .silent(since: nil), []),
-        ] as [(ClusterUpdate, SiteContact, [String])])
-    func updateWaits(update: ClusterUpdate, site: SiteContact, reasons: [String]) {
-        #expect(UpdateWaits(update: update, site: site).all.map(\.reason) == reasons)
+            (Samples.update(["phase": "Completed"]), .unreachable(since: nil), []),
+        ] as [(ClusterUpdate, SiteConnectivity, [String])])
+    func infersUpdateWaits(update: ClusterUpdate, site: SiteConnectivity, reasons: [String]) {
+        #expect(UpdateWaits(update: update, site: site).all.compactMap { $0.reason?.rawValue } == reasons)
     }
 }

@@ -20,7 +20,9 @@ struct FleetRolloutTests {
         (update.clusterName, update.toRevision) = (name, update.name)
         cluster.latestRevision = update.name
         update.json["metadata", "creationTimestamp"] = .string(created.rfc3339)
-        update.forecast = ["toRevision": .string(update.toRevision), "safe": true, "ending": "Completes"]
+        update.json["spec", "forecast"] = [
+            "toRevision": .string(update.toRevision), "safe": true, "ending": "Completes",
+        ]
         return FleetMember(cluster: cluster, update: update)
     }
 
@@ -39,18 +41,21 @@ struct FleetRolloutTests {
     }
 
     private static let done: JSONValue = ["phase": "Completed", "completedAt": .string(completed.rfc3339)]
-    private static let silent: JSONValue = [
-        "level": "Unknown", "reasons": [["level": "Unknown", "reason": "SiteUnreachable", "message": "silent"]],
+    private static let unreachableHealth: JSONValue = [
+        "level": "Unknown", "reasons": [["level": "Unknown", "reason": "SiteUnreachable", "message": "unreachable"]],
         "reported": ["level": "Green"],
     ]
 
-    /// Returns the member with a site that has been silent since a time.
-    private func silenced(_ member: FleetMember, since time: Timestamp) -> FleetMember {
-        var silenced = member
-        silenced.cluster.json["status", "plane"] = "Site"
-        silenced.cluster.json["status", "health"] = Self.silent
-        silenced.cluster.set(Condition("Ready", .unknown, reason: "HealthUnknown"), now: time)
-        return silenced
+    /// Returns the member with a site that has been unreachable since a time.
+    private func disconnected(
+        _ member: FleetMember, since time: Timestamp, heartbeatTimeout: Duration = Defaults.heartbeatTimeout
+    ) -> FleetMember {
+        var disconnected = member
+        disconnected.cluster.json["status", "owner"] = "Site"
+        disconnected.cluster.json["status", "health"] = Self.unreachableHealth
+        disconnected.cluster.lastHeartbeatTime = time - heartbeatTimeout
+        disconnected.cluster.set(Condition(.ready, .unknown, reason: "HealthUnknown"), now: time)
+        return disconnected
     }
 
     private func rollout(
@@ -71,13 +76,13 @@ struct FleetRolloutTests {
     }
 
     @Test(
-        "Waves are rising numbers and percentages",
+        "Waves are increasing numbers and percentages",
         arguments: [
             ("1,10,100%", true), ("1", true), ("10%,50%", true), ("5,10%,20", true), ("10,1", false), ("5,5", false),
             ("50%,10%", false), ("0", false), ("101%", false), ("", false), ("1,", false), ("+1", false),
             ("1.5", false), ("all", false), ("99999999999999999999", false),
         ])
-    func waves(text: String, isValid: Bool) { #expect((RolloutWaves(text) != nil) == isValid) }
+    func parsesWaves(text: String, isValid: Bool) { #expect((RolloutWaves(text) != nil) == isValid) }
 
     @Test(
         "Each wave ends with the number of clusters that it names",
@@ -85,7 +90,7 @@ struct FleetRolloutTests {
             ("1,3,100%", [["a"], ["b", "c"], ["d", "e"]]), ("2", [["a", "b"]]), ("100%", [["a", "b", "c", "d", "e"]]),
             ("10%,50%", [["a"], ["b", "c"]]), ("10,100%", [["a", "b", "c", "d", "e"]]),
         ])
-    func sizes(text: String, waves: [[String]]) throws {
+    func fillsWavesInOrder(text: String, waves: [[String]]) throws {
         let rollout = try rollout(["a", "b", "c", "d", "e"].map { member($0) }, text, at: Self.approved)
         #expect(rollout.waves.map { $0.members.map(\.cluster.name) } == waves)
         #expect(rollout.reserve.count == 5 - waves.joined().count)
@@ -93,7 +98,7 @@ struct FleetRolloutTests {
     }
 
     @Test(
-        "The next wave begins once every cluster is updated and has been healthy for the soak time",
+        "The next wave starts once every cluster is updated and has been healthy for the soak time",
         arguments: [
             (["phase": "PendingApproval"], ["level": "Green"], 7200, "Updating", "wait"),
             (["phase": "Progressing"], ["level": "Red"], 7200, "Updating", "wait"),
@@ -110,16 +115,16 @@ struct FleetRolloutTests {
             (["phase": "Halted"], ["level": "Yellow"], 7200, "Failed", "stop"),
             (["phase": "Aborted"], ["level": "Green"], 7200, "Failed", "stop"),
         ] as [(JSONValue, JSONValue, Int, String, String)])
-    func gate(status: JSONValue, health: JSONValue, seconds: Int, standing: String, next: String) throws {
+    func gatesNextWave(status: JSONValue, health: JSONValue, seconds: Int, expected: String, next: String) throws {
         let first = member("a", approved: Self.approved, status, health: health)
         let rollout = try rollout(
             [first, member("b"), member("c"), member("d")], at: Self.approved + .seconds(seconds))
-        #expect(rollout.entries.first?.standing.word == standing)
+        #expect(rollout.entries.first?.status.name == expected)
         #expect(step(rollout) == next)
     }
 
     @Test("A cluster that had a problem has to be healthy for the whole soak time again")
-    func relapse() throws {
+    func restartsSoakAfterProblem() throws {
         let others = [member("b"), member("c")]
         let crashing: JSONValue = ["level": "Yellow", "reasons": [["reason": "CrashLoopBackOff"]]]
         let problem = Self.completed + .seconds(1700)
@@ -131,7 +136,7 @@ struct FleetRolloutTests {
     }
 
     @Test("An update that is being aborted stops the rollout, unless nobody had approved it")
-    func aborted() throws {
+    func stopsOnAbort() throws {
         var (first, second) = (member("a"), member("a", approved: Self.approved, ["phase": "Progressing"]))
         first.update.json["spec", "aborted"] = true
         second.update.json["spec", "aborted"] = true
@@ -140,7 +145,7 @@ struct FleetRolloutTests {
     }
 
     @Test("What was approved before the last update was created proves nothing about it, but a halt always counts")
-    func earlierChanges() throws {
+    func ignoresEarlierApprovals() throws {
         let early = Self.created - .seconds(60)
         let now = Self.completed + Self.soak
         let others = [member("b"), member("c")]
@@ -153,12 +158,12 @@ struct FleetRolloutTests {
     }
 
     @Test(
-        "A problem of an updated cluster counts as long as an update awaits approval that was there before it",
+        "A problem of an updated cluster counts while an update from before its approval is still pending",
         arguments: [
             (["level": "Green"], "approve 1: b"),
             (["level": "Yellow", "reasons": [["reason": "NodeNotReady"]]], "wait"), (["level": "Red"], "stop"),
         ] as [(JSONValue, String)])
-    func problems(health: JSONValue, next: String) throws {
+    func countsProblemsOfUpdatedClusters(health: JSONValue, next: String) throws {
         let first = member("a", approved: Self.approved, Self.done, health: health)
         let changedSince = member("c", created: Self.completed)
         #expect(step(try rollout([first, member("b"), changedSince], at: Self.completed + Self.soak)) == next)
@@ -167,17 +172,17 @@ struct FleetRolloutTests {
     @Test(
         "A cluster that has been reverted proves nothing about the change",
         arguments: [done, ["phase": "Superseded"], ["phase": "Aborted"]] as [JSONValue])
-    func reverted(status: JSONValue) throws {
+    func ignoresRevertedCluster(status: JSONValue) throws {
         var first = member("a", approved: Self.approved, status)
         let back = member("a", sequence: 3, created: Self.completed, approved: Self.completed, Self.done)
         first.cluster = back.cluster
         let rollout = try rollout([first, back, member("b"), member("c")], at: Self.completed + Self.soak)
-        #expect(rollout.entries.map(\.standing) == [.updated, .pending, .pending])
+        #expect(rollout.entries.map(\.status) == [.updated, .pending, .pending])
         #expect(step(rollout) == "approve 1: b")
     }
 
     @Test("A last wave that was interrupted is followed to its end")
-    func interrupted() throws {
+    func resumesLastWave() throws {
         let progressing: JSONValue = ["phase": "Progressing"]
         let first = try rollout(["a", "b"].map { member($0, approved: Self.approved, progressing) }, at: Self.approved)
         #expect(step(first) == "wait")
@@ -187,8 +192,8 @@ struct FleetRolloutTests {
         #expect(step(try rollout(ended, after: first, at: Self.completed)) == "stop")
     }
 
-    @Test("Of ten clusters, one falls silent, one gets another change, and one halts")
-    func tenClusters() throws {
+    @Test("Of ten clusters, one becomes unreachable, one gets another change, and one halts")
+    func rollsOutToTenClusters() throws {
         var fleet = ["a", "b", "c", "d", "e", "f", "g", "h", "i", "j"].map { member($0) }
         var last: FleetRollout?
         func next(at now: Timestamp) throws -> String {
@@ -201,10 +206,10 @@ struct FleetRolloutTests {
         let second = Self.completed + Self.soak
         #expect(try next(at: second) == "approve 2: b, c, d")
         fleet[1] = member("b", approved: second, Self.done)
-        fleet[2] = silenced(member("c", approved: second, ["phase": "Progressing"]), since: second + .seconds(600))
+        fleet[2] = disconnected(member("c", approved: second, ["phase": "Progressing"]), since: second + .seconds(600))
         fleet[3] = member("d", approved: second, Self.done)
         var newer = member("d", sequence: 3, created: second + .seconds(600))
-        newer.objection = "newer"
+        newer.blocker = "newer"
         fleet.append(newer)
         #expect(try next(at: second + Self.soak) == "wait")
         let third = second + .seconds(86_400)
@@ -217,7 +222,7 @@ struct FleetRolloutTests {
     }
 
     @Test("The last wave ends without a soak time, and its clusters stay part of the rollout")
-    func end() throws {
+    func skipsSoakOfLastWave() throws {
         let first = try rollout([member("a")], "100%", at: Self.approved)
         #expect(step(first) == "approve 1: a")
         let updating = [member("a", approved: Self.approved, ["phase": "Progressing"])]
@@ -225,69 +230,80 @@ struct FleetRolloutTests {
         #expect(step(second) == "wait")
         let last = try rollout(
             [member("a", approved: Self.approved, Self.done)], "100%", after: second, at: Self.completed)
-        #expect(step(last) == "finished" && last.entries.map(\.standing) == [.soaking] && last.missed.isEmpty)
+        #expect(step(last) == "finished" && last.entries.map(\.status) == [.soaking] && last.missed.isEmpty)
     }
 
     // MARK: Unreachable sites
 
     @Test("An unreachable site is left out")
-    func silentBefore() throws {
-        let rollout = try rollout([silenced(member("a"), since: Self.created), member("b")], at: Self.approved)
+    func leavesOutUnreachableSite() throws {
+        let rollout = try rollout([disconnected(member("a"), since: Self.created), member("b")], at: Self.approved)
         #expect(step(rollout) == "approve 1: b")
         #expect(rollout.missed.map(\.member.cluster.name) == ["a"])
     }
 
     @Test(
-        "A site that falls silent holds up the next wave for a day, and then another one takes its place",
+        "A site that becomes unreachable blocks the next wave for a day, and then another one takes its place",
         arguments: [
             (["phase": "Progressing"], 60, 86_399, "wait"),
             (["phase": "Progressing"], 60, 86_400, "approve 1: b"),
             (done, 3600 + 1800, 86_399, "wait"),
-            // It was already silent when a user approved its update.
+            // It was already unreachable when a user approved its update.
             (["phase": "PendingApproval"], -60, 3600, "approve 1: b"),
-            // It was heard from until the end of its soak time, plus the time after which a site counts as unreachable.
+            // It sent heartbeats until the end of its soak time; 300 seconds is the heartbeat timeout.
             (done, 3600 + 1800 + 300, 7200, "approve 2: b, c"),
             (done, 3600 + 1800 + 300, 1_000_000, "approve 2: b, c"),
         ] as [(JSONValue, Int, Int, String)])
-    func silentAfter(status: JSONValue, silence: Int, seconds: Int, next: String) throws {
-        let first = silenced(
-            member("a", approved: Self.approved, status), since: Self.approved + .seconds(silence))
+    func waitsOneDayForUnreachableSite(status: JSONValue, outageStart: Int, seconds: Int, next: String) throws {
+        let first = disconnected(
+            member("a", approved: Self.approved, status), since: Self.approved + .seconds(outageStart))
         let rollout = try rollout(
             [first, member("b"), member("c"), member("d")], at: Self.approved + .seconds(seconds))
         #expect(step(rollout) == next)
     }
 
+    @Test(
+        "The soak time of an unreachable site ends with its last heartbeat, whatever the heartbeat timeout",
+        arguments: [10, 360, 3600], [(-1, "wait"), (0, "approve 2: b, c")])
+    func soakEndsWithLastHeartbeat(timeout: Int, example: (offset: Int, next: String)) throws {
+        let noticed = Self.completed + Self.soak + .seconds(example.offset + timeout)
+        let first = disconnected(
+            member("a", approved: Self.approved, Self.done), since: noticed, heartbeatTimeout: .seconds(timeout))
+        let rollout = try rollout([first, member("b"), member("c"), member("d")], at: noticed)
+        #expect(step(rollout) == example.next)
+    }
+
     // MARK: Reviews
 
     @Test("A cluster that is unreachable or reports a problem is not updated in a wave")
-    func unwell() {
-        var (silent, unwell) = (silenced(member("a"), since: Self.created), member("b"))
-        unwell.cluster.json["status", "health"] = [
+    func blocksUnhealthyCluster() {
+        var (unreachable, unhealthy) = (disconnected(member("a"), since: Self.created), member("b"))
+        unhealthy.cluster.json["status", "health"] = [
             "level": "Yellow", "reasons": [["reason": "NodeNotReady", "message": "host-1 is not ready"]],
         ]
         let approval = Approval(by: "ada", time: Self.approved, allowsDowntime: false)
-        silent.review(for: approval, after: nil)
-        unwell.review(for: approval, after: nil)
-        #expect(silent.objection == "its site is unreachable" && unwell.objection == "host-1 is not ready")
+        unreachable.review(for: approval, after: nil)
+        unhealthy.review(for: approval, after: nil)
+        #expect(unreachable.blocker == "its site is unreachable" && unhealthy.blocker == "host-1 is not ready")
     }
 
-    @Test("Updates are approved in waves if nothing speaks against them and the approval covers their downtime")
-    func reviews() {
-        func objection(allowsDowntime: Bool = false, _ change: (inout ClusterUpdate) -> Void) -> String? {
+    @Test("Updates are approved in waves if their forecast is not unsafe and the approval covers their downtime")
+    func blocksUnsafeUpdate() {
+        func blocker(allowsDowntime: Bool = false, _ change: (inout ClusterUpdate) -> Void) -> String? {
             var member = member("a")
             change(&member.update)
             member.review(
                 for: Approval(by: "ada", time: Self.approved, allowsDowntime: allowsDowntime), after: nil)
-            return member.objection
+            return member.blocker
         }
-        #expect(objection { _ in } == nil)
-        #expect(objection { $0.forecast = nil } == "not rehearsed yet")
-        #expect(objection { $0.forecast?["notRehearsed"] = ["how a DaemonSet rolls out"] } == nil)
-        #expect(objection { $0.forecast?["ending"] = "Waits" }?.hasPrefix("not safe") == true)
+        #expect(blocker { _ in } == nil)
+        #expect(blocker { $0.forecast = nil } == "not rehearsed yet")
+        #expect(blocker { $0.forecast?.json["notRehearsed"] = ["how a DaemonSet rolls out"] } == nil)
+        #expect(blocker { $0.forecast?.json["ending"] = "Waits" }?.hasPrefix("not safe") == true)
         let finding: JSONValue = ["severity": "Risks", "reason": "DiskFull", "message": "the disk is full"]
-        #expect(objection { $0.forecast?["findings"] = [finding] }?.hasSuffix(": the disk is full") == true)
+        #expect(blocker { $0.forecast?.json["findings"] = [finding] }?.hasSuffix(": the disk is full") == true)
         let downtime: JSONValue = ["downtime": "the API server is down"]
-        #expect(objection { $0.plan = downtime }?.contains("the API server is down") == true)
-        #expect(objection(allowsDowntime: true) { $0.plan = downtime } == nil)
+        #expect(blocker { $0.plan.json = downtime }?.contains("the API server is down") == true)
+        #expect(blocker(allowsDowntime: true) { $0.plan.json = downtime } == nil)
     }
 }

@@ -9,15 +9,15 @@ struct ForecastTextTests {
         var forecast: JSONValue = [
             "toRevision": .string(update.toRevision), "safe": true, "ending": "Completes",
             "totalSeconds": ["typical": 149, "atLeast": 129, "atMost": 174],
-            "mishaps": [["text": "host-2 does not come back", "ending": "HaltsSafely", "clusterAnswers": true]],
+            "faultScenarios": [["text": "host-2 does not come back", "ending": "HaltsSafely", "apiAvailable": true]],
         ]
         change(&forecast)
-        update.forecast = forecast
+        update.json["spec", "forecast"] = forecast
         return update
     }
 
     private static let short: JSONValue = ["typical": 40, "atLeast": 40, "atMost": 40]
-    private static let serving: JSONValue = [
+    private static let available: JSONValue = [
         "namespace": "till", "name": "till", "pods": 2, "stayReady": 1, "mustStay": 1, "shortSeconds": short,
     ]
 
@@ -31,19 +31,19 @@ struct ForecastTextTests {
         ("safe", { _ in }),
         (
             "safe; till/till: 1 of 2 pods stay ready, fewer than all for 40s",
-            { $0["workloads"] = [["namespace": "a", "name": "a", "pods": 1, "stayReady": 1], serving] }
+            { $0["workloads"] = [["namespace": "a", "name": "a", "pods": 1, "stayReady": 1], available] }
         ),
         (
             "not safe; web/web: no pod stays ready, fewer than all for 40s",
-            { $0["workloads"] = [serving, web(pods: 2)] }
+            { $0["workloads"] = [available, web(pods: 2)] }
         ),
-        ("safe; web/web: not ready for 40s", { $0["workloads"] = [serving, web(pods: 1)] }),
+        ("safe; web/web: not ready for 40s", { $0["workloads"] = [available, web(pods: 1)] }),
         (
             "not safe; web/web: no pod stays ready, and none is ready at the end",
             {
                 var down = web(pods: 1)
                 down["down"] = true
-                $0["workloads"] = [serving, down]
+                $0["workloads"] = [available, down]
             }
         ),
         (
@@ -52,7 +52,11 @@ struct ForecastTextTests {
         ),
         (
             "not safe: host-1 does not come back",
-            { $0["mishaps"] = [["text": "host-1 does not come back", "ending": "Waits", "clusterAnswers": false]] }
+            {
+                $0["faultScenarios"] = [
+                    ["text": "host-1 does not come back", "ending": "Waits", "apiAvailable": false]
+                ]
+            }
         ),
         ("not known to be safe: how it ends", { $0["notRehearsed"] = ["how it ends"] }),
         (
@@ -65,8 +69,8 @@ struct ForecastTextTests {
         ),
     ]
 
-    @Test("The text says whether the update is safe, and which workload is worst off", arguments: verdicts.indices)
-    func verdict(index: Int) {
+    @Test("The text says whether the update is safe, and which workload is most affected", arguments: verdicts.indices)
+    func statesWhetherUpdateIsSafe(index: Int) {
         let (words, change) = Self.verdicts[index]
         let text = ForecastText(update: update(change))
         #expect(text.sentence == "2m29s (2m9s to 2m54s), " + words)
@@ -74,9 +78,11 @@ struct ForecastTextTests {
     }
 
     @Test("An update without a forecast says why, or nothing once it has finished")
-    func sentences() {
+    func explainsMissingForecast() {
         var refused = Samples.update()
-        refused.forecast = ["toRevision": .string(refused.toRevision), "refused": ["reason": "A", "message": "so"]]
+        refused.json["spec", "forecast"] = [
+            "toRevision": .string(refused.toRevision), "refused": ["reason": "A", "message": "so"],
+        ]
         #expect(ForecastText(update: refused).sentence == "none: so")
         #expect(ForecastText(update: Samples.update()).sentence == "not rehearsed yet")
         var old = Samples.update()
@@ -85,7 +91,7 @@ struct ForecastTextTests {
     }
 
     @Test("The explanation of an update that awaits approval includes the forecast")
-    func explanation() {
+    func appearsInExplanation() {
         let explanation = Explanation(update(), site: .reachable, now: Timestamp(seconds: 0))
         #expect(explanation.findings == ["forecast: 2m29s (2m9s to 2m54s), safe"])
     }

@@ -4,7 +4,7 @@ import Testing
 
 @Suite("Shapes of changes")
 struct ChangeShapeTests {
-    /// Returns an operating system update for a cluster of three hosts, whose names begin with `word`.
+    /// Returns an operating system update for a cluster of three hosts, whose names start with `word`.
     private func change(
         _ word: String, os: String = "2.2.0", address: String = "10.0.0.1", workers: Bool = false,
         alter: (inout EdgeCluster) -> Void = { _ in }
@@ -43,14 +43,14 @@ struct ChangeShapeTests {
         }
         let (from, to) = (revision(1, os: "2.1.0"), revision(2, os: os))
         let hosts = cluster.pools.flatMap { pool in
-            pool.hosts.map { RolloutHost(name: $0, pool: pool.name, role: pool.role) }
+            pool.hosts.map { PlannedHost(name: $0, pool: pool.name, role: pool.role) }
         }
         let plan = UpdatePlan(from: from, to: to, hosts: hosts, pools: ["masters"])
         return ProposedChange(cluster: cluster, from: from, to: to, plan: plan)
     }
 
     @Test("Changes have one shape regardless of names, variables and anything else that stays the same")
-    func alike() {
+    func similarChangesShareShape() {
         let shape = ChangeShape(of: change("berlin"))
         #expect(shape.digest == ChangeShape(of: change("rome", address: "10.9.9.9")).digest)
         let approved = change("rome") { $0.json["spec", "update"] = ["approvedRevision": "sha256:00"] }
@@ -58,13 +58,13 @@ struct ChangeShapeTests {
         let bound = change("rome") { $0.json["spec", "update"] = ["windows": [["start": "02:00", "duration": "4h"]]] }
         #expect(shape.digest == ChangeShape(of: bound).digest, "a rehearsal takes place in a window")
         let text = shape.change.json.encodedText
-        #expect(!text.contains("berlin") && !text.contains("10.0.0.1") && text.contains("stand-in-host"))
+        #expect(!text.contains("berlin") && !text.contains("10.0.0.1") && text.contains("alias-host"))
         #expect(text.contains("speaker") && text.contains("nodeSelector"))
         #expect(ChangeShape(of: shape.change).digest == shape.digest, "the shape of a shape is the same")
     }
 
     @Test("Changes have different shapes if they differ in anything that affects a rehearsal")
-    func different() {
+    func relevantDifferencesChangeShape() {
         let digest = ChangeShape(of: change("berlin")).digest
         #expect(digest != ChangeShape(of: change("berlin", os: "2.3.0")).digest)
         let timeout = change("berlin") { $0.json["spec", "update"] = ["drainTimeout": "1m"] }
@@ -79,7 +79,7 @@ struct ChangeShapeTests {
     }
 
     @Test("A shape keeps the impact of the change and the order of the hosts")
-    func faithful() throws {
+    func keepsImpactAndOrder() throws {
         let whole = change("berlin")
         let shape = ChangeShape(of: whole).change
         #expect(shape.plan.impact == whole.plan.impact && shape.plan.impact == .repave)
@@ -91,8 +91,8 @@ struct ChangeShapeTests {
         #expect(sorted(shape) == sorted(whole))
     }
 
-    @Test("Names from the shape are resolved to those of the cluster")
-    func resolves() {
+    @Test("Aliases are resolved to the cluster's names")
+    func resolvesAliases() {
         let shape = ChangeShape(of: change("berlin"))
         let pools = shape.change.cluster.pools
         let message =

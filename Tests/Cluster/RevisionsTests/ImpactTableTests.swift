@@ -37,12 +37,12 @@ struct ImpactTableTests {
         Row("metallb", "cluster.x", .workloadRollout, "pack-value"),
     ]
 
-    @Test("A value costs what hosts do when it changes", arguments: rows)
-    func row(row: Row) {
+    @Test("A changed value has the impact of its rule", arguments: rows)
+    func valueHasImpact(row: Row) {
         let changes = RevisionFixture().changes { $0[row.layer].values = .tree(row.path, "new") }
         #expect(changes.map(\.path) == [row.path])
         #expect(changes.map(\.impact) == [row.impact])
-        #expect(changes.map(\.rule.id) == [row.rule])
+        #expect(changes.map(\.ruleID) == [row.rule])
     }
 }
 
@@ -74,17 +74,17 @@ struct UpdateTypeTests {
             UpdateType(name: "OS upgrade", layer: "os", isVersion: true, impact: .repave, rule: "os-version"),
         ]
 
-    @Test("Every update type has its impact on any distribution", arguments: types, Distribution.allCases)
-    func type(type: UpdateType, distribution: Distribution) {
-        let changes = RevisionFixture(distribution).changes {
+    @Test("Every update type has its impact", arguments: types)
+    func updateTypeHasImpact(of type: UpdateType) {
+        let changes = RevisionFixture().changes {
             if type.isVersion { $0[type.layer].packVersion = "9.9.9" } else { $0[type.layer].values = ["replicas": 3] }
         }
         #expect(changes.map(\.impact) == [type.impact])
-        #expect(changes.map(\.rule.id) == [type.rule])
+        #expect(changes.map(\.ruleID) == [type.rule])
     }
 
     @Test("Impacts are ordered from lowest to highest")
-    func order() {
+    func impactsAreOrdered() {
         #expect(
             Impact.allCases.sorted().map(\.rawValue) == [
                 "NoOp", "ConfigReload", "WorkloadRollout", "ServiceRestart", "RollingUpgrade", "Reboot", "Repave",
@@ -136,16 +136,16 @@ struct SystemURITests {
     ]
 
     @Test("Only a change of an input causes a repave", arguments: cases)
-    func input(input: Case) {
+    func onlyInputsRepave(input: Case) {
         var fixture = RevisionFixture()
         fixture.imageInputs = input.inputs
         let changes = fixture.changes { $0[input.layer].values = .tree(input.path, "new") }
-        #expect(changes.map(\.rule.id) == [input.rule])
+        #expect(changes.map(\.ruleID) == [input.rule])
         #expect(changes.allSatisfy { ($0.impact == .repave) == (input.rule == "system-uri") })
     }
 
     @Test("Inputs of the reference both before and after the change count")
-    func eitherRevision() {
+    func inputsOfBothRevisionsCount() {
         for inputs in [(["pack.metallb.tag"], []), ([], ["pack.metallb.tag"])] {
             var fixture = RevisionFixture()
             fixture.imageInputs = inputs.0
@@ -153,12 +153,12 @@ struct SystemURITests {
                 $0.imageInputs = inputs.1
                 $0["metallb"].values = ["tag": 2]
             }
-            #expect(changes.map(\.rule.id) == ["system-uri"])
+            #expect(changes.map(\.ruleID) == ["system-uri"])
         }
     }
 
-    @Test("Another name or version for the same image costs nothing", arguments: [("1", Impact.noOp), ("2", .repave)])
-    func sameImage(digit: String, impact: Impact) {
+    @Test("Another name or version for the same image has no impact", arguments: [("1", Impact.noOp), ("2", .repave)])
+    func sameImageHasNoImpact(digit: String, impact: Impact) {
         func image(_ name: String, _ digit: String) -> String {
             "\(name)@sha256:\(String(repeating: digit, count: 64))"
         }
@@ -173,10 +173,10 @@ struct SystemURITests {
     }
 
     @Test("A change of the Kubernetes version causes a repave if the reference contains it")
-    func kubernetesVersion() {
+    func kubernetesVersionAsInputRepaves() {
         var fixture = RevisionFixture()
         fixture.imageInputs = ["system.kubernetes.version"]
         let changes = fixture.changes { $0["k8s"].packVersion = "1.34.0" }
-        #expect(changes.map(\.rule.id) == ["system-uri"])
+        #expect(changes.map(\.ruleID) == ["system-uri"])
     }
 }

@@ -15,7 +15,7 @@ struct NextRevisionTests {
     }
 
     @Test("The same content keeps its revision, new content gets the next number, and a new epoch restarts at one")
-    func numbers() {
+    func numbersRevisions() {
         let first = next("1.33.6")
         #expect([first.epoch, first.sequence] == [1, 1])
         #expect(next("1.33.6", after: first) == first)
@@ -30,7 +30,7 @@ struct NextRevisionTests {
     }
 
     @Test("A revision has no whole number with a fraction, which an API server would remove")
-    func wholeNumbers() {
+    func normalizesWholeNumbers() {
         let cluster = EdgeCluster(namespace: "default", name: "berlin")
         let resolved = ResolvedRevision(spec: ["clusterName": "berlin", "layers": [["valuesTree": ["a": [1.0, 0.5]]]]])
         let first = ClusterRevision.next(for: resolved, of: cluster, after: nil)
@@ -40,7 +40,7 @@ struct NextRevisionTests {
     }
 
     @Test("A revision with schema descriptions is equivalent to one without them")
-    func schemaTexts() {
+    func ignoresSchemaDescriptions() {
         func definition(_ schema: JSONValue) -> Unstructured {
             Unstructured(json: [
                 "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",

@@ -29,7 +29,7 @@ struct PreflightTests {
             hosts = (controlPlane + ["w1"]).map { name in
                 var host = EdgeHost(namespace: "default", name: name)
                 host.isApproved = true
-                host.set(Condition("Reachable", .isTrue, reason: "HeartbeatReceived"), now: now)
+                host.set(Condition(.reachable, .isTrue, reason: "HeartbeatReceived"), now: now)
                 host.json["status", "certificateExpires"] = .string((now + .seconds(30 * 86_400)).rfc3339)
                 return host
             }
@@ -63,10 +63,10 @@ struct PreflightTests {
                 }
             }.revision
             new.json["spec", "os", "image"] = .string("r/ubuntu:2@\(digest)")
-            let hosts = controlPlane.map { RolloutHost(name: $0, pool: "masters", role: .controlPlane) }
+            let hosts = controlPlane.map { PlannedHost(name: $0, pool: "masters", role: .controlPlane) }
             let plan = UpdatePlan(
                 from: isNew ? nil : old, to: new,
-                hosts: hosts + workers.map { RolloutHost(name: $0, pool: "tills", role: .worker) },
+                hosts: hosts + workers.map { PlannedHost(name: $0, pool: "tills", role: .worker) },
                 pools: ["masters", "tills"])
             return Preflight(
                 of: plan, to: new, joining: joining, cluster: cluster, hosts: self.hosts, updates: updates,
@@ -81,33 +81,33 @@ struct PreflightTests {
             #expect(preflight.text.isEmpty == preflight.findings.isEmpty)
             return preflight.findings.map { finding in
                 let mark = finding.severity == .blocks ? "!" : ""
-                return mark + finding.reason + (finding.host.map { " \($0)" } ?? "")
+                return mark + (finding.reason?.rawValue ?? "") + (finding.host.map { " \($0)" } ?? "")
             }
         }
     }
 
-    private func findings(_ spoil: (inout Site) -> Void) -> [String] {
+    private func findings(_ modify: (inout Site) -> Void) -> [String] {
         var site = Site()
-        spoil(&site)
+        modify(&site)
         return site.findings
     }
 
     @Test("A healthy cluster has no findings")
-    func healthy() { #expect(findings { _ in } == []) }
+    func healthyClusterHasNoFindings() { #expect(findings { _ in } == []) }
 
-    @Test("Hosts that are silent, unknown, in maintenance or about to lose their certificate are reported")
-    func hosts() {
-        let silent = Condition("Reachable", .isFalse, reason: "HeartbeatMissing")
-        #expect(findings { $0.change("w1") { $0.set(silent, now: Self.now) } } == ["HostSilent w1"])
-        #expect(findings { $0.hosts.removeAll { $0.name == "m2" } } == ["HostUnknown m2"])
+    @Test("Hosts that are unreachable, unknown, in maintenance or about to lose their certificate are reported")
+    func reportsHostProblems() {
+        let unreachable = Condition(.reachable, .isFalse, reason: "HeartbeatMissing")
+        #expect(findings { $0.change("w1") { $0.set(unreachable, now: Self.now) } } == ["HostUnreachable w1"])
+        #expect(findings { $0.hosts.removeAll { $0.name == "m2" } } == ["HostNotRegistered m2"])
         #expect(findings { $0.change("m1") { $0.isInMaintenance = true } } == ["!HostInMaintenance m1"])
         let soon = (Self.now + .seconds(3600)).rfc3339
-        let spoiled = findings { $0.change("m3") { $0.json["status", "certificateExpires"] = .string(soon) } }
-        #expect(spoiled == ["CertificateExpires m3"])
+        let expiring = findings { $0.change("m3") { $0.json["status", "certificateExpires"] = .string(soon) } }
+        #expect(expiring == ["CertificateExpires m3"])
     }
 
-    @Test("A silent host blocks if its pool can spare no other host and its site misses it too")
-    func silentHost() {
+    @Test("An unreachable host blocks if it exhausts its pool's maxUnavailable and its site reports it too")
+    func unreachableHostBlocks() {
         func found(_ host: String, maxUnavailable: Int = 1, _ reason: String = "HostUnreachable") -> [String] {
             findings { site in
                 site.workers = ["w1", "w2", "w3"]
@@ -117,43 +117,43 @@ struct PreflightTests {
                 ]
                 site.report(reason)
                 site.change(host) {
-                    $0.set(Condition("Reachable", .isFalse, reason: "HeartbeatMissing"), now: Self.now)
+                    $0.set(Condition(.reachable, .isFalse, reason: "HeartbeatMissing"), now: Self.now)
                 }
             }
         }
-        #expect(found("w2") == ["!HostSilent w2"])
-        #expect(found("w2", maxUnavailable: 2) == ["HostSilent w2"])
-        #expect(found("m2") == ["!HostSilent m2"])
-        #expect(found("w2", "ResourceThreshold") == ["HostSilent w2"], "its site still reaches it")
+        #expect(found("w2") == ["!HostUnreachable w2"])
+        #expect(found("w2", maxUnavailable: 2) == ["HostUnreachable w2"])
+        #expect(found("m2") == ["!HostUnreachable m2"])
+        #expect(found("w2", "ResourceThreshold") == ["HostUnreachable w2"], "its site still reaches it")
     }
 
     @Test("A host that cannot join is found before its cluster is created or grows")
-    func joining() {
+    func reportsHostsThatCannotJoin() {
         let cases: [(found: String, (inout EdgeHost) -> Void)] = [
-            ("!HostTaken w1", { $0.consumerCluster = "paris" }), ("!HostNotApproved w1", { $0.isApproved = false }),
+            ("!HostInUse w1", { $0.consumerCluster = "paris" }), ("!HostNotApproved w1", { $0.isApproved = false }),
         ]
         for isNew in [true, false] {
-            func findings(_ spoil: (inout Site) -> Void) -> [String] {
+            func findings(_ modify: (inout Site) -> Void) -> [String] {
                 self.findings { site in
                     (site.isNew, site.isPatch) = (isNew, !isNew)
                     site.joining = isNew ? ["m1", "m2", "m3", "w1"] : ["w1"]
-                    spoil(&site)
+                    modify(&site)
                 }
             }
             #expect(findings { _ in } == [])
             #expect(findings { $0.change("w1") { $0.consumerCluster = "berlin" } } == [])
-            #expect(findings { $0.hosts.removeAll { $0.name == "w1" } } == ["!HostUnknown w1"])
-            for (found, spoil) in cases { #expect(findings { $0.change("w1", spoil) } == [found]) }
+            #expect(findings { $0.hosts.removeAll { $0.name == "w1" } } == ["!HostNotRegistered w1"])
+            for (found, modify) in cases { #expect(findings { $0.change("w1", modify) } == [found]) }
         }
     }
 
     @Test("A change that takes hosts down says when the next maintenance window opens")
-    func window() {
+    func reportsNextWindow() {
         var site = Site()
         #expect(site.preflight.window == nil)
         // It is Friday, 08:00.
         site.cluster.json["spec", "update"] = ["windows": [["days": ["Sun"], "start": "02:00", "duration": "4h"]]]
-        #expect(site.findings == [], "a closed window speaks against nothing")
+        #expect(site.findings == [], "a closed window is not a finding")
         #expect(site.preflight.window?.opensAt.rfc3339 == "2027-01-17T02:00:00Z")
         #expect(site.preflight.window?.text.hasSuffix("opens on Sun 2027-01-17 at 02:00 (UTC)") == true)
         site.isPatch = true
@@ -163,16 +163,16 @@ struct PreflightTests {
     }
 
     @Test("The remedy for a revoked host is not another approval, which would be refused")
-    func revoked() {
+    func explainsRevokedHost() {
         var site = Site()
         (site.isPatch, site.joining) = (true, ["w1"])
         site.change("w1") { $0.spec["revoked"] = true }
-        let remedy = "name another host in the pool, or clear spec.revoked of this one"
+        let remedy = "name another host in the pool, or clear spec.revoked of w1"
         #expect(site.preflight.findings.map(\.remedy) == [remedy])
     }
 
     @Test("An image that is too large for a host's slot or free space blocks")
-    func diskSpace() {
+    func checksDiskSpace() {
         func found(_ bytes: Int64, _ inventory: JSONValue) -> [String] {
             findings { site in
                 site.imageBytes = bytes
@@ -191,7 +191,7 @@ struct PreflightTests {
     }
 
     @Test("An image that the hub does not have blocks if a host has to download it")
-    func image() {
+    func checksImage() {
         #expect(findings { $0.lacksImage = true } == ["!ImageMissing"])
         #expect(findings { ($0.lacksImage, $0.isPatch) = (true, true) } == [])
         let joins = findings { ($0.lacksImage, $0.isPatch, $0.joining) = (true, true, ["w1"]) }
@@ -206,26 +206,26 @@ struct PreflightTests {
     }
 
     @Test("A missing endpoint for several control-plane hosts is reported while it can still be added")
-    func endpoint() {
+    func reportsMissingEndpoint() {
         #expect(findings { $0.cluster.spec["network"] = nil } == ["EndpointMissing"])
-        let begun = findings {
+        let provisioning = findings {
             $0.cluster.spec["network"] = nil
             $0.cluster.phase = .provisioning
         }
-        #expect(begun == [])
+        #expect(provisioning == [])
         #expect(findings { ($0.cluster.spec["network"], $0.controlPlane) = (nil, ["m1"]) } == [])
     }
 
-    @Test("A quorum that can spare no member blocks, and so does a paused cluster")
-    func cluster() {
-        #expect(findings { $0.report("EtcdMemberUnhealthy") } == ["!QuorumOneShort"])
-        #expect(findings { $0.controlPlane = ["m1", "m2"] } == ["!QuorumOneShort"])
+    @Test("A quorum at risk blocks, and so does a paused cluster")
+    func reportsClusterProblems() {
+        #expect(findings { $0.report("DatastoreMemberUnhealthy") } == ["!QuorumAtRisk"])
+        #expect(findings { $0.controlPlane = ["m1", "m2"] } == ["!QuorumAtRisk"])
         #expect(findings { $0.controlPlane = ["m1"] } == [], "the plan itself names the downtime")
         #expect(findings { $0.cluster.spec["paused"] = true } == ["!ClusterPaused"])
         #expect(findings { $0.report("SiteUnreachable", level: "Unknown") } == ["HealthUnknown"])
         #expect(findings { $0.report("ResourceThreshold", level: "Red") } == ["DiskFull"])
         #expect(findings { $0.report("ResourceThreshold") } == [])
-        #expect(findings { $0.report("CrashLoopBackOff") } == ["ClusterUnwell"])
+        #expect(findings { $0.report("CrashLoopBackOff") } == ["ClusterUnhealthy"])
         let layers = findings {
             $0.isPatch = true
             $0.cluster.spec["paused"] = true
@@ -234,7 +234,7 @@ struct PreflightTests {
     }
 
     @Test("A version that failed on a host is reported there, unless the cluster caused the failure")
-    func failedHere() {
+    func reportsEarlierRollback() {
         func past(_ phase: String, _ cause: String, isUpgrade: Bool = false) -> [String] {
             findings { site in
                 site.isUpgrade = isUpgrade
@@ -246,15 +246,15 @@ struct PreflightTests {
                 site.updates = [update]
             }
         }
-        #expect(past("Reverted", "Host") == ["!FailedHere m2"])
+        #expect(past("Reverted", "Host") == ["!RolledBackBefore m2"])
         #expect(past("Reverted", "Cluster") == [])
         #expect(past("Done", "Host") == [])
-        #expect(past("Reverted", "Host", isUpgrade: true) == ["FailedHere m2"], "another attempt may succeed")
+        #expect(past("Reverted", "Host", isUpgrade: true) == ["RolledBackBefore m2"], "another attempt may succeed")
         #expect(past("Done", "Host", isUpgrade: true) == [])
     }
 
-    @Test("An operating system that a host has accepted since it failed there does not block")
-    func acceptedSince() {
+    @Test("An operating system that a host has installed since it failed there does not block")
+    func forgetsRollbackAfterSuccess() {
         func found(_ phases: [String]) -> [String] {
             findings { site in
                 // The names of updates say nothing about their order.
@@ -270,11 +270,11 @@ struct PreflightTests {
             }
         }
         #expect(found(["Reverted", "Done"]) == [])
-        #expect(found(["Done", "Reverted"]) == ["!FailedHere m2"])
+        #expect(found(["Done", "Reverted"]) == ["!RolledBackBefore m2"])
     }
 
     @Test("A change that touches no host has no findings on hosts")
-    func workloads() {
+    func skipsHostsForWorkloadChange() {
         let found = findings {
             $0.isPatch = true
             $0.hosts = []
@@ -283,10 +283,10 @@ struct PreflightTests {
     }
 
     @Test("A Kubernetes certificate that expires before the update finishes is reported")
-    func kubernetesCertificate() {
-        func found(_ rest: Duration, forecastHours: Int = 0) -> [String] {
+    func reportsExpiringKubernetesCertificate() {
+        func found(_ lifetime: Duration, forecastHours: Int = 0) -> [String] {
             var site = Site()
-            let end = Self.now + rest
+            let end = Self.now + lifetime
             site.cluster.json["status", "certificates"] = [
                 "host": "m2", "name": "apiserver", "expires": .string(end.rfc3339),
             ]
@@ -294,7 +294,7 @@ struct PreflightTests {
             let target = site.targetName
             update.json["spec", "toRevision"] = .string(target)
             let seconds = JSONValue(forecastHours * 3600)
-            update.forecast = [
+            update.json["spec", "forecast"] = [
                 "toRevision": .string(target), "safe": true,
                 "totalSeconds": ["typical": seconds, "atLeast": seconds, "atMost": seconds],
             ]

@@ -3,7 +3,6 @@ import Revisions
 
 /// A small stack of layers, in which a test changes single values.
 struct RevisionFixture {
-    var distribution = Distribution.kubeadm
     var name = "berlin-1-1-aaaaaaaaaa"
     var layers: [RevisionLayer]
     var image = "r/ubuntu:1"
@@ -12,8 +11,7 @@ struct RevisionFixture {
     ]
     var variables: [RevisionVariable] = []
 
-    init(_ distribution: Distribution = .kubeadm) {
-        self.distribution = distribution
+    init() {
         layers = [
             Self.layer("os", .os, "edge-native-byoi", "2.1.0"), Self.layer("k8s", .k8s, "edge-k8s", "1.33.6"),
             Self.layer("cni", .cni, "cni-cilium-oss", "1.18.4"), Self.layer("csi", .csi, "portworx", "3.5.0"),
@@ -39,7 +37,7 @@ struct RevisionFixture {
     var revision: ClusterRevision {
         var revision = ClusterRevision(namespace: "default", name: name)
         revision.spec = [
-            "clusterName": "berlin", "epoch": 1, "sequence": 1, "distribution": .string(distribution.rawValue),
+            "clusterName": "berlin", "epoch": 1, "sequence": 1, "distribution": "kubeadm",
             "kubernetesVersion": .string(self["k8s"].packVersion ?? ""),
             "os": [
                 "pack": "edge-native-byoi", "version": .string(self["os"].packVersion ?? ""), "image": .string(image),
@@ -57,7 +55,7 @@ struct RevisionFixture {
         return copy
     }
 
-    func changes(_ change: (inout RevisionFixture) -> Void) -> [RevisionChange] {
+    func changes(_ change: (inout RevisionFixture) -> Void) -> [PlanRecord.Change] {
         RevisionDiff(from: revision, to: with(change).revision).changes
     }
 }

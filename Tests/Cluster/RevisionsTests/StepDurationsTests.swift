@@ -9,14 +9,14 @@ struct StepDurationsTests {
     private func update(
         _ name: String, of host: String = "a", startedAt start: Int64 = 0, _ phases: [(String, Int64)]
     ) -> ClusterUpdate {
-        func moment(_ seconds: Int64) -> JSONValue { .string(Timestamp(seconds: 1_700_000_000 + seconds).rfc3339) }
+        func timestamp(_ seconds: Int64) -> JSONValue { .string(Timestamp(seconds: 1_700_000_000 + seconds).rfc3339) }
         var update = ClusterUpdate(namespace: "default", name: name)
         update.json["status"] = [
-            "startedAt": moment(start),
+            "startedAt": timestamp(start),
             "hosts": [
                 [
                     "name": .string(host),
-                    "phases": .array(phases.map { ["phase": .string($0.0), "since": moment(start + $0.1)] }),
+                    "phases": .array(phases.map { ["phase": .string($0.0), "since": timestamp(start + $0.1)] }),
                 ]
             ],
         ]
@@ -32,21 +32,21 @@ struct StepDurationsTests {
     }
 
     @Test("The defaults apply without a history")
-    func defaults() {
+    func usesDefaults() {
         let durations = StepDurations(observedIn: [])
-        #expect(durations == .defaults && durations.source == "Defaults")
+        #expect(durations == .defaults && durations.source == .defaults)
         #expect(durations[.download].range == .seconds(20)...(.seconds(120)))
     }
 
     @Test("A step lasts from its phase to the next, without the wait for the gate")
-    func steps() {
+    func measuresSteps() {
         let durations = StepDurations(
             observedIn: (0..<5).map { update("u\($0)", startedAt: $0 * 1000, repave(download: 100 + $0)) })
         #expect(durations[.download] == .init(atLeast: .seconds(100), atMost: .seconds(104), observations: 5))
         #expect(durations[.write] == .init(atLeast: .seconds(30), atMost: .seconds(30), observations: 5))
         #expect(durations[.restart].range == .seconds(40)...(.seconds(40)))
         #expect(durations[.validate].range == .seconds(70)...(.seconds(70)))
-        #expect(durations[.upgrade] == StepDurations.defaults[.upgrade] && durations.source == "Mixed")
+        #expect(durations[.upgrade] == StepDurations.defaults[.upgrade] && durations.source == .mixed)
         let patch = update("patch", [("Prepared", 0), ("Applying", 5), ("Validating", 35), ("Done", 47)])
         let upgraded = StepDurations(observedIn: [patch])
         #expect(upgraded[.upgrade] == .init(atLeast: .seconds(24), atMost: .seconds(36), observations: 1))
@@ -54,7 +54,7 @@ struct StepDurationsTests {
     }
 
     @Test("With a new system, Kubernetes is upgraded before the reboot")
-    func upgradeBeforeReboot() {
+    func measuresUpgradeBeforeReboot() {
         let phases: [(String, Int64)] = [
             ("Prepared", 10), ("Applying", 20), ("Rebooting", 120), ("Validating", 160), ("Done", 230),
         ]
@@ -64,14 +64,14 @@ struct StepDurationsTests {
     }
 
     @Test("A restart lasts until the host validates, also if it reports that it applies its configuration")
-    func restartWithConfiguration() {
+    func restartIncludesConfiguration() {
         let phases: [(String, Int64)] = [("Rebooting", 0), ("Applying", 18), ("Validating", 20), ("Done", 110)]
         let durations = StepDurations(observedIn: [update("u", phases)])
         #expect(durations[.restart] == .init(atLeast: .seconds(16), atMost: .seconds(24), observations: 1))
     }
 
     @Test("Few observations get a margin of a fifth on both sides, and outliers do not count")
-    func margins() {
+    func widensRangeAndDropsOutliers() {
         let few = StepDurations(observedIn: [update("u", repave(download: 100))])
         #expect(few[.download] == .init(atLeast: .seconds(80), atMost: .seconds(120), observations: 1))
         let many = (0..<6).map { update("u\($0)", startedAt: $0 * 1000, repave(download: $0 == 3 ? 30_000 : 100)) }
@@ -81,7 +81,7 @@ struct StepDurationsTests {
     }
 
     @Test("A host is expected to take as long as before, and a new host as long as any other")
-    func mixedHosts() {
+    func prefersHostHistory() {
         let server = (0..<5).map { number in
             update(
                 "s\(number)", of: "server", startedAt: number * 1000,
@@ -98,27 +98,27 @@ struct StepDurationsTests {
         #expect(durations[.restart, of: "new"].range == .seconds(40)...(.seconds(300)))
         #expect(durations[.write, of: "server"] == StepDurations.defaults[.write])
         #expect(StepDurations(json: durations.json) == durations)
-        let renamed = durations.renamed { $0 == "server" ? "stand-in" : nil }
-        #expect(renamed[.restart, of: "stand-in"] == durations[.restart, of: "server"])
+        let renamed = durations.renamed { $0 == "server" ? "alias" : nil }
+        #expect(renamed[.restart, of: "alias"] == durations[.restart, of: "server"])
         #expect(renamed[.restart, of: "till"] == durations[.restart])
     }
 
     @Test("A host that did not complete the update, and a step during which the clock went back, do not count")
-    func unusable() {
+    func ignoresInvalidObservations() {
         #expect(StepDurations(observedIn: [update("u", repave(download: 100, end: "Reverted"))]) == .defaults)
         let stepped = StepDurations(observedIn: [update("u", repave(download: -50))])
         #expect(stepped[.download].observations == 0 && stepped[.write].observations == 1)
     }
 
     @Test("Only the newest observations count")
-    func newest() {
+    func keepsNewestObservations() {
         let updates = (0..<100).map { update("u\($0)", startedAt: $0 * 10_000, repave(download: $0 < 40 ? 200 : 100)) }
         let durations = StepDurations(observedIn: updates.reversed())
         #expect(durations[.download] == .init(atLeast: .seconds(100), atMost: .seconds(100), observations: 60))
     }
 
     @Test("Durations survive a round trip through JSON, and invalid ranges become the defaults")
-    func json() {
+    func roundTripsThroughJSON() {
         let durations = StepDurations(observedIn: [update("u", repave(download: 100))])
         #expect(StepDurations(json: durations.json) == durations)
         for entry: JSONValue in [
@@ -130,10 +130,10 @@ struct StepDurationsTests {
     }
 
     @Test(
-        "Human-readable numbers of bytes",
+        "Byte counts have three digits and a decimal unit",
         arguments: [
             (0, "0 B"), (999, "999 B"), (1000, "1.00 kB"), (1_730_000_000, "1.73 GB"), (17_349_000_000, "17.3 GB"),
             (173_499_999_999, "173 GB"), (4_005_000_000_000, "4.00 TB"),
         ])
-    func bytes(count: Int64, text: String) { #expect(ByteCount.text(count) == text) }
+    func formatsByteCounts(count: Int64, text: String) { #expect(ByteCount.text(count) == text) }
 }

@@ -7,7 +7,7 @@ import Testing
 @Suite("Lock of a directory")
 struct FileLockTests {
     @Test("A second holder is refused with the directory and the process that holds it")
-    func refusal() async throws {
+    func rejectsSecondHolder() async throws {
         try await ScratchDirectory.with { directory in
             let lock = FileLock(directory: directory)
             try await lock.hold {
@@ -19,7 +19,7 @@ struct FileLockTests {
     }
 
     @Test("The lock is released when the body throws")
-    func throwing() async throws {
+    func releasesOnError() async throws {
         try await ScratchDirectory.with { directory in
             let lock = FileLock(directory: directory)
             await #expect(throws: CancellationError.self) { try await lock.hold { throw CancellationError() } }
@@ -28,21 +28,21 @@ struct FileLockTests {
     }
 
     @Test("A lock ends with the last reference to it, and is independent of locks on other files")
-    func references() async throws {
+    func releasesWithLastReference() async throws {
         try await ScratchDirectory.with { directory in
             let lock = FileLock(directory: directory, name: "store.lock")
             do {
-                let held = try lock.take()
-                #expect(await effectError { try lock.take() }?.code == .busy)
+                let held = try lock.acquire()
+                #expect(await effectError { try lock.acquire() }?.code == .busy)
                 try await FileLock(directory: directory).hold {}
                 withExtendedLifetime(held) {}
             }
-            _ = try lock.take()
+            _ = try lock.acquire()
         }
     }
 
     @Test("Another process sees the lock, and its children do not inherit it")
-    func otherProcess() async throws {
+    func excludesOtherProcesses() async throws {
         try await ScratchDirectory.with { directory in
             let attempt = Command("flock", ["-n", "\(directory)/lock", "true"])
             try await FileLock(directory: directory).hold {
@@ -56,7 +56,7 @@ struct FileLockTests {
     }
 
     @Test("A holder that has not written its process ID is reported as another process")
-    func unknownHolder() async throws {
+    func reportsUnknownHolder() async throws {
         try await ScratchDirectory.with { directory in
             let script = "exec 9>\(directory)/lock; flock 9; sleep 60 >&- 2>&- & echo $!"
             let started = try await SubprocessRunner().run(Command("sh", ["-c", script]))
@@ -67,14 +67,14 @@ struct FileLockTests {
         }
     }
 
-    @Test("A full disk is no obstacle")
-    func fullDisk() throws {
+    @Test("The lock can be acquired on a full disk")
+    func locksOnFullDisk() throws {
         // Every write to this device fails as on a full disk.
-        _ = try FileLock(directory: "/dev", name: "full").take()
+        _ = try FileLock(directory: "/dev", name: "full").acquire()
     }
 
     @Test("A missing directory cannot be locked")
-    func missing() async throws {
+    func failsForMissingDirectory() async throws {
         let error = await effectError { try await FileLock(directory: "/nowhere").hold {} }
         #expect(error?.code == .notFound)
         #expect(error?.message.contains("/nowhere") == true)

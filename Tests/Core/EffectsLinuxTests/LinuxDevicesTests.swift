@@ -18,7 +18,7 @@ struct LinuxDevicesTests {
     }
 
     @Test("Bytes written in place are read back, and the rest and the length do not change")
-    func writes() async throws {
+    func writesInPlace() async throws {
         try await withDevice { path in
             let device = try await devices.open(path, for: .writing)
             #expect(device.byteCount == 1000)
@@ -34,7 +34,7 @@ struct LinuxDevicesTests {
     }
 
     @Test("A symbolic link leads to its device, as in /dev/disk")
-    func links() async throws {
+    func followsSymbolicLinks() async throws {
         try await withDevice { path in
             let linking = Command("ln", ["-s", "device", path + "-by-label"])
             _ = try await SubprocessRunner().run(linking)
@@ -44,7 +44,7 @@ struct LinuxDevicesTests {
     }
 
     @Test("Reads and writes beyond a device are refused", arguments: [(-1, 1), (1000, 1), (0, 1001), (Int64.max, 2)])
-    func bounds(offset: Int64, count: Int) async throws {
+    func rejectsOutOfBounds(offset: Int64, count: Int) async throws {
         try await withDevice { path in
             let device = try await devices.open(path, for: .writing)
             #expect(await effectError { try await device.read(at: offset, count: count) }?.code == .invalid)
@@ -55,7 +55,7 @@ struct LinuxDevicesTests {
     }
 
     @Test("A device that is closed, or open only for reading, refuses writes")
-    func refusesWriting() async throws {
+    func rejectsWritesWhenNotWritable() async throws {
         try await withDevice { path in
             let reader = try await devices.open(path, for: .reading)
             #expect(await effectError { try await reader.write([7], at: 0) } != nil)
@@ -68,7 +68,7 @@ struct LinuxDevicesTests {
     }
 
     @Test("A path that is not a device is refused")
-    func refusesOthers() async throws {
+    func rejectsNonDevices() async throws {
         try await ScratchDirectory.with { directory in
             func code(_ path: String) async -> EffectError.Code? {
                 await effectError { try await devices.open(path, for: .reading) }?.code

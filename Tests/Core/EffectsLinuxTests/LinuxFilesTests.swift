@@ -1,6 +1,6 @@
 import Effects
-import TestSupport
 import SystemPackage
+import TestSupport
 import Testing
 
 @testable import EffectsLinux
@@ -22,7 +22,7 @@ struct LinuxFilesTests {
     @Test(
         "A partial read starts at the offset and stops at the end of the file",
         arguments: [(0, 3, "one"), (2, 5, "e two"), (5, 100, "wo"), (7, 1, ""), (100, 1, ""), (0, 0, "")])
-    func pieces(offset: Int64, count: Int, piece: String) async throws {
+    func readsRange(offset: Int64, count: Int, piece: String) async throws {
         try await ScratchDirectory.with { directory in
             try await files.writeDurably("\(directory)/file", Array("one two".utf8), mode: 0o600)
             let bytes = try await files.read("\(directory)/file", at: offset, count: count)
@@ -31,7 +31,7 @@ struct LinuxFilesTests {
     }
 
     @Test("Renaming a file replaces the one that had the name")
-    func renames() async throws {
+    func renameReplacesTarget() async throws {
         try await ScratchDirectory.with { directory in
             try await files.writeDurably("\(directory)/new", Array("new".utf8), mode: 0o600)
             try await files.writeDurably("\(directory)/name", Array("old".utf8), mode: 0o600)
@@ -42,7 +42,7 @@ struct LinuxFilesTests {
     }
 
     @Test("Renaming a missing file, or into another directory, is refused")
-    func renamesWithin() async throws {
+    func rejectsInvalidRename() async throws {
         try await ScratchDirectory.with { directory in
             let absent = await effectError { try await files.rename("\(directory)/absent", to: "\(directory)/name") }
             #expect(absent?.code == .notFound)
@@ -112,7 +112,7 @@ struct LinuxFilesTests {
     }
 
     @Test("Writing in place never extends or creates a file, and follows no link")
-    func writeInPlaceRefuses() async throws {
+    func writeInPlaceNeverExtends() async throws {
         try await ScratchDirectory.with { directory in
             try await files.writeDurably("\(directory)/short", [1, 2], mode: 0o600)
             try await shell("ln -s short \(directory)/link")
@@ -128,7 +128,7 @@ struct LinuxFilesTests {
     // MARK: - Appending
 
     @Test("Appending creates the file and then extends it")
-    func append() async throws {
+    func appendCreatesAndExtends() async throws {
         try await ScratchDirectory.with { directory in
             try await files.append("\(directory)/journal", Array("a\n".utf8), mode: 0o600)
             try await files.append("\(directory)/journal", Array("b\n".utf8), mode: 0o600)
@@ -137,7 +137,7 @@ struct LinuxFilesTests {
     }
 
     @Test("A new file whose name did not reach the disk stays empty, since the caller will append again")
-    func appendToNameless() async throws {
+    func appendRollsBackIfDirectorySyncFails() async throws {
         // This path has no directory part that could be synchronized.
         #expect(throws: (any Error).self) {
             try LinuxFiles.extend(".corbel-append-test", by: Array("a\n".utf8), mode: 0o600, isDurable: false)
@@ -149,14 +149,14 @@ struct LinuxFilesTests {
     }
 
     @Test("A full disk has an error code of its own")
-    func fullDisk() async throws {
+    func fullDiskIsNoSpace() async throws {
         let error = await effectError { try await files.append("/dev/full", [1], mode: 0o600) }
         #expect(error?.code == .noSpace)
         #expect(error?.message.contains("/dev/full") == true)
     }
 
     @Test("Making a file durable fails with the actual reason, and not at all if there is none")
-    func synchronize() async throws {
+    func synchronizeReportsErrors() async throws {
         try await ScratchDirectory.with { directory in
             try await files.synchronize("\(directory)/none")
             #expect(await effectError { try await files.synchronize(directory) }?.code == .alreadyExists)
@@ -166,7 +166,7 @@ struct LinuxFilesTests {
     // MARK: - Reading
 
     @Test("A file up to the limit is read, and a larger one is refused", arguments: [(0, true), (3, true), (2, false)])
-    func readLimit(limit: Int, isRead: Bool) async throws {
+    func enforcesReadLimit(limit: Int, isRead: Bool) async throws {
         try await ScratchDirectory.with { directory in
             let content = [UInt8](repeating: 7, count: limit == 0 ? 0 : 3)
             try await files.writeDurably("\(directory)/file", content, mode: 0o600)
@@ -176,13 +176,13 @@ struct LinuxFilesTests {
     }
 
     @Test("A kernel file is read even though its size is reported as zero")
-    func kernelFile() async throws {
+    func readsProcFiles() async throws {
         #expect(try await files.entry(at: "/proc/self/status")?.size == 0)
         #expect(try await text("/proc/self/status").hasPrefix("Name:"))
     }
 
     @Test("A missing file has no entry, and reading it is an error")
-    func missing() async throws {
+    func missingFileIsNotFound() async throws {
         #expect(try await files.entry(at: "/etc/passwd/none") == nil)
         #expect(try await !files.exists("/nowhere"))
         #expect(await effectError { try await files.read("/nowhere", limit: 1) }?.code == .notFound)
@@ -190,13 +190,13 @@ struct LinuxFilesTests {
     }
 
     @Test("A path that is relative or contains a zero byte is refused", arguments: ["file", "", "/tmp/a\0b"])
-    func badPath(path: String) async throws {
+    func rejectsInvalidPaths(path: String) async throws {
         #expect(await effectError { try await files.read(path, limit: 1) }?.code == .invalid)
         #expect(await effectError { try await files.remove(path) }?.code == .invalid)
     }
 
     @Test("A listing is sorted and has the kind of each entry")
-    func list() async throws {
+    func listsSortedEntries() async throws {
         try await ScratchDirectory.with { directory in
             try await shell("cd \(directory); mkdir b; touch c; ln -s c a; mkfifo d; chmod 600 c")
             let entries = try await files.list(directory)
@@ -207,7 +207,7 @@ struct LinuxFilesTests {
     }
 
     @Test("Free bytes are those of the file system that contains the path")
-    func freeBytes() async throws {
+    func reportsFreeBytes() async throws {
         let free = try await files.freeBytes(at: "/tmp")
         #expect(free > 0)
         #expect(try await files.totalBytes(at: "/tmp") >= free)
@@ -218,7 +218,7 @@ struct LinuxFilesTests {
     // MARK: - Directories and removal
 
     @Test("Creating a directory also creates its parents, and accepts one that exists")
-    func makeDirectory() async throws {
+    func createsParentDirectories() async throws {
         try await ScratchDirectory.with { directory in
             try await files.makeDirectory("\(directory)/a/b/c", mode: 0o777)
             try await files.makeDirectory("\(directory)/a/b", mode: 0o700)
@@ -232,7 +232,7 @@ struct LinuxFilesTests {
     }
 
     @Test("Removing deletes a whole tree, whatever the names in it, and follows no link out of it")
-    func remove() async throws {
+    func removesTree() async throws {
         try await ScratchDirectory.with { directory in
             try await files.makeDirectory("\(directory)/tree/deep", mode: 0o700)
             try await files.writeDurably("\(directory)/kept", [1], mode: 0o600)
@@ -247,7 +247,7 @@ struct LinuxFilesTests {
 
     /// Mounting needs the same privileges as installing packages with the Makefile.
     @Test("Removing a directory spares what is mounted below it; removing a mount point empties it")
-    func removeMounted() async throws {
+    func removeSparesMounts() async throws {
         try await ScratchDirectory.with { directory in
             let mount = "\(directory)/tree/mount"
             let asRoot = "$([ $(id -u) = 0 ] || echo sudo -n)"
@@ -272,7 +272,7 @@ struct LinuxFilesTests {
     }
 
     @Test("A path that does not name a directory entry is not removed", arguments: ["/", "/tmp/..", "/tmp/."])
-    func removeRefuses(path: String) async throws {
+    func removeRejectsNonEntries(path: String) async throws {
         #expect(await effectError { try await files.remove(path) }?.code == .invalid)
     }
 }

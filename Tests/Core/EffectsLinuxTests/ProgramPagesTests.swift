@@ -36,7 +36,7 @@ struct ProgramPagesTests {
     }
 
     @Test("Code pages are released, and loaded again when they are used")
-    func release() async throws {
+    func releasesCodePages() async throws {
         // Other tests load some pages again before they are counted, but not most of the program.
         #expect(try await !readCode().isEmpty)
         let before = try await residentCode()

@@ -1,3 +1,4 @@
+import CorbelAPI
 import Effects
 import EffectsLinux
 import Glibc
@@ -13,19 +14,19 @@ struct SubprocessRunnerTests {
     }
 
     @Test("A result has the exit status and both outputs")
-    func outputs() async throws {
+    func capturesStatusAndOutputs() async throws {
         let result = try await runner.run(sh("echo out; echo err >&2; exit 3"))
         #expect(result == CommandResult(.exited(3), output: Array("out\n".utf8), errorOutput: Array("err\n".utf8)))
         #expect(!result.isSuccess)
     }
 
     @Test("The result of a command that was killed by a signal names the signal")
-    func signal() async throws {
+    func reportsSignal() async throws {
         #expect(try await runner.run(sh("kill -TERM $$")).termination == .signalled(15))
     }
 
     @Test("A command gets its own environment and directory, and inherits nothing")
-    func environment() async throws {
+    func isolatesEnvironment() async throws {
         let command = Command(
             "/usr/bin/env", environment: ["A": "1", "B": "x=y z"], workingDirectory: "/", timeout: .seconds(20))
         let result = try await runner.run(command)
@@ -35,14 +36,14 @@ struct SubprocessRunnerTests {
     }
 
     @Test("Input of any length reaches the command, which need not read it")
-    func input() async throws {
+    func passesInput() async throws {
         let input = (0..<300_000).map { UInt8(truncatingIfNeeded: $0) }
         #expect(try await runner.run(Command("cat", input: input)).output == input)
         #expect(try await runner.run(Command("true", input: input)).isSuccess)
     }
 
     @Test("Output beyond the limit is dropped, and the command still finishes")
-    func truncation() async throws {
+    func truncatesOutput() async throws {
         let command = Command("head", ["-c", "5000000", "/dev/zero"], outputLimit: 100_000)
         let result = try await runner.run(command)
         #expect(result.isSuccess)
@@ -60,14 +61,14 @@ struct SubprocessRunnerTests {
             (Command("true", workingDirectory: "/nowhere"), .notFound),
             (Command("true", ["a\0b"]), .invalid),
         ])
-    func cannotStart(command: Command, code: EffectError.Code) async throws {
+    func reportsStartFailure(command: Command, code: EffectError.Code) async throws {
         let error = await effectError { try await runner.run(command) }
         #expect(error?.code == code)
         #expect(error?.message.contains(command.program) == true)
     }
 
     @Test("A background child that keeps the outputs open does not delay the result")
-    func backgroundChild() async throws {
+    func ignoresBackgroundChild() async throws {
         let started = SystemClock().uptime
         let result = try await runner.run(sh("sleep 30 & echo $!; exit 0"))
         let child = try #require(Int32(String(decoding: result.output.dropLast(), as: UTF8.self)))
@@ -78,14 +79,14 @@ struct SubprocessRunnerTests {
     // MARK: - Killing process groups
 
     @Test("A command that times out is killed with everything that it started")
-    func timeout() async throws {
+    func timeoutKillsProcessGroup() async throws {
         try await ScratchDirectory.with { directory in
             let script = "trap '' TERM; \(sleeper(in: directory)); sleep 300"
             // A busy machine may not get as far as the sleeper in a second.
             for seconds in [1, 4, 16, 64] {
                 let error = await effectError { try await runner.run(sh(script, timeout: .seconds(seconds))) }
                 #expect(error?.code == .timeout)
-                #expect(error?.message == "sh did not finish within \(seconds).0 seconds")
+                #expect(error?.message == "sh did not finish within \(Duration.seconds(seconds).goNotation)")
                 if try await LinuxFiles().exists("\(directory)/pid") { break }
             }
             try await expectGone("\(directory)/pid")
@@ -93,7 +94,7 @@ struct SubprocessRunnerTests {
     }
 
     @Test("A cancelled command is killed with everything that it started")
-    func cancellation() async throws {
+    func cancellationKillsProcessGroup() async throws {
         try await ScratchDirectory.with { directory in
             await #expect(throws: CancellationError.self) {
                 try await withThrowingTaskGroup(of: Void.self) { group in

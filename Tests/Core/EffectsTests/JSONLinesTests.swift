@@ -5,7 +5,7 @@ import Testing
 @Suite("Lines of JSON")
 struct JSONLinesTests {
     @Test("Lines are found wherever the chunks are divided", arguments: [1, 2, 3, 7, 100])
-    func lines(chunkSize: Int) throws {
+    func splitsAcrossChunks(chunkSize: Int) throws {
         let text = Array("{\"a\":1}\n\n{\"b\":2}\n{}\nrest".utf8)
         var lines = JSONLines(limit: 100)
         var found: [String] = []
@@ -17,7 +17,7 @@ struct JSONLinesTests {
     }
 
     @Test("The length of a line is limited")
-    func lineLimit() {
+    func limitsLineLength() {
         var lines = JSONLines(limit: 10)
         #expect(throws: StatusError.self) { try lines.append([UInt8](repeating: 0x20, count: 11)) }
     }

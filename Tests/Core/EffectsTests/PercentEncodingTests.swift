@@ -10,14 +10,14 @@ struct PercentEncodingTests {
     }
 
     @Test("Encoded text is decoded, and malformed text is refused")
-    func decoding() {
-        var chance = SeededGenerator(seed: 3986)
+    func decodesValidAndRejectsMalformed() {
+        var rng = SeededGenerator(seed: 3986)
         for _ in 0..<2000 {
-            let text = chance.text() + chance.text()
+            let text = rng.text() + rng.text()
             #expect(PercentEncoding.decode(Self.encoded(text)[...], plusIsSpace: false) == text)
             #expect(PercentEncoding.decode(PercentEncoding.encode(text)[...], plusIsSpace: true) == text)
             // Arbitrary bytes decode to some text or to `nil`, but never crash.
-            let odd = String(decoding: chance.bytes(upTo: 12), as: UTF8.self).replacing("\u{FFFD}", with: "%")
+            let odd = String(decoding: rng.bytes(upTo: 12), as: UTF8.self).replacing("\u{FFFD}", with: "%")
             let decoded = PercentEncoding.decode(odd[...], plusIsSpace: true) ?? ""
             #expect(decoded.utf8.count <= odd.utf8.count)
         }

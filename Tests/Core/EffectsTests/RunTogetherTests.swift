@@ -9,16 +9,16 @@ struct RunTogetherTests {
     private static let waiting: @Sendable () async throws -> Void = Signal().wait
 
     @Test("The first part that ends cancels the others")
-    func ending() async throws { try await runTogether([Self.waiting, {}, nil, Self.waiting]) }
+    func firstToEndCancelsOthers() async throws { try await runTogether([Self.waiting, {}, nil, Self.waiting]) }
 
     @Test("The error of a part ends the others, and is thrown")
-    func failure() async {
+    func errorCancelsOthers() async {
         let error = StatusError(.conflict, "the part failed")
         await #expect(throws: error) { try await runTogether([Self.waiting, { throw error }]) }
     }
 
     @Test("The first operation that ends gives the result, once the others have ended too")
-    func result() async throws {
+    func returnsFirstResult() async throws {
         let hasEnded = Mutex(false)
         let result: Int = try await firstResult(of: [
             { 1 },

@@ -5,7 +5,7 @@ import Testing
 @Suite("Signal", .timeLimit(.minutes(1)))
 struct SignalTests {
     @Test("A signal wakes all tasks that wait for it, and does not hold up later ones")
-    func waking() async {
+    func wakesAllWaiters() async {
         let signal = Signal()
         await withTaskGroup(of: Void.self) { group in
             for _ in 0..<3 { group.addTask { await signal.wait() } }
@@ -16,7 +16,7 @@ struct SignalTests {
     }
 
     @Test("A cancelled task stops waiting, and the others continue to wait")
-    func cancellation() async {
+    func cancelledWaiterStops() async {
         let signal = Signal()
         let isSent = Mutex(false)
         await withTaskGroup(of: Bool.self) { group in

@@ -80,9 +80,9 @@ enum Loopback {
             }, during: body)
     }
 
-    static func connect<Answer: Sendable>(
-        to endpoint: SocketEndpoint, _ body: (inout Conversation) async throws -> Answer
-    ) async throws -> Answer {
+    static func connect<Value: Sendable>(
+        to endpoint: SocketEndpoint, _ body: (inout Conversation) async throws -> Value
+    ) async throws -> Value {
         let client = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
             .channelOption(.allowRemoteHalfClosure, value: true)
             .connect(host: endpoint.host, port: endpoint.port, channelInitializer: socket)
@@ -138,7 +138,7 @@ struct Conversation {
 }
 
 /// A listener that accepts no connections. Its queue is full, so that attempts to connect get no response.
-final class SilentListener: Sendable {
+final class UnresponsiveListener: Sendable {
     let endpoint: SocketEndpoint
     private let descriptors: [CInt]
 

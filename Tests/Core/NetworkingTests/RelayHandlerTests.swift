@@ -66,7 +66,7 @@ struct RelayHandlerTests {
     }
 
     @Test("Data that arrives before the channels are joined is relayed in order, and then the end of the input")
-    func earlyBytes() throws {
+    func relaysEarlyBytes() throws {
         let pair = try Pair()
         try pair.client.writeInbound(ByteBuffer(string: "one "))
         try pair.client.writeInbound(ByteBuffer(string: "two"))
@@ -78,7 +78,7 @@ struct RelayHandlerTests {
     }
 
     @Test("A channel is not read while the other one cannot send, and continues once it can")
-    func backpressure() throws {
+    func appliesBackpressure() throws {
         let pair = try Pair()
         try pair.join()
         let before = pair.clientLog.readCount
@@ -91,17 +91,17 @@ struct RelayHandlerTests {
     }
 
     @Test("The end of one direction leaves the other one open")
-    func halfClose() throws {
+    func supportsHalfClose() throws {
         let pair = try Pair()
         try pair.join()
         pair.client.pipeline.fireUserInboundEventTriggered(ChannelEvent.inputClosed)
         #expect(pair.backendLog.hasEndedOutput)
-        try pair.backend.writeInbound(ByteBuffer(string: "answer"))
-        #expect(try text(pair.client) == "answer")
+        try pair.backend.writeInbound(ByteBuffer(string: "response"))
+        #expect(try text(pair.client) == "response")
     }
 
     @Test("Closing one channel closes the other, after the data that was already sent")
-    func closes() throws {
+    func propagatesClose() throws {
         let pair = try Pair()
         try pair.join()
         try pair.backend.writeInbound(ByteBuffer(string: "last words"))
@@ -111,7 +111,7 @@ struct RelayHandlerTests {
     }
 
     @Test("An error closes both channels")
-    func errors() throws {
+    func errorClosesBothChannels() throws {
         let pair = try Pair()
         try pair.join()
         pair.client.pipeline.fireErrorCaught(ChannelError.operationUnsupported)

@@ -9,7 +9,7 @@ struct SocketEndpointTests {
             ("192.0.2.7:6443", "192.0.2.7", 6443), ("host-1.example:0", "host-1.example", 0),
             ("[2001:db8::7]:65535", "2001:db8::7", 65535), ("[::1]:80", "::1", 80),
         ])
-    func reads(text: String, host: String, port: Int) throws {
+    func roundTripsThroughText(text: String, host: String, port: Int) throws {
         let endpoint = try SocketEndpoint(text)
         #expect(endpoint == SocketEndpoint(host: host, port: port))
         #expect(endpoint.description == text)
@@ -22,7 +22,7 @@ struct SocketEndpointTests {
             "2001:db8::7:443", "[2001:db8::7]", "[2001:db8::7]443", "[]:80", "[host]:80", "a b:80", "host/path:80",
             "[::1:80", "::1]:80", "host:٨٠",
         ])
-    func refuses(text: String) throws {
+    func rejectsMalformedText(text: String) throws {
         let error = try #require(throws: EffectError.self) { try SocketEndpoint(text) }
         #expect(error.code == .invalid)
         #expect(error.message.contains("\"\(text)\""))

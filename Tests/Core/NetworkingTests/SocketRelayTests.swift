@@ -1,23 +1,23 @@
 import Effects
 import NIOCore
 import NIOPosix
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Networking
 
-@Suite("Connections that something other than a socket carries", .timeLimit(.minutes(1)))
+@Suite("SocketRelay", .timeLimit(.minutes(1)))
 struct SocketRelayTests {
     private typealias Pieces = AsyncThrowingStream<[UInt8], any Error>
 
     private let balancer = TCPBalancer(time: ManualClock())
 
     @Test("A client reaches a server, and gets all that the server has sent before it closed")
-    func relays() async throws {
+    func relaysBothDirections() async throws {
         let count = 1 << 20
         let (question, toServer) = Pieces.makeStream()
-        let (answer, toClient) = Pieces.makeStream()
+        let (response, toClient) = Pieces.makeStream()
         let talk: @Sendable (Socket) async throws -> Void = { socket in
             try await socket.executeThenClose { inbound, _ in
                 var input = inbound.makeAsyncIterator()
@@ -26,7 +26,7 @@ struct SocketRelayTests {
                 for _ in 0..<4 { try await socket.channel.writeAndFlush(ByteBuffer(repeating: 7, count: count)).get() }
             }
         }
-        let nearSide = ByteConnection(received: answer) { bytes in
+        let nearSide = ByteConnection(received: response) { bytes in
             toServer.yield(bytes)
             return true
         }
@@ -36,15 +36,15 @@ struct SocketRelayTests {
         }
         try await Loopback.serve(talk) { server in
             async let served: Void = balancer.forward(farSide, to: server)
-            async let received = Self.ask("question", over: { nearSide })
+            async let received = Self.exchange("question", over: { nearSide })
             try await served
             toClient.finish()
             #expect(try await received.utf8.count == 4 * count)
         }
     }
 
-    /// Returns what a client receives that sends a text over a connection.
-    private static func ask(
+    /// Sends a text over a connection as a client, and returns the response.
+    private static func exchange(
         _ text: String, over open: @escaping @Sendable () async throws -> ByteConnection
     ) async throws -> String {
         try await SocketRelay.accept(open) { port in
@@ -55,19 +55,19 @@ struct SocketRelayTests {
         }
     }
 
-    @Test("A client gets the last bytes of a connection that no longer takes any")
-    func lastWords() async throws {
-        let (answer, toClient) = Pieces.makeStream()
-        let connection = ByteConnection(received: answer) { _ in
+    @Test("A client gets the last bytes of a connection that no longer accepts any")
+    func deliversBytesAfterPeerCloses() async throws {
+        let (response, toClient) = Pieces.makeStream()
+        let connection = ByteConnection(received: response) { _ in
             toClient.yield(Array("bye".utf8))
             toClient.finish()
             return false
         }
-        #expect(try await Self.ask("anyone there?", over: { connection }) == "bye")
+        #expect(try await Self.exchange("anyone there?", over: { connection }) == "bye")
     }
 
     @Test("A client is disconnected if the other side cannot be reached")
-    func refused() async throws {
+    func disconnectsClientIfOpenFails() async throws {
         let open: @Sendable () async throws -> ByteConnection = { throw EffectError(.ioError, "no host") }
         let received = try await SocketRelay.accept(open) { port in
             try await Loopback.connect(to: SocketEndpoint(host: "127.0.0.1", port: port)) { await $0.receiveAll() }
@@ -75,8 +75,8 @@ struct SocketRelayTests {
         #expect(received == "")
     }
 
-    @Test("A socket that its peer has closed at once is an error, and nothing worse")
-    func gone() async throws {
+    @Test("A socket that its peer has closed at once throws instead of crashing the process")
+    func closedSocketThrows() async throws {
         let (nothing, _) = Pieces.makeStream()
         let connection = ByteConnection(received: nothing) { _ in true }
         let server = try await ServerBootstrap(group: .singletonMultiThreadedEventLoopGroup)
@@ -90,7 +90,7 @@ struct SocketRelayTests {
     }
 
     @Test("The other side is opened for a few clients at a time")
-    func turns() async throws {
+    func limitsConcurrentOpens() async throws {
         let clients = 40
         let counts = Mutex((connected: 0, open: 0, most: 0))
         let open: @Sendable () async throws -> ByteConnection = {
@@ -122,7 +122,7 @@ struct SocketRelayTests {
     }
 
     @Test("A server is not connected before there is something to send")
-    func unused() async throws {
+    func dialsOnFirstBytes() async throws {
         let (nothing, end) = Pieces.makeStream()
         end.finish()
         let connection = ByteConnection(received: nothing) { _ in true }

@@ -2,8 +2,8 @@ import Effects
 import Glibc
 import NIOCore
 import NIOPosix
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Networking
@@ -50,7 +50,7 @@ struct TCPBalancerTests {
     }
 
     @Test("A connection goes to the first backend, or to the next one if that is down")
-    func failover() async throws {
+    func failsOverToNextBackend() async throws {
         try await Loopback.serve("A") { a in
             try await Loopback.serve("B") { b in
                 try await balance({ [a, b] }) { try await expect("A", at: $0) }
@@ -62,20 +62,20 @@ struct TCPBalancerTests {
     }
 
     @Test("A backend that does not respond in time is skipped")
-    func slowBackend() async throws {
-        let silent = SilentListener()
+    func skipsSlowBackend() async throws {
+        let unresponsive = UnresponsiveListener()
         var limits = TCPBalancer.Limits()
         // Long enough for the backend that responds, even on a busy machine.
         limits.connectTimeout = .seconds(2)
         try await Loopback.serve("B") { b in
-            try await balance({ [silent.endpoint, b] }, limits: limits) {
+            try await balance({ [unresponsive.endpoint, b] }, limits: limits) {
                 try await expect("B", at: $0)
             }
         }
     }
 
     @Test("An address is reached without a name server")
-    func noNameServer() async throws {
+    func connectsWithoutDNS() async throws {
         try await Loopback.serve("A") { backend in
             let bootstrap = ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup).resolver(NoNames())
             let channel = try await bootstrap.connect(to: backend).get()
@@ -84,7 +84,7 @@ struct TCPBalancerTests {
     }
 
     @Test("A backend that refused is tried last until its penalty has passed")
-    func penalty() async throws {
+    func triesFailedBackendLast() async throws {
         try await Loopback.withUnusedEndpoint { absent in
             try await Loopback.serve("B") { b in
                 try await balance({ [absent, b] }) { balancer in
@@ -100,7 +100,7 @@ struct TCPBalancerTests {
     }
 
     @Test("A client is disconnected if no backend accepts, or none is known")
-    func noBackend() async throws {
+    func disconnectsWithoutBackend() async throws {
         try await Loopback.withUnusedEndpoint { absent in
             for backends in [[], [absent]] {
                 let current: @Sendable () -> [SocketEndpoint] = { backends }
@@ -113,7 +113,7 @@ struct TCPBalancerTests {
     }
 
     @Test("A client's end of input reaches the backend, whose response still arrives")
-    func halfClose() async throws {
+    func supportsHalfClose() async throws {
         let counting: @Sendable (Socket) async throws -> Void = { socket in
             try await socket.executeThenClose { inbound, outbound in
                 var count = 0
@@ -124,18 +124,18 @@ struct TCPBalancerTests {
         try await Loopback.serve(counting) { backend in
             try await balance({ [backend] }) { balancer in
                 let count = 1 << 20
-                let answer = try await Loopback.connect(to: balancer) { client in
+                let response = try await Loopback.connect(to: balancer) { client in
                     for _ in 0..<16 { try await client.send(count: count, of: 7) }
                     client.output.finish()
                     return await client.receiveAll()
                 }
-                #expect(answer == "\(16 * count)")
+                #expect(response == "\(16 * count)")
             }
         }
     }
 
     @Test("A client gets all that a backend sent before it closed, whichever ends first", arguments: [false, true])
-    func lastWords(clientEndsFirst: Bool) async throws {
+    func deliversBytesAfterBackendCloses(clientEndsFirst: Bool) async throws {
         let count = 1 << 20
         let talk: @Sendable (Socket) async throws -> Void = { socket in
             try await socket.executeThenClose { _, _ in
@@ -155,7 +155,7 @@ struct TCPBalancerTests {
     }
 
     @Test("A backend that fails during a connection ends that of the client", arguments: [false, true])
-    func dyingBackend(withReset: Bool) async throws {
+    func backendFailureClosesClient(withReset: Bool) async throws {
         let die: @Sendable (Socket) async throws -> Void = { socket in
             if withReset {
                 let options = try #require(socket.channel as? any SocketOptionProvider)
@@ -177,7 +177,7 @@ struct TCPBalancerTests {
     }
 
     @Test("Many simultaneous connections stay separate")
-    func manyConnections() async throws {
+    func keepsConnectionsSeparate() async throws {
         try await Loopback.serve("A") { backend in
             try await balance({ [backend] }) { balancer in
                 try await withThrowingDiscardingTaskGroup { group in
@@ -199,7 +199,7 @@ struct TCPBalancerTests {
     }
 
     @Test("A connection beyond the limit is closed at once, and one that ends frees its place")
-    func limit() async throws {
+    func enforcesConnectionLimit() async throws {
         var limits = TCPBalancer.Limits()
         limits.connections = 2
         try await Loopback.serve("A") { backend in
@@ -219,7 +219,7 @@ struct TCPBalancerTests {
     }
 
     @Test("Connections to a backend that left the list are closed, and an empty list changes nothing")
-    func departure() async throws {
+    func closesConnectionsToRemovedBackends() async throws {
         try await Loopback.serve("A") { a in
             try await Loopback.serve("B") { b in
                 let list = EndpointList([a, b])
@@ -241,7 +241,7 @@ struct TCPBalancerTests {
     }
 
     @Test("A balancer that stops closes its connections and releases its port")
-    func cancellation() async throws {
+    func cancellationReleasesPort() async throws {
         try await Loopback.serve("A") { backend in
             try await Loopback.withUnusedEndpoint { balancer in
                 try await balance({ [backend] }, port: balancer.port) { try await expect("A", at: $0) }
@@ -253,9 +253,9 @@ struct TCPBalancerTests {
 
     @Test("A balancer that stops disconnects its clients, including those that wait for a backend")
     func cancellationWhileConnecting() async throws {
-        let silent = SilentListener()
+        let unresponsive = UnresponsiveListener()
         try await Loopback.serve("A") { backend in
-            for candidate in [backend, silent.endpoint] {
+            for candidate in [backend, unresponsive.endpoint] {
                 let received = try await withThrowingTaskGroup(of: String.self) { group in
                     let (greetings, continuation) = AsyncStream<Void>.makeStream()
                     try await balance({
@@ -289,7 +289,7 @@ struct TCPBalancerTests {
     }
 
     @Test("A virtual IP is served beside a server that shares the port on all addresses, which can also restart")
-    func sharedPort() async throws {
+    func sharesPortWithServer() async throws {
         try await Loopback.serve("B") { b in
             try await Loopback.withUnusedEndpoint { own in
                 func expectBoth(_ virtual: SocketEndpoint) async throws {
@@ -310,12 +310,12 @@ struct TCPBalancerTests {
     }
 
     @Test("A balancer listens on a virtual IP before the machine has it")
-    func absentVirtualIP() async throws {
+    func listensOnUnassignedVirtualIP() async throws {
         try await balance({ [] }, virtualIP: "192.0.2.1", during: { #expect($0.port > 0) })
     }
 
     @Test("Nothing else can listen on an address that is no virtual IP")
-    func exclusive() async throws {
+    func bindsExclusively() async throws {
         let none: @Sendable () -> [SocketEndpoint] = { [] }
         try await balance(none) { balancer in
             await #expect(throws: IOError.self) {
@@ -325,7 +325,7 @@ struct TCPBalancerTests {
     }
 
     @Test("A port in use is busy, and the address of another machine is invalid")
-    func refusals() async throws {
+    func mapsListenErrors() async throws {
         func code(_ endpoint: SocketEndpoint) async -> EffectError.Code? {
             do {
                 try await TCPBalancer(time: time).forward(from: endpoint, to: { [] }, onListening: { _ in })

@@ -11,7 +11,7 @@ struct AccessTokenTests {
     }
 
     @Test("A token identifies its user from its issue until its expiry")
-    func validity() throws {
+    func isValidUntilExpiry() throws {
         let signer = Signer()
         let token = try AccessToken(Self.claims(), by: signer)
         let verifier = AccessTokenVerifier(try signer.verifier)
@@ -24,13 +24,13 @@ struct AccessTokenTests {
     }
 
     @Test("The validity is positive and limited")
-    func bounds() {
+    func limitsValidity() {
         #expect(throws: StatusError.self) { try AccessToken(Self.claims(.seconds(86_401)), by: Signer()) }
         #expect(throws: StatusError.self) { try AccessToken(Self.claims(.zero), by: Signer()) }
     }
 
     @Test("Tokens that were changed, signed with another key or use another algorithm are refused")
-    func forgery() throws {
+    func rejectsForgedTokens() throws {
         let signer = Signer()
         let text = try AccessToken(Self.claims(), by: signer).text
         let verifier = AccessTokenVerifier(try signer.verifier)

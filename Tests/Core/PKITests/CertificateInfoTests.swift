@@ -5,22 +5,22 @@ import Testing
 
 @Suite("Reading and checking certificates")
 struct CertificateInfoTests {
-    let authority: CertificateAuthority
+    let ca: CertificateAuthority
 
     init() throws {
-        authority = try .selfSigned(commonName: "corbel-ca", now: .issuing, random: CountedBytes())
+        ca = try .selfSigned(commonName: "corbel-ca", now: .issuing, random: CountedBytes())
     }
 
     private func leaf(
         _ profile: CertificateProfile = .client("a"), by other: CertificateAuthority? = nil
     ) throws -> CertificateInfo {
-        let issued = try (other ?? authority).issue(
+        let issued = try (other ?? ca).issue(
             profile, now: .issuing, validity: .days(90), random: CountedBytes(first: 0xFE))
         return try CertificateInfo(pem: issued.certificate)
     }
 
     @Test("All parts of a certificate can be read")
-    func reading() throws {
+    func parsesAllFields() throws {
         let profile = CertificateProfile(
             CertificateSubject(commonName: "etcd", organizations: ["a", "b"]),
             [.clientAuthentication, .serverAuthentication], dnsNames: ["localhost"], addresses: ["127.0.0.1", "::1"])
@@ -31,12 +31,12 @@ struct CertificateInfoTests {
         #expect(info.addresses == ["127.0.0.1", "::1"])
         #expect(info.usages == [.serverAuthentication, .clientAuthentication])
         #expect(info.serialNumber == "7eff000102030405060708090a0b0c0d0e0f10")
-        #expect(!info.isAuthority)
-        #expect(authority.info.isAuthority)
+        #expect(!info.isCA)
+        #expect(ca.info.isCA)
     }
 
     @Test("A server certificate has each address once, in canonical form")
-    func addresses() {
+    func canonicalisesAddresses() {
         let names = ["2001:DB8:0::10", "2001:db8::10", "b.example", "a.example", "b.example", "0.0.0.0", "0::0"]
         let profile = CertificateProfile.server("test", reachedAs: names)
         #expect(profile.addresses == ["2001:db8::10"])
@@ -44,8 +44,8 @@ struct CertificateInfoTests {
     }
 
     @Test("openssl agrees on fingerprint, serial number and dates, and the DER form is equivalent")
-    func agreement() async throws {
-        let issued = try authority.issue(.client("a"), now: .issuing, validity: .days(90), random: CountedBytes())
+    func agreesWithOpenSSL() async throws {
+        let issued = try ca.issue(.client("a"), now: .issuing, validity: .days(90), random: CountedBytes())
         let info = try CertificateInfo(pem: issued.certificate)
         try await OpenSSL.with { openssl in
             try await openssl.write(issued.certificate, to: "leaf.pem")
@@ -63,31 +63,31 @@ struct CertificateInfoTests {
     }
 
     @Test("Of several certificates, the roots are those that have signed themselves")
-    func roots() throws {
+    func findsSelfSignedRoots() throws {
         let other = try CertificateAuthority.selfSigned(commonName: "other", now: .issuing, random: CountedBytes())
-        let issued = try authority.issue(.client("a"), now: .issuing, validity: .days(90), random: CountedBytes())
-        let text = authority.certificate.text + issued.certificate.text + other.certificate.text
-        #expect(try CertificateInfo.roots(in: PEM(text: text)) == [authority.info, other.info])
+        let issued = try ca.issue(.client("a"), now: .issuing, validity: .days(90), random: CountedBytes())
+        let text = ca.certificate.text + issued.certificate.text + other.certificate.text
+        #expect(try CertificateInfo.roots(in: PEM(text: text)) == [ca.info, other.info])
         #expect(statusError { try CertificateInfo.roots(in: issued.certificate) }?.reason == .badRequest)
     }
 
     @Test("A root certificate that ends early is refused, and so is any change of what it says")
-    func damagedRoot() throws {
-        let content = authority.certificate.bytes
+    func rejectsDamagedRoot() throws {
+        let content = ca.certificate.bytes
         // Without only its last line break, a certificate is complete.
         for index in content.indices.dropLast() {
-            let beginning = PEM(bytes: Array(content.prefix(index)))
-            #expect(statusError { try CertificateInfo.roots(in: beginning) }?.reason == .badRequest)
+            let truncated = PEM(bytes: Array(content.prefix(index)))
+            #expect(statusError { try CertificateInfo.roots(in: truncated) }?.reason == .badRequest)
             var changed = content
             changed[index] ^= 1
             // A few bits of the encoding have no meaning.
-            let roots = (try? CertificateInfo.roots(in: PEM(bytes: changed))) ?? [authority.info]
-            #expect(roots.map(\.publicKeyDigest) == [authority.info.publicKeyDigest])
+            let roots = (try? CertificateInfo.roots(in: PEM(bytes: changed))) ?? [ca.info]
+            #expect(roots.map(\.publicKeyDigest) == [ca.info.publicKeyDigest])
         }
     }
 
     @Test("Malformed certificates are refused")
-    func malformed() {
+    func rejectsMalformedCertificates() {
         #expect(statusError { try CertificateInfo(pem: PEM(text: "no")) }?.reason == .badRequest)
         #expect(statusError { try CertificateInfo(der: [0x30, 0x03, 0x02, 0x01]) }?.reason == .badRequest)
         let long = [UInt8](repeating: 0x30, count: 70_000)
@@ -97,66 +97,66 @@ struct CertificateInfoTests {
     // MARK: - Verification
 
     @Test("A valid certificate is accepted from its first second to its last")
-    func accepted() throws {
+    func acceptsThroughoutValidity() throws {
         let info = try leaf()
         for moment in [info.validity.notBefore, .issuing, info.validity.notAfter] {
-            #expect(info.rejection(by: authority.info, for: .clientAuthentication, at: moment) == nil)
+            #expect(info.rejection(by: ca.info, for: .clientAuthentication, at: moment) == nil)
         }
     }
 
-    @Test("A certificate of another authority is refused, even if the authority has the same name")
-    func otherAuthority() throws {
+    @Test("A certificate of another CA is refused, even if the CA has the same name")
+    func rejectsCertificateOfOtherCA() throws {
         for name in ["corbel-ca", "other"] {
             let other = try CertificateAuthority.selfSigned(commonName: name, now: .issuing, random: CountedBytes())
             let info = try leaf(by: other)
             #expect(
-                info.rejection(by: authority.info, for: .clientAuthentication, at: .issuing)
-                    == .notIssuedByAuthority("corbel-ca"))
+                info.rejection(by: ca.info, for: .clientAuthentication, at: .issuing)
+                    == .notIssuedByCA("corbel-ca"))
         }
     }
 
-    @Test("A leaf certificate is not accepted as an authority, not even for itself")
-    func leafAsAuthority() throws {
+    @Test("A leaf certificate is not accepted as a CA, not even for itself")
+    func rejectsLeafAsCA() throws {
         let info = try leaf()
-        #expect(info.rejection(by: info, for: .clientAuthentication, at: .issuing) == .notIssuedByAuthority("a"))
+        #expect(info.rejection(by: info, for: .clientAuthentication, at: .issuing) == .notIssuedByCA("a"))
     }
 
-    @Test("A certificate is refused outside its validity, for another use, and when its authority has expired")
-    func refused() throws {
+    @Test("A certificate is refused outside its validity, for another use, and when its CA has expired")
+    func rejectsInvalidTimeOrUsage() throws {
         let info = try leaf()
         let (start, end) = (info.validity.notBefore, info.validity.notAfter)
         func rejection(_ usage: CertificateUsage, at moment: Timestamp) -> CertificateRejection? {
-            info.rejection(by: authority.info, for: usage, at: moment)
+            info.rejection(by: ca.info, for: usage, at: moment)
         }
         #expect(rejection(.clientAuthentication, at: end + .seconds(1)) == .expired(notAfter: end))
         #expect(rejection(.serverAuthentication, at: .issuing) == .wrongUsage(.serverAuthentication))
         #expect(
-            rejection(.clientAuthentication, at: .issuing + .days(4000)) == .authorityNotValid(authority.info.validity))
+            rejection(.clientAuthentication, at: .issuing + .days(4000)) == .caNotValid(ca.info.validity))
         #expect(
-            rejection(.clientAuthentication, at: start - .seconds(1)) == .authorityNotValid(authority.info.validity))
-        let later = try authority.issue(
+            rejection(.clientAuthentication, at: start - .seconds(1)) == .caNotValid(ca.info.validity))
+        let later = try ca.issue(
             .client("a"), now: .issuing + .days(10), validity: .days(1), random: CountedBytes())
         let early = try CertificateInfo(pem: later.certificate)
         #expect(
-            early.rejection(by: authority.info, for: .clientAuthentication, at: .issuing)
+            early.rejection(by: ca.info, for: .clientAuthentication, at: .issuing)
                 == .notYetValid(notBefore: early.validity.notBefore))
     }
 
     @Test("A certificate with an unknown critical extension is refused")
-    func criticalExtension() async throws {
+    func rejectsUnknownCriticalExtension() async throws {
         // This version of openssl can issue certificates only from the present on.
         let now = SystemClock().now
-        let authority = try CertificateAuthority.selfSigned(commonName: "corbel-ca", now: now, random: CountedBytes())
+        let ca = try CertificateAuthority.selfSigned(commonName: "corbel-ca", now: now, random: CountedBytes())
         try await OpenSSL.with { openssl in
-            try await openssl.write(authority.certificate, to: "ca.pem")
-            try await openssl.write(authority.privateKey, to: "ca.key")
+            try await openssl.write(ca.certificate, to: "ca.pem")
+            try await openssl.write(ca.privateKey, to: "ca.key")
             try await openssl.write("1.2.3.4=critical,ASN1:NULL\nextendedKeyUsage=clientAuth\n", to: "extensions")
             _ = try await openssl("req -new -newkey ed25519 -nodes -keyout key.pem -out request.pem -subj /CN=a")
             _ = try await openssl(
                 "x509 -req -in request.pem -CA ca.pem -CAkey ca.key -out leaf.pem -days 36500 -extfile extensions")
             let info = try CertificateInfo(pem: try await openssl.read("leaf.pem"))
             #expect(
-                info.rejection(by: authority.info, for: .clientAuthentication, at: now + .days(1))
+                info.rejection(by: ca.info, for: .clientAuthentication, at: now + .days(1))
                     == .unknownCriticalExtension("1.2.3.4"))
         }
     }
@@ -164,17 +164,17 @@ struct CertificateInfoTests {
     @Test(
         "Every rejection is a sentence that names its subject",
         arguments: [
-            (CertificateRejection.notIssuedByAuthority("corbel-ca"), "is not issued by corbel-ca"),
+            (CertificateRejection.notIssuedByCA("corbel-ca"), "is not issued by corbel-ca"),
             (.notYetValid(notBefore: .issuing), "is not valid before \(Timestamp.issuing)"),
             (.expired(notAfter: .issuing), "expired at \(Timestamp.issuing)"),
             (
-                .authorityNotValid(CertificateValidity(notBefore: .issuing, notAfter: .issuing + .days(1))),
+                .caNotValid(CertificateValidity(notBefore: .issuing, notAfter: .issuing + .days(1))),
                 "from \(Timestamp.issuing) to \(Timestamp.issuing + .days(1))"
             ),
             (.wrongUsage(.clientAuthentication), "is not valid for client authentication"),
             (.unknownCriticalExtension("1.2.3.4"), "has the unknown critical extension 1.2.3.4"),
         ])
-    func sentences(rejection: CertificateRejection, end: String) {
+    func describesRejections(rejection: CertificateRejection, end: String) {
         #expect("\(rejection)".hasSuffix(end))
     }
 
@@ -183,7 +183,7 @@ struct CertificateInfoTests {
     @Test(
         "A certificate is due for renewal when less than a third of its lifetime is left",
         arguments: [(0, false), (59, false), (60, false), (61, true), (90, true), (200, true)])
-    func renewal(day: Int, isDue: Bool) {
+    func isDueInLastThird(day: Int, isDue: Bool) {
         let validity = CertificateValidity(notBefore: .issuing, notAfter: .issuing + .days(90))
         #expect(validity.isDueForRenewal(at: .issuing + .days(day)) == isDue)
         #expect(validity.renewalTime == .issuing + .days(60))

@@ -51,7 +51,7 @@ struct IDTokenTests {
     }
 
     @Test("A token is valid from its start to its expiry, give or take a minute")
-    func validity() throws {
+    func toleratesClockSkew() throws {
         let text = try token()
         for second in [-60, 0, 600, 659] {
             #expect(try verify(text, at: Self.now + .seconds(second)) == Self.claims)
@@ -64,7 +64,7 @@ struct IDTokenTests {
         "Claims in all forms of the standard are accepted",
         arguments: [("aud", ["other", "corbel"]), ("exp", 1_800_000_000.5), ("exp", 1e300), ("nbf", nil)]
             as [(String, JSONValue?)])
-    func forms(claim: String, value: JSONValue?) throws {
+    func acceptsStandardClaimForms(claim: String, value: JSONValue?) throws {
         var claims = Self.claims
         claims[claim] = value
         #expect(try verify(try token(claims)) == claims)
@@ -78,14 +78,14 @@ struct IDTokenTests {
             ("aud", nil, "not for the client"), ("exp", nil, "no expiry"), ("exp", "never", "no expiry"),
             ("nbf", "soon", "not valid yet"),
         ] as [(String, JSONValue?, String)])
-    func wrongClaims(claim: String, value: JSONValue?, reason: String) throws {
+    func rejectsWrongClaims(claim: String, value: JSONValue?, reason: String) throws {
         var claims = Self.claims
         claims[claim] = value
         expectRefusal(try token(claims), reason)
     }
 
     @Test("A token needs a signature of a known key, with the algorithm of the key")
-    func forgery() throws {
+    func rejectsForgedTokens() throws {
         let unknown = "not signed with a known key"
         for algorithm in ["none", "None", "HS256", "RS256", "ES384", ""] {
             let header: JSONValue = ["alg": .string(algorithm), "kid": "one"]
@@ -110,7 +110,7 @@ struct IDTokenTests {
     }
 
     @Test("A token is verified with the key that it names, or with any if it names none")
-    func keyIDs() throws {
+    func selectsKeyByID() throws {
         let keys = try JSONWebKeySet(json: ["keys": [publicKey]])
         let other = try token(Self.claims, ["alg": "ES256", "kid": "two"])
         expectRefusal(other, "not signed with a known key")
@@ -121,13 +121,13 @@ struct IDTokenTests {
     }
 
     @Test("A token with critical headers is refused")
-    func criticalHeaders() throws {
+    func rejectsCriticalHeaders() throws {
         let header: JSONValue = ["alg": "ES256", "kid": "one", "crit": ["b64"], "b64": false]
         expectRefusal(try token(Self.claims, header), "extensions that are not supported")
     }
 
     @Test("RS256 is supported, with PKCS #1 padding only")
-    func rsa() throws {
+    func supportsRS256() throws {
         let key = try _RSA.Signing.PrivateKey(keySize: .bits2048)
         let numbers = try key.publicKey.getKeyPrimitives()
         let publicKey: JSONValue = [
@@ -145,7 +145,7 @@ struct IDTokenTests {
     }
 
     @Test("Keys for other purposes and of other kinds are ignored, and a set needs one that remains")
-    func otherKeys() throws {
+    func ignoresUnusableKeys() throws {
         let others: [JSONValue] = [
             ["kty": "oct", "k": "c2VjcmV0"], ["kty": "RSA", "n": "AQAB", "e": "AQAB"], ["kty": "RSA"], "key",
             ["kty": "EC", "crv": "P-256", "x": "AA", "y": "AA"],
@@ -162,7 +162,7 @@ struct IDTokenTests {
     }
 
     @Test("Texts that are too long or no tokens are not parsed")
-    func format() throws {
+    func rejectsMalformedText() throws {
         var claims = Self.claims
         claims["groups"] = .string(String(repeating: "a", count: 13_000))
         #expect(try JSONWebToken(token(claims)) == nil)

@@ -1,3 +1,4 @@
+import Digests
 import EffectsLinux
 import PKI
 import Testing
@@ -5,7 +6,7 @@ import Testing
 @Suite("Registration tokens")
 struct RegistrationSecretTests {
     @Test("A new token has the format of a bootstrap token, and can be parsed")
-    func form() throws {
+    func hasBootstrapTokenFormat() throws {
         for _ in 0..<50 {
             let token = RegistrationSecret(from: SystemRandom())
             #expect(token.text.wholeMatch(of: /[a-z0-9]{6}\.[a-z0-9]{16}/) != nil)
@@ -16,7 +17,7 @@ struct RegistrationSecretTests {
     }
 
     @Test("All characters occur in tokens, with about the same frequency")
-    func distribution() {
+    func usesCharactersUniformly() {
         let letters = (0..<2000).flatMap { _ in RegistrationSecret(from: SystemRandom()).text.filter { $0 != "." } }
         let counts = Dictionary(grouping: letters) { $0 }.mapValues(\.count)
         #expect(counts.count == 36)
@@ -30,12 +31,12 @@ struct RegistrationSecretTests {
             "", "abcdef", "abcdef.0123456789abcde", "abcdef.0123456789abcdef0", "ABCDEF.0123456789abcdef",
             "abcdef-0123456789abcdef", "abcde.f0123456789abcdef", "abcdef.0123456789abcdé",
         ])
-    func malformed(text: String) {
+    func rejectsMalformedText(text: String) {
         #expect(RegistrationSecret(text) == nil)
     }
 
     @Test("A secret matches only its own digest")
-    func matching() throws {
+    func matchesOnlyOwnDigest() throws {
         let token = try #require(RegistrationSecret("abcdef.0123456789abcdef"))
         #expect(token.secretDigest == SHA256Digest.hexadecimal(of: Array("0123456789abcdef".utf8)))
         #expect(token.matches(secretDigest: token.secretDigest))
@@ -46,7 +47,7 @@ struct RegistrationSecretTests {
     }
 
     @Test("The description shows only the ID")
-    func secrecy() throws {
+    func descriptionHidesSecret() throws {
         let token = try #require(RegistrationSecret("abcdef.0123456789abcdef"))
         #expect("\(token)" == "abcdef.…")
     }

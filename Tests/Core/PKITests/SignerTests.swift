@@ -7,7 +7,7 @@ struct SignerTests {
     private let message = Array("revision 1".utf8)
 
     @Test("A signature is valid only for its message and its key")
-    func signing() throws {
+    func signatureBindsMessageAndKey() throws {
         let signer = Signer()
         let signature = try signer.sign(message)
         #expect(signature.count == 64)
@@ -22,7 +22,7 @@ struct SignerTests {
     }
 
     @Test("Keys can be stored, and keep their IDs")
-    func storing() throws {
+    func keysRoundTripThroughPEM() throws {
         let signer = Signer()
         let again = try Signer(pem: signer.pem)
         let verifier = try SignatureVerifier(pem: signer.verifier.pem)
@@ -32,7 +32,7 @@ struct SignerTests {
     }
 
     @Test("openssl verifies our signature, and creates the same one")
-    func openSSL() async throws {
+    func agreesWithOpenSSL() async throws {
         let signer = Signer()
         let signature = try signer.sign(message)
         try await OpenSSL.with { openssl in
@@ -46,20 +46,10 @@ struct SignerTests {
     }
 
     @Test("Keys of other types are refused")
-    func otherKind() throws {
+    func rejectsOtherKeyTypes() throws {
         let tls = try PrivateKey().pem
         #expect(statusError { try Signer(pem: tls) }?.message.contains("must be Ed25519") == true)
         #expect(statusError { try SignatureVerifier(pem: tls) }?.reason == .badRequest)
         #expect(statusError { try Signer(pem: PEM(text: "")) }?.reason == .badRequest)
-    }
-
-    @Test("A digest is the same for whole and for divided data")
-    func digest() {
-        var digest = SHA256Digest()
-        #expect(digest.hexadecimal == "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855")
-        digest.update(Array("ab".utf8))
-        digest.update(Array("c".utf8))
-        #expect(digest.hexadecimal == "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad")
-        #expect(digest.hexadecimal == SHA256Digest.hexadecimal(of: Array("abc".utf8)))
     }
 }

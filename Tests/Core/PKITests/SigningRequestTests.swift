@@ -1,18 +1,19 @@
 import CorbelAPI
+import Digests
 import Effects
 import PKI
 import Testing
 
 @Suite("Signing requests")
 struct SigningRequestTests {
-    let authority: CertificateAuthority
+    let ca: CertificateAuthority
 
     init() throws {
-        authority = try .selfSigned(commonName: "corbel-ca", now: .issuing, random: CountedBytes())
+        ca = try .selfSigned(commonName: "corbel-ca", now: .issuing, random: CountedBytes())
     }
 
     @Test("openssl verifies our request, and reads its subject")
-    func requestInOpenSSL() async throws {
+    func opensslVerifiesRequest() async throws {
         let subject = CertificateSubject(commonName: "corbel:host:default:h1", organizations: ["corbel:hosts"])
         let request = try SigningRequest(subject, key: PrivateKey())
         #expect(request.claimedSubject == subject)
@@ -33,7 +34,7 @@ struct SigningRequestTests {
             ("rsa:2048", .rsa(bits: 2048)),
             ("rsa:3072", .rsa(bits: 3072)),
         ])
-    func openSSLRequest(algorithm: String, keyType: KeyType) async throws {
+    func acceptsOpenSSLRequests(algorithm: String, keyType: KeyType) async throws {
         try await OpenSSL.with { openssl in
             _ = try await openssl(
                 "req -new -newkey \(algorithm) -nodes -keyout key.pem -out request.pem -subj /O=system:masters/CN=root")
@@ -43,10 +44,10 @@ struct SigningRequestTests {
             _ = try await openssl("pkey -in key.pem -pubout -outform DER -out public.der")
             #expect(request.publicKeyDigest == SHA256Digest.hexadecimal(of: try await openssl.bytes("public.der")))
 
-            let certificate = try authority.sign(
+            let certificate = try ca.sign(
                 request, as: .client("host-1", organizations: ["hosts"]), now: .issuing, validity: .days(1),
                 random: CountedBytes())
-            try await openssl.write(authority.certificate, to: "ca.pem")
+            try await openssl.write(ca.certificate, to: "ca.pem")
             try await openssl.write(certificate, to: "leaf.pem")
             let time = Timestamp.issuing.seconds
             _ = try await openssl("verify -attime \(time) -CAfile ca.pem -purpose sslclient leaf.pem")
@@ -58,7 +59,7 @@ struct SigningRequestTests {
     }
 
     @Test("A name in an unsupported encoding is neither decoded nor ignored")
-    func foreignEncoding() async throws {
+    func keepsNamesInUnsupportedEncoding() async throws {
         try await OpenSSL.with { openssl in
             // Encode all text as T61String.
             try await openssl.write("[req]\nstring_mask=MASK:4\ndistinguished_name=name\n[name]\n", to: "t61.cnf")
@@ -76,7 +77,7 @@ struct SigningRequestTests {
         arguments: [
             "rsa:1024", "ec -pkeyopt ec_paramgen_curve:P-521", "ec -pkeyopt ec_paramgen_curve:secp256k1", "ed448",
         ])
-    func refusedKey(algorithm: String) async throws {
+    func rejectsWeakKeys(algorithm: String) async throws {
         try await OpenSSL.with { openssl in
             _ = try await openssl("req -new -newkey \(algorithm) -nodes -keyout key.pem -out request.pem -subj /CN=a")
             let pem = try await openssl.read("request.pem")
@@ -85,7 +86,7 @@ struct SigningRequestTests {
     }
 
     @Test("A request that was changed after it was signed is refused")
-    func tampered() async throws {
+    func rejectsTamperedRequest() async throws {
         try await OpenSSL.with { openssl in
             _ = try await openssl(
                 "req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout k -out request.der -outform DER"
@@ -106,7 +107,7 @@ struct SigningRequestTests {
     }
 
     @Test("Text that another program may read as a different request is refused")
-    func ambiguous() throws {
+    func rejectsAmbiguousText() throws {
         func text(_ name: String) throws -> String {
             try SigningRequest(CertificateSubject(commonName: name), key: PrivateKey()).pem.text
         }
@@ -124,7 +125,7 @@ struct SigningRequestTests {
     }
 
     @Test("Blank lines around a request, and Windows line endings, are ignored")
-    func canonical() throws {
+    func ignoresBlankLinesAndCRLF() throws {
         let good = try SigningRequest(CertificateSubject(commonName: "a"), key: PrivateKey()).pem
         let texts = [
             "\n \n" + good.text + "\n\t\n", good.text.replacing("\n", with: "\r\n"), String(good.text.dropLast()),
@@ -135,12 +136,12 @@ struct SigningRequestTests {
     }
 
     @Test("Malformed requests are refused, and those that are too long are not even parsed")
-    func malformed() throws {
+    func rejectsMalformedRequests() throws {
         let good = try SigningRequest(CertificateSubject(commonName: "a"), key: PrivateKey()).pem
         let cases: [(String, String)] = [
             ("", "cannot be read"),
             ("hello", "cannot be read"),
-            (authority.certificate.text, "cannot be read"),
+            (ca.certificate.text, "cannot be read"),
             (String(good.text.dropLast(40)), "cannot be read"),
             (good.text.replacing("A", with: "!"), "cannot be read"),
             (String(repeating: "\n", count: SigningRequest.maximumBytes) + good.text, "at most 16384 are allowed"),

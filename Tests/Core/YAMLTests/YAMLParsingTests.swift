@@ -18,13 +18,13 @@ struct YAMLScalarTests {
             ("2026-01-02", "2026-01-02"), ("1e", "1e"), ("+", "+"), ("_1", "_1"), ("yEs", "yEs"),
             ("infinity", "infinity"),
         ] as [(String, JSONValue)])
-    func plain(text: String, expected: JSONValue) throws {
+    func resolvesPlainScalars(text: String, expected: JSONValue) throws {
         #expect(try JSONValue(yaml: "k: \(text)")["k"] == expected)
     }
 
     @Test(
         "Quoted and block scalars are strings", arguments: ["'yes'", "\"0644\"", "|-\n  true", ">-\n  12", "!!str 12"])
-    func quoted(text: String) throws {
+    func quotedScalarsAreStrings(text: String) throws {
         #expect(try JSONValue(yaml: "k: \(text)")["k"]?.stringValue != nil)
     }
 
@@ -33,7 +33,7 @@ struct YAMLScalarTests {
         arguments: [
             ("!!int 0x10", .integer(16)), ("!!float 3", .integer(3)), ("!!bool yes", true), ("!!null ~", .null),
         ] as [(String, JSONValue)])
-    func tagged(text: String, expected: JSONValue) throws {
+    func tagDeterminesType(text: String, expected: JSONValue) throws {
         #expect(try JSONValue(yaml: "k: \(text)")["k"] == expected)
     }
 
@@ -42,7 +42,7 @@ struct YAMLScalarTests {
         arguments: [
             ("1", "1"), ("yes", "true"), ("1.5", "1.5"), ("'yes'", "yes"), ("!!str yes", "yes"), ("0x10", "16"),
         ])
-    func keys(text: String, expected: String) throws {
+    func keysBecomeStrings(text: String, expected: String) throws {
         #expect(try JSONValue(yaml: "\(text): x").objectValue?.keys == [expected])
     }
 }
@@ -50,7 +50,7 @@ struct YAMLScalarTests {
 @Suite("YAML documents, anchors and limits")
 struct YAMLDocumentTests {
     @Test("A stream has all its documents, with their lines")
-    func stream() throws {
+    func parsesAllDocuments() throws {
         let documents = try YAMLDocument.stream(parsing: "# first\na: 1\n---\n- b\n---\n")
         #expect(documents.map(\.value) == [["a": 1], ["b"], .null])
         #expect(documents.map(\.line).prefix(2) == [2, 4])
@@ -59,7 +59,7 @@ struct YAMLDocumentTests {
     }
 
     @Test("Aliases are expanded, and merged if their key is <<")
-    func aliases() throws {
+    func expandsAliases() throws {
         let value = try JSONValue(
             yaml: """
                 base: &base {cpu: 1, memory: 2}
@@ -98,7 +98,7 @@ struct YAMLDocumentTests {
             ("a: 1\n---\nb: 1", 3, "expected one document"), ("<<: 3", 1, "`<<` merges a mapping"),
             ("a: b\u{1}", 1, "control characters are not allowed"),
         ])
-    func errors(text: String, line: Int, message: String) {
+    func errorsHavePositions(text: String, line: Int, message: String) {
         do throws(YAMLError) {
             _ = try JSONValue(yaml: text)
             Issue.record("\(text) was accepted")
@@ -115,7 +115,7 @@ struct YAMLDocumentTests {
     }
 
     @Test("Aliases that expand exponentially are refused at once, in values and in keys")
-    func bombs() {
+    func rejectsAliasBombs() {
         let values = Self.bomb {
             "a\($0): &a\($0) [\(Array(repeating: "*a\($0 - 1)", count: 10).joined(separator: ", "))]"
         }
@@ -126,7 +126,7 @@ struct YAMLDocumentTests {
     }
 
     @Test("Keys that contain keys are refused at once", .timeLimit(.minutes(1)))
-    func nestedKeys() {
+    func rejectsNestedKeys() {
         let levels = 900
         let content = "[" + String(repeating: "a, ", count: 300_000) + "a]"
         let text = String(repeating: "{? ", count: levels) + content + String(repeating: "}", count: levels)
@@ -134,7 +134,7 @@ struct YAMLDocumentTests {
     }
 
     @Test("Many %TAG directives are refused at once", .timeLimit(.minutes(1)))
-    func tagDirectives() {
+    func limitsTagDirectives() {
         func text(_ count: Int) -> String { (0..<count).map { "%TAG !a\($0)! x\n" }.joined() + "--- text\n" }
         #expect(throws: Never.self) { try JSONValue(yaml: text(100)) }
         #expect(throws: YAMLError("more than 100 %TAG directives", line: 1, column: 1)) {
@@ -143,7 +143,7 @@ struct YAMLDocumentTests {
     }
 
     @Test("Small values are refused if aliases, keys or documents multiply them beyond the limits")
-    func multiplied() {
+    func limitsExpandedSize() {
         let long = String(repeating: "x", count: 1000)
         let aliases = Array(repeating: "*a", count: 20).joined(separator: ", ")
         let limits = YAMLLimits(bytes: 10_000, values: 100)
@@ -158,7 +158,7 @@ struct YAMLDocumentTests {
     }
 
     @Test("The length, the number of values and the depth are limited")
-    func bounds() {
+    func enforcesLimits() {
         let limits = YAMLLimits(bytes: 100, values: 5, depth: 3)
         for text in [String(repeating: "a", count: 101), "[1, 2, 3, 4, 5]", "[[[[1]]]]"] {
             #expect(throws: YAMLError.self) { try JSONValue(yaml: text, limits: limits) }
@@ -169,7 +169,7 @@ struct YAMLDocumentTests {
     }
 
     @Test("The caller can change the text of plain scalars, and of no others")
-    func plainScalars() throws {
+    func transformsOnlyPlainScalars() throws {
         let documents = try YAMLDocument.stream(parsing: "a: x\nb: 'x'") { $0 == "x" ? "12" : $0 }
         #expect(documents.first?.value == ["a": 12, "b": "x"])
     }
@@ -178,7 +178,7 @@ struct YAMLDocumentTests {
 @Suite("Writing YAML")
 struct YAMLWritingTests {
     @Test("The format is that of kubectl: block style, sorted keys, and lists at the level of their key")
-    func form() {
+    func writesKubectlFormat() {
         let value: JSONValue = [
             "spec": [
                 "ports": [["name": "http", "port": 80], ["name": "https"]], "empty": [], "none": [:], "on": true,
@@ -222,7 +222,7 @@ struct YAMLWritingTests {
                 "nested": ["text": "a\nb\n", "list": ["c\nd\n", ["e"]]],
             ],
         ] as [JSONValue])
-    func roundTrip(value: JSONValue) throws {
+    func roundTripsValues(value: JSONValue) throws {
         #expect(try JSONValue(yaml: value.yamlText) == value)
         let nested: JSONValue = ["outer": [["inner": value], value]]
         #expect(try JSONValue(yaml: nested.yamlText) == nested)

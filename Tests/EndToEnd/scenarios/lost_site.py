@@ -17,13 +17,13 @@ def run(test: Scenario):
     stolen.cut_power()
     missing.cut_power()
 
-    refusal = lab.hub.attempt("reclaim", CLUSTER, "--no-wait")
-    checks.check_refused(test, "`corbel reclaim` refuses while a host is reachable", refusal, survivor.name)
-    lab.hub.corbel("reclaim", CLUSTER, "--force", "--timeout", "1m")
+    refusal = lab.hub.attempt("force-detach", CLUSTER, "--no-wait")
+    checks.check_refused(test, "`corbel force-detach` refuses while a host is reachable", refusal, survivor.name)
+    lab.hub.corbel("force-detach", CLUSTER, "--force", "--timeout", "1m")
     status = lab.cluster()["status"]
     test.check(
         "with --force, the hub owns the cluster again, at the next epoch",
-        status["plane"] != "Site" and status["epoch"] == epoch + 1, f"{status['plane']}, epoch {status['epoch']}")
+        status["owner"] != "Site" and status["epoch"] == epoch + 1, f"{status['owner']}, epoch {status['epoch']}")
     # The new cluster has another CA.
     lab.site = None
     lab.hub.corbel("host", "revoke", stolen.name)

@@ -18,7 +18,7 @@ def check_cluster(test: Scenario, hosts, version: str = programs.KUBERNETES):
     site = test.lab.site
     versions = {field(node, "status", "nodeInfo", "kubeletVersion") for node in test.lab.nodes()}
     test.check(f"the nodes run Kubernetes {version}", versions == {f"v{version}"}, versions)
-    plane = field(test.lab.cluster(), "status", "plane")
+    plane = field(test.lab.cluster(), "status", "owner")
     test.check("the site owns the cluster's objects", plane == "Site", plane)
     for host in hosts:
         test.expect(f"the web application answers through {host.name}", lambda: ("web-" in fetch(host.address), ""))

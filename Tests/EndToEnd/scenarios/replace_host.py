@@ -68,7 +68,7 @@ def expect_leader(test: Scenario, hosts: list[Host]) -> Host:
 def is_missed(test: Scenario, host: Host):
     cluster = test.lab.cluster()
     messages = [reason["message"] for reason in field(cluster, "status", "health", "reasons", default=[])]
-    is_reported = health(cluster).startswith("Yellow") and f"{host.name} has not been heard from" in messages
+    is_reported = health(cluster).startswith("Yellow") and f"{host.name} is unreachable" in messages
     return is_reported and host.name in cluster["status"]["members"], health(cluster)
 
 

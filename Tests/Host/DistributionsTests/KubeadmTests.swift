@@ -49,12 +49,12 @@ struct KubeadmTests {
     private let file = "write /etc/kubernetes/corbel/kubeadm.json"
     private let applied = "write /etc/kubernetes/corbel/kubeadm-applied.json"
     private let portSharing: JSONValue = ["name": "permit-port-sharing", "value": "true"]
-    private let ready = [#"wait etcdMemberVotes("edge-1")"#, #"wait nodeRegistered("edge-1")"#]
+    private let ready = [#"wait datastoreMemberVotes("edge-1")"#, #"wait nodeRegistered("edge-1")"#]
 
-    @Test("The API server trusts the hosts' own authority and keeps its configured arguments")
-    func hostAuthority() throws {
+    @Test("The API server trusts the hosts' own CA and keeps its configured arguments")
+    func trustsHostCA() throws {
         let node = Self.node {
-            $0.hostAuthority = "PEM"
+            $0.hostCA = "PEM"
             $0.values = [
                 "cluster": [
                     "config": ["clusterConfiguration": ["apiServer": ["extraArgs": [["name": "v", "value": "2"]]]]]
@@ -72,16 +72,16 @@ struct KubeadmTests {
         let join = HostStep.Operation.concatenate(
             ["\(pki)/ca.crt", "\(pki)/corbel-hosts.crt"], into: "\(pki)/corbel-clients.crt")
         let joined = try #require(steps.lastIndex { $0.operation == join })
-        let created = try #require(names.firstIndex(of: "create the cluster's authority"))
-        let initialised = try #require(names.firstIndex(of: "initialise the cluster"))
-        #expect(created < joined && joined < initialised, "the API server does not start without the file")
+        let created = try #require(names.firstIndex(of: "create the cluster's CA"))
+        let initialized = try #require(names.firstIndex(of: "initialize the cluster"))
+        #expect(created < joined && joined < initialized, "the API server does not start without the file")
         #expect(try Kubeadm().join(node).contains { $0.operation == join })
-        let worker = Self.node(.worker) { $0.hostAuthority = "PEM" }
+        let worker = Self.node(.worker) { $0.hostCA = "PEM" }
         #expect(try !Kubeadm().join(worker).contains { $0.operation == join })
     }
 
     @Test("The configuration combines the layer's values with the cluster's, which take precedence")
-    func configuration() throws {
+    func mergesLayerValues() throws {
         let node = Self.node {
             $0.values = [
                 "cluster": [
@@ -134,7 +134,7 @@ struct KubeadmTests {
     }
 
     @Test("kubelet uses the balancer while its etcd member restarts, and ends with its host's own API server")
-    func kubeletServer() throws {
+    func pointsKubeletAtBalancerDuringUpgrade() throws {
         func servers(_ steps: [HostStep]) -> [String] {
             steps.compactMap { step in
                 if case .setServer(let url, _) = step.operation { return url }
@@ -151,7 +151,7 @@ struct KubeadmTests {
     }
 
     @Test("kube-proxy's configuration is left to kubeadm unless the layer has one")
-    func kubeProxy() throws {
+    func rendersKubeProxyOnlyIfConfigured() throws {
         #expect(try documents(Self.node())["KubeProxyConfiguration"] == nil)
         let node = Self.node { $0.values = ["cluster": ["config": ["kubeProxyConfiguration": ["mode": "nftables"]]]] }
         #expect(
@@ -161,7 +161,7 @@ struct KubeadmTests {
     }
 
     @Test("A worker has no control plane, and its kubeconfigs point to the host's balancer for any endpoint")
-    func worker() throws {
+    func configuresWorker() throws {
         let documents = try documents(
             Self.node(.worker) {
                 $0.endpointHost = "fd00::1"
@@ -173,7 +173,7 @@ struct KubeadmTests {
     }
 
     @Test("A node without taints in its specification gets the distribution's, and an empty list means none")
-    func taints() throws {
+    func appliesTaints() throws {
         let taint: JSONValue = ["key": "dedicated", "effect": "NoSchedule"]
         for (taints, expected) in [(nil, nil), ([], []), ([taint], [taint])] as [([JSONValue]?, JSONValue?)] {
             let documents = try documents(Self.node { $0.taints = taints })
@@ -183,7 +183,7 @@ struct KubeadmTests {
     }
 
     @Test("The kubelet registers its node with the usual taints, and with one that only the site removes")
-    func registration() throws {
+    func registersWithUninitializedTaint() throws {
         let taints: [JSONValue] = [
             ["key": "tier", "value": "till", "effect": "NoExecute"], ["key": "quiet", "effect": "NoSchedule"],
         ]
@@ -205,13 +205,13 @@ struct KubeadmTests {
         #expect(try registered(.worker, ["joinConfiguration": join]) == "a:NoSchedule,\(own)")
     }
 
-    @Test("The first host initialises the cluster without the phases that the layer skips")
-    func initialize() throws {
+    @Test("The first host initializes the cluster without the phases that the layer skips")
+    func initializesCluster() throws {
         let skips: JSONValue = ["initConfiguration": ["skipPhases": ["addon/kube-proxy"]]]
         for (values, phases) in [([:], "preflight"), (skips, "preflight,addon/kube-proxy")] as [(JSONValue, String)] {
             let steps = try Kubeadm().initialize(Self.node { $0.values = ["cluster": ["config": values]] })
             let expected = [
-                file, "kubeadm init phase preflight \(config)", "write /etc/kubernetes/corbel/begun",
+                file, "kubeadm init phase preflight \(config)", "write /etc/kubernetes/corbel/init-started",
                 "kubeadm init --skip-phases=\(phases) --skip-token-print \(config)", "sync", applied,
             ]
             #expect(commands(steps) == expected + ready)
@@ -220,7 +220,7 @@ struct KubeadmTests {
     }
 
     @Test("Other hosts join, and only a control-plane host waits until its etcd member votes")
-    func join() throws {
+    func joinsCluster() throws {
         let start = [file, "wait apiServerReady", "kubeadm join \(config)", "sync", applied]
         #expect(commands(try Kubeadm().join(Self.node())) == start + ready)
         #expect(
@@ -238,7 +238,7 @@ struct KubeadmTests {
             (.controlPlane, false, ["kubeadm init phase upload-config all", "kubeadm upgrade node"]),
             (.worker, true, ["kubeadm upgrade node"]),
         ])
-    func upgrade(_ role: HostPool.Role, _ isFirst: Bool, _ expected: [String]) throws {
+    func firstHostAppliesUpgrade(_ role: HostPool.Role, _ isFirst: Bool, _ expected: [String]) throws {
         let steps = try Kubeadm().upgrade(Self.node(role), from: "1.32.9", isFirst: isFirst)
         let kubeadm = commands(steps).filter { $0.hasPrefix("kubeadm") }
         let components = [
@@ -251,7 +251,7 @@ struct KubeadmTests {
         #expect(
             commands(steps).drop { $0 != "sync" }.dropFirst().first == applied,
             "the configuration is on the disk before it is recorded as applied")
-        // Other hosts' API servers may answer first, but kubeadm applies nothing while this node is not Ready.
+        // Other hosts' API servers may be ready first, but kubeadm applies nothing while this node is not Ready.
         let applies = role == .controlPlane && isFirst
         let waits = commands(steps).prefix { !$0.hasPrefix("kubeadm upgrade") }.filter { $0.hasPrefix("wait") }
         let local = role == .controlPlane ? ["mirrorPodsCurrent", "localAPIServerReady"] : []
@@ -274,19 +274,19 @@ struct KubeadmTests {
         #expect(early.count < steps.count && early.contains { $0.hasPrefix("sed -i") } == isRemoved)
     }
 
-    @Test("Changed etcd arguments restart the member once etcd can spare it")
+    @Test("Changed etcd arguments restart the member once the quorum allows it")
     func configuresEtcd() throws {
         let arguments: JSONValue = ["etcd": ["local": ["extraArgs": [["name": "quota-backend-bytes", "value": "1"]]]]]
         for (values, changesEtcd) in [([:], false), (arguments, true)] as [(JSONValue, Bool)] {
             let node = Self.node { $0.values = ["cluster": ["config": ["clusterConfiguration": values]]] }
             let commands = commands(try Kubeadm().configure(node))
-            #expect(commands.contains(#"wait etcdSpares("edge-1")"#) == changesEtcd)
+            #expect(commands.contains(#"wait datastoreKeepsQuorum("edge-1")"#) == changesEtcd)
             #expect(commands.contains("kubeadm upgrade node --certificate-renewal=false --etcd-upgrade=\(changesEtcd)"))
         }
     }
 
     @Test("A changed configuration restarts kubelet unless the caller does so", arguments: [true, false])
-    func restartsKubelet(_ restarts: Bool) throws {
+    func restartsNode(_ restarts: Bool) throws {
         for role in [HostPool.Role.controlPlane, .worker] {
             let steps = try Kubeadm().configure(Self.node(role), restartsNode: restarts)
             let restart = steps.first { $0.operation == .restartService("kubelet") }
@@ -304,7 +304,7 @@ struct KubeadmTests {
     }
 
     @Test("Undoing an upgrade reports what cannot be undone")
-    func undo() throws {
+    func reportsIrreversibleChanges() throws {
         let minor = try Kubeadm().undoUpgrade(Self.node(), from: "1.34.1")
         let phases = commands(minor.steps).filter { $0.hasPrefix("kubeadm") }
         #expect(phases == ["kubeadm init phase control-plane all \(config)"])
@@ -316,7 +316,7 @@ struct KubeadmTests {
     }
 
     @Test("Certificates are renewed without an API server, and etcd keeps running")
-    func certificates() throws {
+    func renewsCertificatesOffline() throws {
         let steps = try Kubeadm().renewCertificates(Self.node())
         #expect(commands(steps).contains("kubeadm certs renew all \(config)"))
         #expect(!steps.contains { if case .waitFor = $0.operation { true } else { false } })
@@ -334,7 +334,7 @@ struct KubeadmTests {
     }
 
     @Test("A reset keeps the host's identity")
-    func reset() throws {
+    func resetKeepsIdentity() throws {
         let reset = commands(Kubeadm().reset(Self.node()))
         #expect(reset.first == "stop kubelet" && reset.contains("remove /var/lib/etcd"))
         #expect(!reset.contains { $0.contains("corbel") || $0.contains("/etc/ssh") })
@@ -387,7 +387,7 @@ struct KubeadmTests {
                 ], "clusterConfiguration.apiServer.extraArgs[0]"
             ),
         ] as [(JSONValue, String)])
-    func values(_ config: JSONValue, _ field: String) {
+    func rejectsReservedValues(_ config: JSONValue, _ field: String) {
         let error = #expect(throws: StatusError.self) {
             try Kubeadm().configuration(Self.node { $0.values = ["cluster": ["config": config]] })
         }
@@ -409,7 +409,7 @@ struct KubeadmTests {
     }
 
     @Test("An invalid specification is rejected with the names of its fields")
-    func specification() {
+    func rejectsInvalidSpecification() {
         let error = #expect(throws: StatusError.self) {
             try Kubeadm().configuration(
                 Self.node { ($0.address, $0.kubernetesVersion, $0.endpointPort) = ("", "v1.33", 0) })
@@ -418,7 +418,7 @@ struct KubeadmTests {
     }
 
     @Test("A distribution is found by its name")
-    func names() {
+    func findsDistributionByName() {
         #expect(Distributions.named("kubeadm")?.nodeService == "kubelet")
         #expect(Distributions.named("k9s") == nil)
     }

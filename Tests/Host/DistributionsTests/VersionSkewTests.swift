@@ -11,7 +11,7 @@ struct VersionSkewTests {
             ("1.29.9", "1.33.6", false),
             ("1.34.0", "1.33.6", false), ("2.33.6", "1.33.6", false), ("x", "1.33.6", false), ("1.33.6", "", false),
         ])
-    func kubelet(_ kubelet: String, _ server: String, _ isAllowed: Bool) {
+    func limitsKubeletSkew(_ kubelet: String, _ server: String, _ isAllowed: Bool) {
         #expect(VersionSkew.check(kubelet: kubelet, apiServer: server).isEmpty == isAllowed)
     }
 
@@ -23,7 +23,7 @@ struct VersionSkewTests {
             ("1.33.6", "1.33.5", true), ("1.33.6", "1.32.9", false), ("1.33.6", "2.0.0", false),
             ("1.33.6", "v1.34.0", false),
         ])
-    func kubeadm(_ current: String, _ target: String, _ isAllowed: Bool) {
+    func limitsUpgradeStep(_ current: String, _ target: String, _ isAllowed: Bool) {
         #expect(VersionSkew.check(upgradeFrom: current, to: target).isEmpty == isAllowed)
     }
 
@@ -33,7 +33,7 @@ struct VersionSkewTests {
             (["1.33.6", "1.34.0"], true), ([], true), (["1.32.1", "1.34.0", "1.33.0"], false),
             (["1.33.0", "?"], false),
         ])
-    func apiServers(_ versions: [String], _ isAllowed: Bool) {
+    func limitsAPIServerSkew(_ versions: [String], _ isAllowed: Bool) {
         #expect(VersionSkew.check(apiServers: versions).isEmpty == isAllowed)
     }
 }

@@ -1,7 +1,7 @@
 import CorbelAPI
 import Effects
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import HostAgent
@@ -15,7 +15,7 @@ struct APIServerReadinessTests {
             (["bc", "bc", "abc", "bc"], "bca"), (["bc", "bc", "bc", "ac"], "acb"), (["bc", "bc", "bc", ""], "abc"),
             (["", "", "", "c"], "cab"), (["c", "c", "c", "", "b"], "bc"),
         ] as [([String], String)])
-    func selection(rounds: [String], expected: String) {
+    func selectsBackends(rounds: [String], expected: String) {
         let servers = ["a", "b", "c"].map { SocketEndpoint(host: $0, port: 6443) }
         var readiness = APIServerReadiness()
         for ready in rounds {
@@ -26,12 +26,12 @@ struct APIServerReadinessTests {
     }
 
     @Test("A host leaves its own API server within three probes, and returns after one")
-    func probes() async throws {
+    func avoidsUnreadyLocalServer() async throws {
         let status = Mutex(500)
-        let address = SiteAddress(endpoints: ["192.0.2.12:6443"], authority: "pem")
-        let files = [SiteAccess.administratorPath: "", "/var/lib/corbel/site.json": address.json.encodedText]
-        let host = try TestHost(files: files) { call in
-            HTTPResponse(status: call.url == "https://192.0.2.11:6443/readyz" ? status.withLock { $0 } : 200)
+        let address = SiteAddress(endpoints: ["192.0.2.12:6443"], caBundle: "pem")
+        let files = [TestHost.adminKubeconfigPath: "", "/var/lib/corbel/site.json": address.json.encodedText]
+        let host = try TestHost(files: files) { request in
+            HTTPResponse(status: request.url == "https://192.0.2.11:6443/readyz" ? status.withLock { $0 } : 200)
         }
         let prober = APIServerProber(access: host.site, time: host.time)
         func backends() async -> [String] { await prober.access.directory.backends().map(\.host) }
@@ -49,14 +49,14 @@ struct APIServerReadinessTests {
     }
 
     @Test("A host learns of an API server that has joined within five seconds")
-    func joined() async throws {
+    func discoversNewAPIServer() async throws {
         let endpoints = Mutex(["192.0.2.12:6443"])
         var files = TestHost.registeredFiles
         files["/etc/kubernetes/pki/ca.crt"] = "pem"
-        files[SiteAccess.administratorPath] = TestHost.kubeconfig
+        files[TestHost.adminKubeconfigPath] = TestHost.kubeconfig
         let host = try TestHost(files: files) { _ in
             var cluster = EdgeCluster(namespace: "default", name: "edge")
-            cluster.site = SiteAddress(endpoints: endpoints.withLock { $0 }, authority: "pem")
+            cluster.site = SiteAddress(endpoints: endpoints.withLock { $0 }, caBundle: "pem")
             return HTTPResponse(["metadata": ["resourceVersion": "1"], "items": [cluster.json]])
         }
         let access = host.site

@@ -4,8 +4,8 @@ import EffectsLinux
 import Logging
 import PKI
 import ResourceClient
-import TestSupport
 import TestKubernetes
+import TestSupport
 import Testing
 
 @testable import HostAgent
@@ -19,21 +19,21 @@ struct AccessIssuerTests {
     private let namespace: String
     private let hubClient: any ResourceClient
     private let site: any ResourceClient
-    private let authority: CertificateAuthority
+    private let ca: CertificateAuthority
     private let issuer: AccessIssuer
 
     init() async throws {
         let linked = try await LinkedSite()
         (hubClient, site) = (linked.hub, linked.site)
         namespace = linked.namespace
-        authority = try await TestControlPlane.site.authority
+        ca = try await TestControlPlane.site.ca
         for request in try await site.list(CertificateSigningRequest.self) { try await site.delete(request.key) }
         let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         issuer = AccessIssuer(
             namespace: namespace, site: site, hub: linked.hubOfHost, time: Self.clock, logger: logger)
     }
 
-    private func ask(
+    private func submit(
         _ cluster: String = "edge", for name: String = "ada", _ role: String = "kubeadm:cluster-admins"
     ) async throws -> (request: CertificateSigningRequest, key: PrivateKey) {
         let key = PrivateKey()
@@ -51,8 +51,8 @@ struct AccessIssuerTests {
     }
 
     @Test("The issuer passes a request to the site's signer, returns the certificate, and cleans up")
-    func issues() async throws {
-        let (request, key) = try await ask()
+    func issuesCertificate() async throws {
+        let (request, key) = try await submit()
         // A pass waits only a few seconds for the signer.
         try await until {
             try await issuer.pass()
@@ -62,29 +62,29 @@ struct AccessIssuerTests {
         let info = try CertificateInfo(pem: PEM(bytes: certificate))
         #expect(info.subject == CertificateSubject(commonName: "ada", organizations: ["kubeadm:cluster-admins"]))
         #expect(try info.publicKeyDigest == key.publicKeyDigest)
-        #expect(info.rejection(by: authority.info, for: .clientAuthentication, at: Self.clock.now) == nil)
+        #expect(info.rejection(by: ca.info, for: .clientAuthentication, at: Self.clock.now) == nil)
         #expect(try await site.list(CertificateSigningRequest.self).isEmpty)
         try await issuer.pass()
         #expect(try await site.list(CertificateSigningRequest.self).isEmpty)
     }
 
-    @Test("A refused request has the reason")
-    func refuses() async throws {
-        let (other, _) = try await ask(for: "eve")
-        let (master, _) = try await ask(for: "ada", "system:masters")
+    @Test("A denied request has the reason")
+    func deniesWithReason() async throws {
+        let (other, _) = try await submit(for: "eve")
+        let (master, _) = try await submit(for: "ada", "system:masters")
         try await issuer.pass()
         for (request, words) in [(other, "certificate for \"eve\""), (master, "organization must be")] {
-            let answered = try await read(request)
-            #expect(answered.certificate == nil)
-            #expect(answered.condition("Failed")?.message.contains(words) == true)
+            let denied = try await read(request)
+            #expect(denied.certificate == nil)
+            #expect(denied.condition(.failed)?.message.contains(words) == true)
         }
         #expect(try await site.list(CertificateSigningRequest.self).isEmpty)
     }
 
     @Test("Requests of other clusters, and those for other signers, are left alone")
-    func others() async throws {
+    func ignoresForeignRequests() async throws {
         _ = try await hubClient.create(LinkedSite.cluster("other", in: namespace), by: "test")
-        let (foreign, _) = try await ask("other")
+        let (foreign, _) = try await submit("other")
         var bare = CertificateSigningRequest(name: "bare")
         bare.labels = ["cluster.x-k8s.io/cluster-name": "edge", "corbel.dev/namespace": namespace]
         bare.signerName = CertificateSigningRequest.clientSigner
@@ -97,24 +97,24 @@ struct AccessIssuerTests {
     }
 
     @Test("A denial by the site's signer is passed on")
-    func signerRefuses() async throws {
-        let (request, _) = try await ask()
+    func forwardsSignerDenial() async throws {
+        let (request, _) = try await submit()
         let name = "corbel-access-\(request.uid)"
         var copy = AccessPolicy.copy(of: request, labelled: ["corbel.dev/access-request": request.uid])
         copy = try await site.create(copy, by: "test")
-        copy.set(Condition("Denied", .isTrue, reason: "Test", message: "not today"), now: Self.clock.now)
+        copy.set(Condition(.denied, .isTrue, reason: "Test", message: "not today"), now: Self.clock.now)
         let options = WriteOptions(fieldManager: "test")
         _ = try await site.update(Unstructured(copy), subresource: .approval, options)
         try await issuer.pass()
-        #expect(try await read(request).condition("Failed")?.message.contains("not today") == true)
+        #expect(try await read(request).condition(.failed)?.message.contains("not today") == true)
         #expect(try await site.find(CertificateSigningRequest.self, name: name) == nil)
     }
 
     @Test(
         "A foreign request with the name of the issuer's copy is not approved",
         arguments: [true, false])
-    func takenName(hasOtherSubject: Bool) async throws {
-        let (request, _) = try await ask(for: "ada", "corbel:viewers")
+    func doesNotApproveSquattedName(hasOtherSubject: Bool) async throws {
+        let (request, _) = try await submit(for: "ada", "corbel:viewers")
         var foreign = AccessPolicy.copy(of: request, labelled: [:])
         if hasOtherSubject {
             let admin = CertificateSubject(commonName: "ada", organizations: ["kubeadm:cluster-admins"])
@@ -124,13 +124,13 @@ struct AccessIssuerTests {
         }
         let made = try await site.create(foreign, by: "test")
         try await issuer.pass()
-        #expect(try await read(request).condition("Failed")?.message.contains("another request with the name") == true)
+        #expect(try await read(request).condition(.failed)?.message.contains("another request with the name") == true)
         #expect(CertificateSigningRequest(try await site.get(made.key)).isApproved == false)
     }
 
     @Test("The copy of a deleted request is removed, and requests of others stay")
-    func abandoned() async throws {
-        let (request, _) = try await ask()
+    func deletesCopyOfDeletedRequest() async throws {
+        let (request, _) = try await submit()
         _ = try await site.create(
             AccessPolicy.copy(of: request, labelled: ["corbel.dev/access-request": request.uid]), by: "test")
         var own = AccessPolicy.copy(of: request, labelled: [:])

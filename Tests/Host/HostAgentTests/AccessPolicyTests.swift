@@ -10,13 +10,12 @@ struct AccessPolicyTests {
         var name = "ada"
         var organizations = ["kubeadm:cluster-admins"]
         var usages = ["client auth", "digital signature"]
-        var authority = "Hub"
-        /// Part of the refusal; `nil` if there is none.
+        /// Part of the error; `nil` if there is none.
         var problem: String?
     }
 
     @Test(
-        "Refusals",
+        "A request needs the user's own name, one allowed group, and only client usages",
         arguments: [
             Case(problem: nil), Case(organizations: ["corbel:viewers"], problem: nil),
             Case(usages: ["client auth", "key encipherment"], problem: nil),
@@ -28,32 +27,30 @@ struct AccessPolicyTests {
                 organizations: ["kubeadm:cluster-admins", "system:masters"], problem: "the only organization must be"),
             Case(organizations: [], problem: "the only organization must be"),
             Case(usages: ["client auth", "server auth"], problem: "cannot be used for server auth"),
-            Case(authority: "Site", problem: "under its own authority"),
         ])
-    func refusals(_ example: Case) {
+    func rejectsInvalidRequests(_ example: Case) {
         #expect(Self.problem(example, user: "ada").matches(example.problem))
     }
 
     @Test(
         "A user cannot have the name of a node, component or host", arguments: ["system:node:h1", "corbel:host:a:b"])
-    func names(name: String) {
+    func rejectsReservedNames(name: String) {
         #expect(Self.problem(Case(name: name), user: name).matches("is not the name of a user"))
     }
 
     private static func problem(_ example: Case, user: String) -> String? {
-        var cluster = EdgeCluster(namespace: "default", name: "edge")
-        cluster.json["status", "authority"] = .string(example.authority)
+        let cluster = EdgeCluster(namespace: "default", name: "edge")
         var request = CertificateSigningRequest(generateName: "kubeconfig-", atSiteOf: cluster)
         request.userName = user
         request.usages = example.usages
         let subject = CertificateSubject(commonName: example.name, organizations: example.organizations)
-        return AccessPolicy.problem(of: request, for: subject, at: cluster)
+        return AccessPolicy.problem(of: request, for: subject)
     }
 
     @Test(
         "A certificate is valid for ten minutes to a day, and for eight hours by default",
         arguments: [(nil, 28_800), (60, 600), (3600, 3600), (86_400, 86_400), (1_000_000, 86_400)])
-    func validity(requested: Int?, given: Int) {
+    func clampsValidity(requested: Int?, given: Int) {
         var request = CertificateSigningRequest(
             generateName: "kubeconfig-", atSiteOf: EdgeCluster(namespace: "default", name: "edge"))
         request.uid = "u1"

@@ -2,8 +2,8 @@ import CorbelAPI
 import Effects
 import HostStateMachine
 import KubeClient
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import HostAgent
@@ -23,9 +23,9 @@ struct ActionExecutorTests {
     }
 
     @Test(
-        "The kernel is no longer strict when a system is committed, and a kernel without such settings is no obstacle",
+        "A commit disables the kernel's trial panics, and succeeds on a kernel without those settings",
         arguments: [0, 1])
-    func commits(status: Int32) async throws {
+    func commitDisablesKernelPanics(status: Int32) async throws {
         var host = try TestHost(commands: RecordedCommands(.exited(status)))
         host.bootLoader = RecordedBootLoader(commands: host.commands)
         let write = BootBlocks.initial(committed: .a).write(BootVariables(committed: .b))
@@ -39,12 +39,12 @@ struct ActionExecutorTests {
     func workerUpgrades() async throws {
         let settings: JSONValue = ["distribution": "kubeadm", "cluster": "shop-1", "role": "worker", "mode": "Join"]
         let files = [
-            "/etc/kubernetes/kubelet.conf": TestHost.kubeconfig, "/etc/kubernetes/pki/ca.crt": "authority",
+            "/etc/kubernetes/kubelet.conf": TestHost.kubeconfig, "/etc/kubernetes/pki/ca.crt": "CA",
             "/var/lib/corbel/settings.json": settings.encodedText,
         ]
-        let host = try TestHost(files: files) { call in
-            if call.url.hasSuffix("/readyz") { return HTTPResponse(status: 200) }
-            guard call.url.hasSuffix("/api/v1/nodes/\(TestHost.name)") else {
+        let host = try TestHost(files: files) { request in
+            if request.url.hasSuffix("/readyz") { return HTTPResponse(status: 200) }
+            guard request.url.hasSuffix("/api/v1/nodes/\(TestHost.name)") else {
                 throw StatusError(.forbidden, "the node authorizer allows a node to read itself")
             }
             return HTTPResponse(["apiVersion": "v1", "kind": "Node", "metadata": ["name": .string(TestHost.name)]])
@@ -61,7 +61,7 @@ struct ActionExecutorTests {
             "osValues": ["stages": ["boot": [["commands": ["boot stage"]]]]],
         ]
         let files = [
-            "/etc/kubernetes/kubelet.conf": TestHost.kubeconfig, "/etc/kubernetes/pki/ca.crt": "authority",
+            "/etc/kubernetes/kubelet.conf": TestHost.kubeconfig, "/etc/kubernetes/pki/ca.crt": "CA",
             "/var/lib/corbel/settings.json": settings.encodedText,
         ]
         var host = try TestHost(files: files) { _ in
@@ -111,8 +111,8 @@ struct ActionExecutorTests {
         #expect(host.commands.lines.contains("kubeadm upgrade apply --yes v1.35.0"))
     }
 
-    @Test("One of several control-plane hosts waits for the cluster to answer before it checks who has upgraded")
-    func waitsForOthers() async throws {
+    @Test("One of several control-plane hosts waits for an API server before it checks who has upgraded")
+    func waitsForAPIServerBeforeListingNodes() async throws {
         let isUp = Mutex(false)
         let host = try controlPlaneHost(members: "3", RecordedCommands(.exited(0))) { isUp.withLock { $0 } }
         let upgrade = HostProcedure.upgradeKubernetes(from: state("1.34.2"), to: state("1.35.0"))
@@ -126,7 +126,7 @@ struct ActionExecutorTests {
     }
 
     @Test("The hourly stages do not run while a task changes the system")
-    func hourlyStages() async throws {
+    func reconcileStageWaitsForTask() async throws {
         let isUp = Mutex(false)
         let host = try controlPlaneHost(members: "3", RecordedCommands(.exited(0))) { isUp.withLock { $0 } }
         let settings: JSONValue = [
@@ -137,21 +137,21 @@ struct ActionExecutorTests {
         let executor = host.executor
         let upgrade = HostProcedure.upgradeKubernetes(from: state("1.34.2"), to: state("1.35.0"))
         try await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask { try await executor.keepReconciling() }
+            group.addTask { try await executor.runReconcileStage() }
             #expect(await host.time.waitForSleepers(1))
             host.time.pass(.seconds(3599))
             group.addTask { _ = try await executor.perform(.runSteps(upgrade)) { _ in } }
-            // The upgrade waits for the cluster to answer.
+            // The upgrade waits for an API server.
             #expect(await host.time.waitForSleepers(2))
             host.time.pass(.seconds(1))
-            while executor.turn.waitingCount == 0, !Task.isCancelled { await Task.yield() }
+            while executor.configurationLock.waitingCount == 0, !Task.isCancelled { await Task.yield() }
             #expect(await host.time.waitForSleepers(1))
             isUp.withLock { $0 = true }
             host.time.pass(.seconds(1))
             await passKubeletCheck(on: host)
             try await group.next()
             #expect(host.commands.lines.contains("kubeadm upgrade node"))
-            // The stages have run once their next hour begins.
+            // The stages have run once their next hour starts.
             #expect(await host.time.waitForSleepers(1))
             #expect(host.commands.lines.last == "sh -c hourly")
             group.cancelAll()
@@ -164,13 +164,13 @@ struct ActionExecutorTests {
         host.time.pass(.seconds(5))
     }
 
-    /// Creates a control-plane host with a peer that runs 1.35.0. The cluster answers only while `isUp` returns true.
+    /// Creates a control-plane host with a peer that runs 1.35.0. The cluster responds only while `isUp` returns true.
     private func controlPlaneHost(
         members: String, _ commands: RecordedCommands, isUp: @escaping @Sendable () -> Bool
     ) throws -> TestHost {
         let settings: JSONValue = ["distribution": "kubeadm", "cluster": "shop-1", "role": "control-plane"]
         let files = TestHost.controlPlaneFiles.merging([
-            "/etc/kubernetes/admin.conf": TestHost.kubeconfig, "/var/lib/corbel/etcd-members": members,
+            "/etc/kubernetes/admin.conf": TestHost.kubeconfig, "/var/lib/corbel/datastore-members": members,
             "/var/lib/corbel/settings.json": settings.encodedText,
         ]) { $1 }
         func node(_ name: String, _ version: String) -> JSONValue {
@@ -187,12 +187,12 @@ struct ActionExecutorTests {
         let pods = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"].map { name -> JSONValue in
             ["metadata": ["name": .string("\(name)-host-1"), "annotations": ["kubernetes.io/config.hash": "1"]]]
         }
-        return try TestHost(files: files, commands: commands) { call in
+        return try TestHost(files: files, commands: commands) { request in
             guard isUp() else { throw StatusError(.serviceUnavailable, "no response") }
-            if call.url.hasSuffix("/proxy/pods") { return HTTPResponse(["items": .array(pods)]) }
-            if call.url.contains("/kube-system/pods/") { return HTTPResponse(pods[0]) }
-            if call.url.hasSuffix("/nodes") { return HTTPResponse(["items": [own, other]]) }
-            if call.url.hasSuffix("/member/list") {
+            if request.url.hasSuffix("/proxy/pods") { return HTTPResponse(["items": .array(pods)]) }
+            if request.url.contains("/kube-system/pods/") { return HTTPResponse(pods[0]) }
+            if request.url.hasSuffix("/nodes") { return HTTPResponse(["items": [own, other]]) }
+            if request.url.hasSuffix("/member/list") {
                 return HTTPResponse(["members": [["ID": "1", "name": .string(TestHost.name)]]])
             }
             return HTTPResponse(own)
@@ -210,22 +210,31 @@ struct ActionExecutorTests {
         }
         let host = try TestHost(files: [first: "etcd"], commands: commands)
         for (task, file) in [("u-2", "2-before-r2-u-2"), ("u-2", "2-before-r2-u-2"), ("u-3", "3-before-r2-u-3")] {
-            let operation = HostAction.Operation.snapshotEtcd("before-r2", before: task)
+            let operation = HostAction.Operation.snapshotDatastore("before-r2", before: task)
             let result = try await host.executor.perform(operation) { _ in }
-            #expect(result.value?["path"] == .string("\(directory)/\(file).db"))
-            // Stands in for etcdctl, which would write this file.
+            #expect(result.snapshot?.path == "\(directory)/\(file).db")
+            // Fakes etcdctl, which would write this file.
             try await host.files.writeDurably("\(directory)/\(file).db", Array("etcd".utf8), mode: 0o600)
             #expect(host.files.texts[first] != nil)
         }
         #expect(host.commands.lines.filter { $0.contains("snapshot save") }.count == 2)
     }
 
+    @Test(
+        "A restart that names no service restarts the distribution's node service",
+        arguments: [([], ["kubelet"]), (["containerd"], ["containerd"])] as [([String], [String])])
+    func restartsNodeServiceByDefault(named: [String], restarted: [String]) async throws {
+        let host = try TestHost()
+        _ = try await host.executor.perform(.restartServices(named)) { _ in }
+        #expect(host.restarts.names == restarted)
+    }
+
     @Test("A new EtcdSnapshot replaces an earlier one of the same name")
-    func snapshots() async throws {
+    func replacesSnapshotOfSameName() async throws {
         let path = "/var/lib/corbel/snapshots/1-daily.db"
         let host = try TestHost(files: [path: "etcd"], commands: RecordedCommands(.exited(0), output: "{}"))
-        let result = try await host.executor.perform(.snapshotEtcd("daily", before: nil)) { _ in }
-        #expect(result.value?["path"] == .string(path))
+        let result = try await host.executor.perform(.snapshotDatastore("daily", before: nil)) { _ in }
+        #expect(result.snapshot?.path == path)
         #expect(host.commands.lines.contains { $0.contains("snapshot save") })
         #expect(host.files.texts[path] == nil, "the earlier snapshot is deleted")
     }
@@ -234,17 +243,17 @@ struct ActionExecutorTests {
     func syncsDuringJoin() async throws {
         let settings: JSONValue = [
             "distribution": "kubeadm", "cluster": "shop-1", "role": "worker", "mode": "Join",
-            "join": ["authority": "", "certificate": "", "key": ""],
+            "join": ["caBundle": "", "certificate": "", "key": ""],
         ]
         let files = [
-            "/etc/kubernetes/kubelet.conf": TestHost.kubeconfig, "/etc/kubernetes/pki/ca.crt": "authority",
+            "/etc/kubernetes/kubelet.conf": TestHost.kubeconfig, "/etc/kubernetes/pki/ca.crt": "CA",
             "/var/lib/corbel/settings.json": settings.encodedText,
         ]
         let isRegistered = Mutex(false)
         let host = try TestHost(
             files: files, commands: RecordedCommands(.exited(0), output: "Kubernetes v1.33.6")
-        ) { call in
-            if call.url.hasSuffix("/readyz") { return HTTPResponse(status: 200) }
+        ) { request in
+            if request.url.hasSuffix("/readyz") { return HTTPResponse(status: 200) }
             guard isRegistered.withLock({ $0 }) else { throw StatusError(.notFound, "there is no such node") }
             return HTTPResponse(["apiVersion": "v1", "kind": "Node", "metadata": ["name": .string(TestHost.name)]])
         }
@@ -261,14 +270,14 @@ struct ActionExecutorTests {
     }
 
     @Test("A Kubernetes version other than the revision's fails every task, but the agent still starts")
-    func otherVersion() async throws {
+    func failsOnVersionMismatch() async throws {
         let settings: JSONValue = ["distribution": "kubeadm", "cluster": "shop-1", "role": "worker", "mode": "Join"]
         let host = try TestHost(
             files: ["/var/lib/corbel/settings.json": settings.encodedText],
             commands: RecordedCommands(.exited(0), output: "Kubernetes v1.33.7"))
         let target = state("1.33.6")
         let tasks: [HostAction.Operation] = [
-            .applyConfiguration(target, at: .task(restartsKubelet: true)), .runSteps(.bootstrap(target)),
+            .applyConfiguration(target, at: .task(restartsNode: true)), .runSteps(.bootstrap(target)),
             .runSteps(.upgradeKubernetes(from: state("1.33.7"), to: target)),
         ]
         for task in tasks {
@@ -285,13 +294,13 @@ struct ActionExecutorTests {
     @Test(
         "Kubelet restarts once for a new configuration, unless the task defers that",
         arguments: [
-            (.start, ["kubelet"]), (.task(restartsKubelet: true), ["kubelet"]), (.task(restartsKubelet: false), []),
+            (.start, ["kubelet"]), (.task(restartsNode: true), ["kubelet"]), (.task(restartsNode: false), []),
         ]
             as [(ConfigurationOccasion, [String])])
-    func restartsKubelet(_ occasion: ConfigurationOccasion, _ restarted: [String]) async throws {
+    func restartsNode(_ occasion: ConfigurationOccasion, _ restarted: [String]) async throws {
         let settings: JSONValue = ["distribution": "kubeadm", "cluster": "shop-1", "role": "worker"]
         let host = try TestHost(
-            files: ["/etc/kubernetes/pki/ca.crt": "authority", "/var/lib/corbel/settings.json": settings.encodedText],
+            files: ["/etc/kubernetes/pki/ca.crt": "CA", "/var/lib/corbel/settings.json": settings.encodedText],
             commands: RecordedCommands(.exited(0), output: "Kubernetes v1.33.6"))
         for _ in 1...2 {
             _ = try await host.executor.perform(.applyConfiguration(state("1.33.6"), at: occasion)) { _ in }
@@ -300,18 +309,18 @@ struct ActionExecutorTests {
     }
 
     @Test(
-        "A host that applies a configuration is not at fault if the cluster goes silent, unless it caused that",
+        "A host that applies a configuration is not at fault if the cluster becomes unreachable, unless it caused that",
         arguments: [
             (.worker, nil, "eth0", .unavailable), (.worker, nil, nil, .commandFailed),
             (.controlPlane, "3", "eth0", .unavailable), (.controlPlane, "1", "eth0", .commandFailed),
         ] as [(HostPool.Role, String?, String?, HostFailure.Kind)])
-    func silentCluster(
+    func attributesOutageToCluster(
         role: HostPool.Role, members: String?, interface: String?, kind: HostFailure.Kind
     ) async throws {
-        let isSilent = Mutex(false)
+        let isUnreachable = Mutex(false)
         let commands = RecordedCommands { command in
             if command.program == "kubeadm" {
-                isSilent.withLock { $0 = true }
+                isUnreachable.withLock { $0 = true }
                 return CommandResult(.exited(1))
             }
             let interfaces = interface.map { #"[{"ifname": "\#($0)"}]"# } ?? "[]"
@@ -319,17 +328,17 @@ struct ActionExecutorTests {
             return CommandResult(.exited(0), output: Array(output.utf8))
         }
         let settings: JSONValue = ["distribution": "kubeadm", "cluster": "shop-1", "role": .string(role.rawValue)]
-        var files = ["/etc/kubernetes/pki/ca.crt": "authority", "/var/lib/corbel/settings.json": settings.encodedText]
-        files["/var/lib/corbel/etcd-members"] = members
+        var files = ["/etc/kubernetes/pki/ca.crt": "CA", "/var/lib/corbel/settings.json": settings.encodedText]
+        files["/var/lib/corbel/datastore-members"] = members
         var host = try TestHost(files: files, commands: commands) { _ in
-            HTTPResponse(status: isSilent.withLock { $0 } ? 503 : 200)
+            HTTPResponse(status: isUnreachable.withLock { $0 } ? 503 : 200)
         }
         host.skippingTime = SkippingClock()
         // Soon after a boot, an etcd member that does not respond may only be starting.
-        try await host.effects.time.sleep(for: EtcdDowntimeCheck.startupGracePeriod)
+        try await host.effects.time.sleep(for: DatastoreDowntimeCheck.startupGracePeriod)
         let executor = host.executor
         let failure = await #expect(throws: HostFailure.self) {
-            let operation = HostAction.Operation.applyConfiguration(state("1.33.6"), at: .task(restartsKubelet: false))
+            let operation = HostAction.Operation.applyConfiguration(state("1.33.6"), at: .task(restartsNode: false))
             _ = try await executor.perform(operation) { _ in }
         }
         #expect(failure?.kind == kind)

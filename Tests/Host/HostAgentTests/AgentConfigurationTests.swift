@@ -7,12 +7,12 @@ import Testing
 struct AgentConfigurationTests {
     private static let valid: JSONValue = [
         "name": "host-1", "address": "192.0.2.11", "dataDirectory": "/var/lib/corbel",
-        "hub": ["url": "https://hub.example:7443", "authorityFile": "/var/lib/corbel/hub-ca.pem"],
+        "hub": ["url": "https://hub.example:7443", "caFile": "/var/lib/corbel/hub-ca.pem"],
         "logLevel": "debug", "host": ["bootVariables": "/boot/variables"],
     ]
 
     @Test("Omitted fields have defaults")
-    func defaults() throws {
+    func appliesDefaults() throws {
         let configuration = try AgentConfiguration(json: Self.valid)
         #expect(configuration.name == "host-1" && configuration.namespace == "default")
         #expect(configuration.tokenFile == nil && configuration.heartbeatInterval == .seconds(30))
@@ -29,7 +29,7 @@ struct AgentConfigurationTests {
             (["hub", "proxy"], 3128), (["hub", "connections"], "no"),
             (["imageMirror"], "192.0.2.5/corbel"), (["imageMirror"], ["http://192.0.2.5"]),
         ] as [([String], JSONValue)])
-    func refuses(path: [String], value: JSONValue) throws {
+    func namesInvalidField(path: [String], value: JSONValue) throws {
         var json = Self.valid
         json[path: path] = value
         let error = #expect(throws: StatusError.self) { try AgentConfiguration(json: json) }
@@ -37,7 +37,7 @@ struct AgentConfigurationTests {
     }
 
     @Test("The proxy for the hub is optional, and an error never reveals its password")
-    func proxy() throws {
+    func parsesProxy() throws {
         var json = Self.valid
         #expect(try AgentConfiguration(json: json).proxy == nil)
         json["hub", "proxy"] = "http://proxy.example:3128"
@@ -51,7 +51,7 @@ struct AgentConfigurationTests {
     }
 
     @Test("The image mirror is a directory, and an error never reveals its password")
-    func mirror() throws {
+    func parsesImageMirror() throws {
         var json = Self.valid
         #expect(try AgentConfiguration(json: json).imageMirror == nil)
         for url in ["http://192.0.2.5/corbel", "http://192.0.2.5/corbel/"] {
@@ -67,19 +67,19 @@ struct AgentConfigurationTests {
     }
 
     @Test("Unknown fields are reported but accepted, since an older agent may read a newer configuration")
-    func unknown() throws {
+    func reportsUnknownFields() throws {
         var json = Self.valid
         json["tokenfile"] = "/token"
-        json["hub", "authority"] = "x"
-        #expect(try AgentConfiguration(json: json).unknownFields.map(\.field) == ["tokenfile", "hub.authority"])
+        json["hub", "ca"] = "x"
+        #expect(try AgentConfiguration(json: json).unknownFields.map(\.field) == ["tokenfile", "hub.ca"])
     }
 
     @Test("All missing fields are reported at once")
-    func all() {
+    func reportsAllMissingFields() {
         let error = #expect(throws: StatusError.self) { try AgentConfiguration(json: ["name": "host-1"]) }
         #expect(
             Set(error?.causes.map(\.field) ?? []) == [
-                "address", "dataDirectory", "hub.url", "hub.authorityFile",
+                "address", "dataDirectory", "hub.url", "hub.caFile",
             ])
     }
 }

@@ -3,8 +3,8 @@ import Distributions
 import Effects
 import HostStateMachine
 import PKI
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import HostAgent
@@ -14,8 +14,8 @@ struct CertificateReaderTests {
     private static let now = Timestamp(seconds: 1_800_000_000)
 
     private static func issue(_ days: Int) throws -> PEM {
-        let authority = try CertificateAuthority.selfSigned(commonName: "kubernetes", now: now, random: CountedRandom())
-        return try authority.issue(
+        let ca = try CertificateAuthority.selfSigned(commonName: "kubernetes", now: now, random: CountedRandom())
+        return try ca.issue(
             .client("user", organizations: []), now: now, validity: .seconds(days * 86_400), random: CountedRandom()
         ).certificate
     }
@@ -25,7 +25,7 @@ struct CertificateReaderTests {
     }
 
     @Test("The certificate that expires first is reported, whatever file contains it")
-    func earliest() async throws {
+    func reportsEarliestExpiry() async throws {
         let (long, short) = (try Self.issue(300), try Self.issue(30))
         let encoded = Base64.encode(short.bytes)
         var files = [
@@ -42,7 +42,7 @@ struct CertificateReaderTests {
     }
 
     @Test("For kubelet, the rotated certificate counts, not the one in its first kubeconfig")
-    func kubelet() async throws {
+    func prefersRotatedKubeletCertificate() async throws {
         let (long, short) = (try Self.issue(300), try Self.issue(30))
         let key = "-----BEGIN EC PRIVATE KEY-----\nAAAA\n-----END EC PRIVATE KEY-----\n"
         let files = [
@@ -53,7 +53,7 @@ struct CertificateReaderTests {
     }
 
     @Test("Missing and unreadable certificates are ignored")
-    func unreadable() async throws {
+    func skipsUnreadableCertificates() async throws {
         #expect(await first([:]) == nil)
         #expect(await first(["/etc/kubernetes/pki/apiserver.crt": "no certificate"]) == nil)
         let torn = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"
@@ -93,7 +93,7 @@ struct CertificateReaderTests {
     }
 
     @Test("Every check reads the files again, so that a renewed certificate is reported")
-    func watching() async throws {
+    func rereadsFiles() async throws {
         let host = try TestHost(files: ["/etc/kubernetes/pki/apiserver.crt": try Self.issue(30).text])
         let record = HostRecordFiles(directory: "/var/lib/corbel", files: host.files)
         try await record.save(settings: ["distribution": "kubeadm", "role": "control-plane"])

@@ -25,7 +25,7 @@ struct CredentialMaskTests {
             ),
             ("EnvVar{Name:A,Value:x\n2026-12-21 a: y,ValueFrom:nil,}", "EnvVar{Name:A,Value:***,ValueFrom:nil,}"),
         ])
-    func masks(line: String, masked: String) { #expect(CredentialMask.mask(line) == masked) }
+    func masksCredentials(line: String, masked: String) { #expect(CredentialMask.mask(line) == masked) }
 
     @Test(
         "Ordinary lines stay as they are",
@@ -34,5 +34,5 @@ struct CredentialMaskTests {
             "http://proxy:3128/ refused ada@example.com", "image registry.example/web@sha256:0123456789abcdef",
             "registration: token: is unknown; ask for a new one",
         ])
-    func keeps(line: String) { #expect(CredentialMask.mask(line) == line) }
+    func keepsOrdinaryLines(line: String) { #expect(CredentialMask.mask(line) == line) }
 }

@@ -1,8 +1,8 @@
 import CorbelAPI
 import Effects
 import KubeClient
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import HostAgent
@@ -19,7 +19,7 @@ struct EndpointHolderTests {
         _ body: (TestHost) async throws -> Void
     ) async throws {
         let commands = ScriptedSite.commands(failedDeletions: failedDeletions)
-        let host = try TestHost(files: files, commands: commands) { [site] in try await site.reply(to: $0) }
+        let host = try TestHost(files: files, commands: commands) { [site] in try await site.response(to: $0) }
         let holder = host.holder(logger: log.logger)
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await holder.run() }
@@ -28,12 +28,12 @@ struct EndpointHolderTests {
         }
     }
 
-    private func begin(term: Int, on host: TestHost) {
+    private func start(term: Int, on host: TestHost) {
         let client = KubeClient(server: "https://127.0.0.1:6444", httpClient: host.httpClient, registry: .site)
-        host.leadership.begin(SiteLeadership.Term(number: term, site: client))
+        host.leadership.startTerm(SiteLeadership.Term(number: term, site: client))
     }
 
-    /// Lets time pass until the holder has asked the site for its endpoint three more times.
+    /// Lets time pass until the holder has read the site's endpoint three more times.
     private func passChecks(on host: TestHost) async throws {
         func checks() -> Int { host.httpClient.calls.count { $0.url.contains("/edgeclusters") } }
         let before = checks()
@@ -41,11 +41,11 @@ struct EndpointHolderTests {
     }
 
     @Test("The leader holds the address from the start of its term to the end, without any time passing")
-    func holds() async throws {
+    func holdsAddressDuringTerm() async throws {
         try await holding { host in
             await host.time.waitForSleeper()
             #expect(host.addressChanges == [])
-            begin(term: 1, on: host)
+            start(term: 1, on: host)
             try await until { host.announcer.announcements == ["192.0.2.9 on eth0"] }
             #expect(host.addressChanges == [taken])
             try await until { host.balancer.listeners == [SocketEndpoint(host: "192.0.2.9", port: 6443)] }
@@ -57,9 +57,9 @@ struct EndpointHolderTests {
     }
 
     @Test("A new leader repeats its announcement, and later adds the address again, since it may have been removed")
-    func takesAgain() async throws {
+    func refreshesAddress() async throws {
         try await holding { host in
-            begin(term: 1, on: host)
+            start(term: 1, on: host)
             try await until { site.lease.annotations[EndpointHolder.termAnnotation] == "1" }
             await host.time.advance(by: .milliseconds(200), withSleepers: 2)
             try await until { host.announcer.announcements.count == 2 }
@@ -69,11 +69,11 @@ struct EndpointHolderTests {
     }
 
     @Test("A port that the API server does not share is left to it, also while it restarts")
-    func busy() async throws {
+    func leavesUnsharedPortToAPIServer() async throws {
         let log = RecordedLog()
         try await holding(log: log) { host in
             host.balancer.isBusy.withLock { $0 = true }
-            begin(term: 1, on: host)
+            start(term: 1, on: host)
             try await until { log.messages.contains { $0.contains("--permit-port-sharing") } }
             try await passChecks(on: host)
             #expect(host.balancer.attempts.withLock { $0.count } == 1)
@@ -82,17 +82,17 @@ struct EndpointHolderTests {
     }
 
     @Test("A former leader tries to release the address until it succeeds")
-    func releasesAgain() async throws {
-        try await holding(files: [HeldAddress.note: "192.0.2.9"], failedDeletions: 1) { host in
+    func retriesRelease() async throws {
+        try await holding(files: [HeldAddress.markerPath: "192.0.2.9"], failedDeletions: 1) { host in
             for _ in 0..<3 { await host.time.advance(by: .seconds(1)) }
             #expect(host.commands.lines.count { $0 == deleted } == 2)
         }
     }
 
     @Test("A former leader that cannot release the address reports that once")
-    func cannotRelease() async throws {
+    func logsFailedReleaseOnce() async throws {
         let log = RecordedLog()
-        try await holding(files: [HeldAddress.note: "192.0.2.9"], failedDeletions: .max, log: log) { host in
+        try await holding(files: [HeldAddress.markerPath: "192.0.2.9"], failedDeletions: .max, log: log) { host in
             for _ in 0..<3 { await host.time.advance(by: .seconds(1)) }
             #expect(host.commands.lines.count { $0 == deleted } == 4)
             #expect(log.messages.count == 1)
@@ -100,14 +100,14 @@ struct EndpointHolderTests {
     }
 
     @Test("The address stays while the site is unreachable, and moves when the site names another endpoint")
-    func keeps() async throws {
+    func keepsAddressWhileSiteIsUnreachable() async throws {
         try await holding { host in
-            begin(term: 1, on: host)
+            start(term: 1, on: host)
             try await until { host.addressChanges == [taken] }
-            site.answers.withLock { $0 = false }
+            site.isReachable.withLock { $0 = false }
             try await passChecks(on: host)
             #expect(host.addressChanges == [taken])
-            site.answers.withLock { $0 = true }
+            site.isReachable.withLock { $0 = true }
             site.endpoint.withLock { $0 = "2001:db8::9" }
             try await host.passTime { host.addressChanges.count == 3 }
             let moved = "ip address replace 2001:db8::9/128 dev eth0 preferred_lft 0"
@@ -118,7 +118,7 @@ struct EndpointHolderTests {
     @Test("A former leader releases the address even while a request to the site hangs")
     func releasesWhileSiteHangs() async throws {
         try await holding { host in
-            begin(term: 1, on: host)
+            start(term: 1, on: host)
             try await until { site.lease.annotations[EndpointHolder.annotation] != nil }
             site.hangs.withLock { $0 = true }
             let before = host.httpClient.calls.count
@@ -129,11 +129,11 @@ struct EndpointHolderTests {
     }
 
     @Test("An address that a foreign device uses is not taken until it is free; a former leader does not block it")
-    func occupied() async throws {
-        let known = #"{"endpoints": ["192.0.2.12:6443"], "authority": "pem"}"#
+    func waitsForForeignDevice() async throws {
+        let known = #"{"endpoints": ["192.0.2.12:6443"], "caBundle": "pem"}"#
         try await holding(files: ["/var/lib/corbel/site.json": known]) { host in
             host.announcer.neighbours.withLock { $0 = ["192.0.2.9": ["02:01", "02:12"], "192.0.2.12": ["02:12"]] }
-            begin(term: 1, on: host)
+            start(term: 1, on: host)
             try await passChecks(on: host)
             #expect(host.addressChanges == [])
             #expect(host.balancer.listeners == [])
@@ -142,15 +142,15 @@ struct EndpointHolderTests {
         }
     }
 
-    @Test("An address that a leader has recorded is taken even if a replaced host still answers for it")
-    func recorded() async throws {
+    @Test("An address that a leader has recorded is taken even if a replaced host still replies to ARP for it")
+    func acquiresRecordedAddressWithoutProbe() async throws {
         try await holding { host in
-            begin(term: 1, on: host)
+            start(term: 1, on: host)
             try await until { site.lease.annotations[EndpointHolder.annotation] == "192.0.2.9" }
             host.leadership.endTerm()
             try await until { host.addressChanges == [taken, deleted] }
             host.announcer.neighbours.withLock { $0 = ["192.0.2.9": ["02:99"]] }
-            begin(term: 2, on: host)
+            start(term: 2, on: host)
             try await until { host.addressChanges == [taken, deleted, taken] }
         }
     }
@@ -158,11 +158,11 @@ struct EndpointHolderTests {
     @Test(
         "An endpoint that is a name or the address of one of the site's hosts is never taken",
         arguments: ["api.example", TestHost.address, "192.0.2.12", "2001:DB8:0::12"])
-    func leaves(endpoint: String) async throws {
+    func ignoresNamesAndHostAddresses(endpoint: String) async throws {
         site.endpoint.withLock { $0 = endpoint }
-        let known = #"{"endpoints": ["192.0.2.12:6443", "[2001:db8::12]:6443"], "authority": "pem"}"#
+        let known = #"{"endpoints": ["192.0.2.12:6443", "[2001:db8::12]:6443"], "caBundle": "pem"}"#
         try await holding(files: ["/var/lib/corbel/site.json": known]) { host in
-            begin(term: 1, on: host)
+            start(term: 1, on: host)
             try await passChecks(on: host)
             #expect(host.addressChanges == [])
             #expect(host.balancer.listeners == [])
@@ -170,10 +170,10 @@ struct EndpointHolderTests {
     }
 
     @Test("An agent that has been cancelled releases the address")
-    func ends() async throws {
+    func releasesOnCancellation() async throws {
         var ended: TestHost?
         try await holding { host in
-            begin(term: 1, on: host)
+            start(term: 1, on: host)
             try await until { host.addressChanges == [taken] }
             ended = host
         }
@@ -184,8 +184,8 @@ struct EndpointHolderTests {
     }
 
     @Test("An agent that was killed releases its address at the next start")
-    func leftover() async throws {
-        try await holding(files: [HeldAddress.note: "192.0.2.8"]) { host in
+    func releasesLeftoverAddress() async throws {
+        try await holding(files: [HeldAddress.markerPath: "192.0.2.8"]) { host in
             try await until { host.addressChanges == ["ip address delete 192.0.2.8/32 dev eth0"] }
         }
     }

@@ -1,8 +1,8 @@
 import CorbelAPI
 import Effects
 import HostStateMachine
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import HostAgent
@@ -11,20 +11,20 @@ import Testing
 struct HostDriverTests {
     private static let facts = HostFacts(
         booted: .a, bootID: "boot-1", slots: HostSlots(a: SlotContent(version: "1", digest: "sha256:1")),
-        bootBlocks: .initial(committed: .a), journal: nil, hasEtcdMember: false)
+        bootBlocks: .initial(committed: .a), journal: nil, hasDatastoreMember: false)
 
     @Test(
-        "A task is in the journal before it is reported, and etcd is asked before the host reboots",
+        "A task is in the journal before it is reported, and the quorum is checked before the host reboots",
         arguments: [false, true])
-    func order(hasEtcdMember: Bool) async throws {
+    func journalsBeforeReportingAndChecksQuorum(hasDatastoreMember: Bool) async throws {
         let steps = Mutex<[String]>([])
-        let host = try TestHost(files: TestHost.controlPlaneFiles) { call in
-            if call.url.hasSuffix("/kv/range") { steps.withLock { $0.append("etcd is asked") } }
+        let host = try TestHost(files: TestHost.controlPlaneFiles) { request in
+            if request.url.hasSuffix("/kv/range") { steps.withLock { $0.append("quorum checked") } }
             return HTTPResponse([:])
         }
         let (events, continuation) = AsyncStream<HostEvent>.makeStream()
         var facts = Self.facts
-        facts.hasEtcdMember = hasEtcdMember
+        facts.hasDatastoreMember = hasDatastoreMember
         let driver = HostDriver(
             effects: host.effects, executor: host.executor, handover: host.handover, facts: facts,
             report: { report in
@@ -46,16 +46,16 @@ struct HostDriverTests {
         } catch is CancellationError {
             // The driver was waiting for a tick.
         }
-        let question = hasEtcdMember ? ["etcd is asked"] : []
+        let check = hasDatastoreMember ? ["quorum checked"] : []
         #expect(
-            steps.withLock { $0 } == ["Applying t1, journal: t1"] + question + [
+            steps.withLock { $0 } == ["Applying t1, journal: t1"] + check + [
                 "Rebooting t1, journal: t1", "delivered in boot-1",
-            ] + question)
+            ] + check)
         #expect(try await host.power.bootID() == "boot-2")
     }
 
-    @Test("A host that was leaving its cluster when its agent stopped is reset, even if etcd does not answer")
-    func leaves() async throws {
+    @Test("A host that was leaving its cluster when its agent stopped is reset, even if etcd is unreachable")
+    func resumesResetWithUnreachableEtcd() async throws {
         let settings: JSONValue = ["distribution": "kubeadm", "role": "control-plane", "mode": "Join"]
         let files = ["/var/lib/corbel/settings.json": settings.encodedText]
         let host = try TestHost(files: TestHost.controlPlaneFiles.merging(files) { $1 })
@@ -64,7 +64,7 @@ struct HostDriverTests {
             newSlot: nil, bootID: "boot-1")
         var facts = Self.facts
         facts.journal = HostJournal.encode([.progress(progress)])
-        facts.hasEtcdMember = true
+        facts.hasDatastoreMember = true
         let (events, continuation) = AsyncStream<HostEvent>.makeStream()
         let driver = HostDriver(
             effects: host.effects, executor: host.executor, handover: host.handover, facts: facts,
@@ -78,7 +78,7 @@ struct HostDriverTests {
     }
 
     @Test("An agent that shuts down handles no more events, not even failures of its own actions")
-    func ends() async throws {
+    func stopsHandlingEventsOnShutdown() async throws {
         let host = try TestHost()
         let reports = Mutex(0)
         let driver = HostDriver(

@@ -24,7 +24,7 @@ struct HostFactsReaderTests {
         let reader = HostFactsReader(effects: host.effects, record: record, address: TestHost.address)
         let blocks = try await reader.facts().bootBlocks
         #expect(blocks.current?.committed == .b)
-        #expect(blocks.isDamaged, "the plan writes the other copy again")
+        #expect(blocks.isDamaged, "the state machine writes the other copy again")
     }
 
     /// Boot variables whose partition is not mounted.

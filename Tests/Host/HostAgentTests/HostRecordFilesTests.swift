@@ -34,14 +34,14 @@ struct HostRecordFilesTests {
         let replay = HostJournal.replay(try #require(try await record(files).journal()))
         #expect((150..<300).contains(replay.entries))
         #expect(replay.record.failedImages.first == "sha256:100" && replay.record.failedImages.last == "sha256:399")
-        #expect(replay.damage != nil && replay.damage != .tornTail, "the plan rewrites a damaged journal")
+        #expect(replay.damage != nil && replay.damage != .tornTail, "the state machine rewrites a damaged journal")
     }
 
     @Test("The two newest snapshots of etcd are kept, whatever their names")
-    func snapshots() async throws {
+    func keepsTwoNewestSnapshots() async throws {
         let files = MemoryFiles(["/var/lib/corbel/snapshots/before-all.db": ""])
         for name in ["z", "y", "x", "x", "a"] {
-            let path = try await record(files).place(forSnapshot: name, of: 10)
+            let path = try await record(files).preparePath(forSnapshot: name, of: 10)
             // An interrupted attempt leaves this file.
             try await files.writeDurably(path + ".part", [], mode: 0o600)
             try await files.writeDurably(path, [], mode: 0o600)
@@ -52,11 +52,11 @@ struct HostRecordFilesTests {
     }
 
     @Test("A snapshot leaves room for etcd itself")
-    func room() async throws {
+    func snapshotLeavesReserve() async throws {
         let files = MemoryFiles(freeBytes: HostRecordFiles.reserve + 10)
-        _ = try await record(files).place(forSnapshot: "a", of: 10)
+        _ = try await record(files).preparePath(forSnapshot: "a", of: 10)
         let error = await #expect(throws: EffectError.self) {
-            _ = try await record(files).place(forSnapshot: "a", of: 11)
+            _ = try await record(files).preparePath(forSnapshot: "a", of: 11)
         }
         #expect(error?.code == .noSpace)
     }

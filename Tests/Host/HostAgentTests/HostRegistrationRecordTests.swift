@@ -12,24 +12,24 @@ struct HostRegistrationRecordTests {
 
     init() throws {
         let (now, random) = (ManualClock.start, CountedRandom())
-        let authority = try CertificateAuthority.selfSigned(commonName: "hosts", now: now, random: random)
+        let ca = try CertificateAuthority.selfSigned(commonName: "hosts", now: now, random: random)
         let profile = CertificateProfile.client(EdgeHost.userName(namespace: "edge", name: "host-1"), organizations: [])
-        certificate = try authority.issue(profile, now: now, validity: .seconds(60), random: random).certificate
-        saved = ["namespace": "edge", "name": "host-1", "authority": .string(authority.certificate.text)]
+        certificate = try ca.issue(profile, now: now, validity: .seconds(60), random: random).certificate
+        saved = ["namespace": "edge", "name": "host-1", "caBundle": .string(ca.certificate.text)]
     }
 
-    @Test("An intact registration is taken as it is")
-    func intact() throws {
+    @Test("An intact registration is read unchanged")
+    func readsIntactRegistration() throws {
         let record = try #require(HostRegistrationRecord(saved: saved, certificate: certificate))
         #expect(record.namespace == "edge" && record.name == "host-1" && record.certificate == certificate)
-        #expect(record.authority.text == saved["authority"]?.stringValue)
+        #expect(record.caBundle.text == saved["caBundle"]?.stringValue)
     }
 
-    @Test("Without the file, the certificate names the host, and the authority is missing")
+    @Test("Without the file, the certificate names the host, and the CA is missing")
     func certificateOnly() throws {
         let record = try #require(HostRegistrationRecord(saved: nil, certificate: certificate))
         #expect(record.namespace == "edge" && record.name == "host-1" && record.certificate == certificate)
-        #expect(record.authority.text.isEmpty)
+        #expect(record.caBundle.text.isEmpty)
     }
 
     @Test("Without a certificate, the file names the host; without both, nothing does")
@@ -37,12 +37,12 @@ struct HostRegistrationRecordTests {
         let damaged = PEM(text: String(certificate.text.dropLast(100)))
         let record = try #require(HostRegistrationRecord(saved: saved, certificate: damaged))
         #expect(record.namespace == "edge" && record.name == "host-1" && record.certificate.text.isEmpty)
-        #expect(record.authority.text == saved["authority"]?.stringValue)
+        #expect(record.caBundle.text == saved["caBundle"]?.stringValue)
         #expect(HostRegistrationRecord(saved: nil, certificate: damaged) == nil)
     }
 
     @Test("A file that ends early counts as damaged, wherever it ends")
-    func cutOff() throws {
+    func detectsTruncatedFile() throws {
         let (json, pem) = (saved.encoded, certificate.bytes)
         for count in json.indices {
             #expect(throws: JSONError.self) { try JSONValue(parsing: Array(json.prefix(count))) }
@@ -55,7 +55,7 @@ struct HostRegistrationRecordTests {
     }
 
     @Test("A file that the disk cannot read counts as damaged")
-    func unreadable() async throws {
+    func unreadableFileIsDamaged() async throws {
         let files = MemoryFiles()
         let store = HostIdentityStore(directory: "/corbel", files: files)
         let intact = try #require(HostRegistrationRecord(saved: saved, certificate: certificate))
@@ -68,8 +68,8 @@ struct HostRegistrationRecordTests {
         }
     }
 
-    @Test("A new certificate leaves the other file alone, which a disk that loses its last writes would lose too")
-    func renewal() async throws {
+    @Test("A renewal writes only the certificate, so that lost writes cannot damage both files")
+    func renewalWritesOnlyCertificate() async throws {
         let path = "/corbel/identity/registration.json"
         let files = MemoryFiles([path: saved.encodedText])
         let before = try await files.entry(at: path)
@@ -84,25 +84,25 @@ struct HostRegistrationRecordTests {
     }
 
     @Test("A changed character in one of the files never gives the host another name")
-    func otherName() throws {
+    func corruptionNeverChangesName() throws {
         var renamed = saved
         renamed["name"] = "host-3"
         let first = try #require(HostRegistrationRecord(saved: renamed, certificate: certificate))
-        #expect(first.name == "host-1" && first.certificate == certificate && !first.authority.text.isEmpty)
-        // Like a certificate whose name has changed, this one lacks the authority's signature.
+        #expect(first.name == "host-1" && first.certificate == certificate && !first.caBundle.text.isEmpty)
+        // Like a certificate whose name has changed, this one lacks the CA's signature.
         let (now, random) = (ManualClock.start, CountedRandom())
         let stranger = try CertificateAuthority.selfSigned(commonName: "hosts", now: now, random: random)
         let profile = CertificateProfile.client(EdgeHost.userName(namespace: "edge", name: "host-3"))
         let unsigned = try stranger.issue(profile, now: now, validity: .seconds(60), random: random).certificate
         let second = try #require(HostRegistrationRecord(saved: saved, certificate: unsigned))
-        #expect(second.name == "host-1" && second.certificate.text.isEmpty && !second.authority.text.isEmpty)
+        #expect(second.name == "host-1" && second.certificate.text.isEmpty && !second.caBundle.text.isEmpty)
     }
 
-    @Test("A changed character in the authority leaves the certificate and the name as they are")
-    func changedAuthority() throws {
+    @Test("A changed character in the CA leaves the certificate and the name as they are")
+    func damagedCABundle() throws {
         var changed = saved
-        changed["authority"] = saved["authority"]?.stringValue.map { .string($0.replacing("MII", with: "MIJ")) }
+        changed["caBundle"] = saved["caBundle"]?.stringValue.map { .string($0.replacing("MII", with: "MIJ")) }
         let record = try #require(HostRegistrationRecord(saved: changed, certificate: certificate))
-        #expect(record.name == "host-1" && record.certificate == certificate && record.authority.text.isEmpty)
+        #expect(record.name == "host-1" && record.certificate == certificate && record.caBundle.text.isEmpty)
     }
 }

@@ -16,7 +16,7 @@ struct HostStateTests {
             ("1.33.10", "1.33.9", true), ("1.34.0", "1.33.9", true), ("1.34.0", "1.34.0-rc.1", true),
             ("", "1.33.6", false), ("1.33.6", "", false),
         ])
-    func inPlace(from: String, to: String, isChecked: Bool) {
+    func checksVersionOnlyForDowngrade(from: String, to: String, isChecked: Bool) {
         #expect(state(to).needsVersionCheck(after: state(from)) == isChecked)
     }
 }

@@ -2,8 +2,8 @@ import CorbelAPI
 import Effects
 import Logging
 import PKI
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import HostAgent
@@ -11,8 +11,8 @@ import Testing
 @Suite("Link to the hub", .timeLimit(.minutes(1)))
 struct HubLinkTests {
     @Test("Connections to the hub use its proxy, and those to the site's servers do not")
-    func proxy() async throws {
-        let files = TestHost.registeredFiles.merging(["/etc/kubernetes/pki/ca.crt": "authority"]) { $1 }
+    func usesProxyOnlyForHub() async throws {
+        let files = TestHost.registeredFiles.merging(["/etc/kubernetes/pki/ca.crt": "CA"]) { $1 }
         let host = try TestHost(files: files)
         let proxies = Mutex<[SocketEndpoint?]>([])
         var effects = host.effects
@@ -35,18 +35,18 @@ struct HubLinkTests {
     /// Issues a certificate for the host that is valid for a day.
     private static func certificate(from start: Timestamp) throws -> String {
         let random = CountedRandom()
-        let authority = try CertificateAuthority.selfSigned(commonName: "hub", now: start, random: random)
+        let ca = try CertificateAuthority.selfSigned(commonName: "hub", now: start, random: random)
         let profile = CertificateProfile.client("host-1", organizations: [])
-        return try authority.issue(profile, now: start, validity: .seconds(86_400), random: random).certificate.text
+        return try ca.issue(profile, now: start, validity: .seconds(86_400), random: random).certificate.text
     }
 
     /// Creates a registered host whose certificate is due for renewal, and its link.
     private func hostWithOldCertificate(
-        _ answers: @escaping @Sendable (HTTPRequest) -> HTTPResponse
+        _ responses: @escaping @Sendable (HTTPRequest) -> HTTPResponse
     ) async throws -> (TestHost, HubLink) {
         var files = TestHost.registeredFiles
         files["/var/lib/corbel/identity/host.pem"] = try Self.certificate(from: ManualClock.start)
-        let host = try TestHost(files: files, answers: answers)
+        let host = try TestHost(files: files, responses: responses)
         let link = host.hub
         _ = try await link.register()
         host.time.jump(by: .seconds(80_000))
@@ -54,7 +54,7 @@ struct HubLinkTests {
     }
 
     @Test("A host that cannot renew its certificate because of its disk still sends heartbeats")
-    func failingDisk() async throws {
+    func sendsHeartbeatsWithFailingDisk() async throws {
         let (host, link) = try await hostWithOldCertificate { _ in HTTPResponse([:]) }
         host.files.damage("/var/lib/corbel/identity/host.key", at: 0)
         // Cancelled at the end of the test.
@@ -64,12 +64,12 @@ struct HubLinkTests {
     }
 
     @Test("A host with a full disk renews its certificate once, and saves it as soon as there is room")
-    func fullDisk() async throws {
+    func renewsOnceWithFullDisk() async throws {
         let renewed = try Self.certificate(from: ManualClock.start + .seconds(80_000))
-        let answer: JSONValue = [
-            "namespace": "default", "name": "host-1", "certificate": .string(renewed), "authority": "hosts",
+        let response: JSONValue = [
+            "namespace": "default", "name": "host-1", "certificate": .string(renewed), "caBundle": "hosts",
         ]
-        let (host, link) = try await hostWithOldCertificate { _ in HTTPResponse(answer) }
+        let (host, link) = try await hostWithOldCertificate { _ in HTTPResponse(response) }
         host.files.isFull = true
         // Cancelled at the end of the test.
         async let _ = link.keepAlive()
@@ -91,13 +91,13 @@ struct HubLinkTests {
         // Cancelled at the end of the test.
         async let _ = link.keepAlive()
         await host.time.advance(by: .seconds(30))
-        let call = try #require(host.httpClient.calls.first { $0.url.hasSuffix("/hosts") })
-        #expect(try JSONValue(parsing: call.body)["certificate"] == nil)
+        let request = try #require(host.httpClient.calls.first { $0.url.hasSuffix("/hosts") })
+        #expect(try JSONValue(parsing: request.body)["certificate"] == nil)
     }
 
-    @Test("A host whose registration a proxy answers tries again")
-    func proxyAnswers() async throws {
-        let host = try TestHost(files: ["/etc/corbel/hub-ca.pem": "authority"]) { _ in
+    @Test("A host retries its registration after an error page from a proxy")
+    func retriesRegistrationAfterProxyError() async throws {
+        let host = try TestHost(files: ["/etc/corbel/hub-ca.pem": "CA"]) { _ in
             HTTPResponse(status: 502, body: Array("<html>Bad Gateway</html>".utf8))
         }
         let link = host.hub
@@ -112,7 +112,7 @@ struct HubLinkTests {
             (.untrustedServer, true), (.expiredCertificate, true), (.refused, false),
         ] as [(StatusError.ConnectionFailure, Bool)])
     func reportsTime(failure: StatusError.ConnectionFailure, isReported: Bool) async throws {
-        let host = try TestHost(files: ["/etc/corbel/hub-ca.pem": "authority"]) { _ in
+        let host = try TestHost(files: ["/etc/corbel/hub-ca.pem": "CA"]) { _ in
             var error = StatusError(.serviceUnavailable, "the hub cannot be reached")
             error.connectionFailure = failure
             throw error
@@ -123,7 +123,7 @@ struct HubLinkTests {
         async let _ = link.register()
         await host.time.waitForSleeper()
         let message = try #require(log.messages.first)
-        #expect(message.hasPrefix("registration: the hub cannot be reached"))
+        #expect(message.hasPrefix("cannot register error=the hub cannot be reached"))
         #expect(message.contains("\(ManualClock.start)") == isReported)
     }
 }

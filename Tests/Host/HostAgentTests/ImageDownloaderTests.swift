@@ -1,9 +1,9 @@
 import CorbelAPI
+import Digests
 import Effects
 import HostStateMachine
-import PKI
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import HostAgent
@@ -11,12 +11,12 @@ import Testing
 @Suite("Operating system images")
 struct ImageDownloaderTests {
     private static let image = "an operating system"
-    private static let digest = "sha256:" + SHA256Digest.hexadecimal(of: Array(image.utf8))
+    private static let digest = SHA256Digest.prefixed(of: Array(image.utf8))
     private static let path = "/var/lib/corbel/images/" + digest.replacing(":", with: "")
 
     /// Downloads the image into `files` from the hub that `host` reaches, or from a mirror.
     ///
-    /// - Parameter server: The mirror's server; `nil` if the one of `host` answers for it too.
+    /// - Parameter server: The mirror's server; `nil` to use the HTTP client of `host`.
     private func download(
         to files: MemoryFiles, of host: TestHost, mirror: String? = nil, server: (any HTTPClient)? = nil
     ) async throws {
@@ -33,8 +33,8 @@ struct ImageDownloaderTests {
     }
 
     private func host() throws -> TestHost {
-        try TestHost { call in
-            let offset = call.url.split(separator: "=").last.flatMap { Int($0) } ?? 0
+        try TestHost { request in
+            let offset = request.url.split(separator: "=").last.flatMap { Int($0) } ?? 0
             let rest = Array(Self.image.utf8.dropFirst(offset))
             return HTTPResponse(status: 200, headers: [.init("Content-Length", "\(rest.count)")], body: rest)
         }
@@ -43,7 +43,7 @@ struct ImageDownloaderTests {
     @Test(
         "An image on the disk is downloaded again only if it is corrupt",
         arguments: [image, "an operatimg system"])
-    func corrupt(present: String) async throws {
+    func redownloadsOnlyCorruptImage(present: String) async throws {
         let host = try host()
         let files = MemoryFiles([Self.path: present])
         try await download(to: files, of: host)
@@ -52,7 +52,7 @@ struct ImageDownloaderTests {
     }
 
     @Test("An image that the disk cannot read back is downloaded again")
-    func unreadable() async throws {
+    func redownloadsUnreadableImage() async throws {
         let host = try host()
         for path in [Self.path, Self.path + ".part"] {
             let files = MemoryFiles([path: Self.image])
@@ -67,13 +67,13 @@ struct ImageDownloaderTests {
     }
 
     @Test(
-        "The hub is only asked for an image that the site's mirror cannot provide",
+        "An image is downloaded from the hub only if the site's mirror cannot provide it",
         arguments: [(200, image, 0), (404, image, 1), (200, "an operatimg system", 1), (nil, image, 1)]
             as [(Int?, String, Int)])
-    func mirror(status: Int?, content: String, callsToHub: Int) async throws {
+    func prefersMirror(status: Int?, content: String, callsToHub: Int) async throws {
         let mirror = "http://192.0.2.5/corbel/"
-        let host = try TestHost { call in
-            guard call.url.hasPrefix(mirror) else { return HTTPResponse(status: 200, body: Array(Self.image.utf8)) }
+        let host = try TestHost { request in
+            guard request.url.hasPrefix(mirror) else { return HTTPResponse(status: 200, body: Array(Self.image.utf8)) }
             guard let status else { throw StatusError(.serviceUnavailable, "nothing is listening there") }
             return HTTPResponse(status: status, body: Array(content.utf8))
         }
@@ -84,8 +84,8 @@ struct ImageDownloaderTests {
         #expect(host.httpClient.calls.count == 1 + callsToHub)
     }
 
-    @Test("What the hub has begun to send is completed without the mirror, whose copy may be useless")
-    func begunByHub() async throws {
+    @Test("A partial download from the hub resumes there, without trying the mirror again")
+    func resumesAtHub() async throws {
         let host = try host()
         let files = MemoryFiles([Self.path + ".part": "an operating"])
         try await download(to: files, of: host, mirror: "http://192.0.2.5/corbel/")
@@ -109,9 +109,9 @@ struct ImageDownloaderTests {
         /// How many pieces have been read.
         var sent: Int { pieces.withLock { $0 } }
 
-        func send(_ call: HTTPRequest, limit: Int) async throws -> HTTPResponse { HTTPResponse(status: 404) }
+        func send(_ request: HTTPRequest, limit: Int) async throws -> HTTPResponse { HTTPResponse(status: 404) }
 
-        func open(_ call: HTTPRequest) async throws -> HTTPStream {
+        func open(_ request: HTTPRequest) async throws -> HTTPStream {
             let next: @Sendable () async throws -> [UInt8]? = { [self] in
                 let number = pieces.withLock { pieces in
                     pieces += 1
@@ -137,9 +137,9 @@ struct ImageDownloaderTests {
     private struct PieceHTTPClient: HTTPClient {
         let pieces: [[UInt8]]
 
-        func send(_ call: HTTPRequest, limit: Int) async throws -> HTTPResponse { HTTPResponse(status: 404) }
+        func send(_ request: HTTPRequest, limit: Int) async throws -> HTTPResponse { HTTPResponse(status: 404) }
 
-        func open(_ call: HTTPRequest) async throws -> HTTPStream {
+        func open(_ request: HTTPRequest) async throws -> HTTPStream {
             let length = pieces.reduce(0) { $0 + $1.count }
             let body = AsyncThrowingStream<[UInt8], any Error> { continuation in
                 for piece in pieces { continuation.yield(piece) }
@@ -150,9 +150,9 @@ struct ImageDownloaderTests {
     }
 
     @Test("The progress of a resumed download includes the bytes already on disk")
-    func progress() async throws {
+    func progressIncludesExistingBytes() async throws {
         let piece = String(repeating: "a", count: 1 << 20)
-        let digest = "sha256:" + SHA256Digest.hexadecimal(of: Array(String(repeating: piece, count: 4).utf8))
+        let digest = SHA256Digest.prefixed(of: Array(String(repeating: piece, count: 4).utf8))
         let host = try TestHost()
         let record = HostRecordFiles(directory: "/var/lib/corbel", files: host.files)
         try await host.files.append(record.imagePath(digest) + ".part", Array(piece.utf8), mode: 0o600)
@@ -166,7 +166,7 @@ struct ImageDownloaderTests {
     }
 
     @Test("A cancelled download keeps the partial image")
-    func cancelled() async throws {
+    func cancellationKeepsPartialImage() async throws {
         let host = try TestHost()
         let partial = [Self.path + ".part": "an operating"]
         let files = MemoryFiles(partial)
@@ -180,7 +180,7 @@ struct ImageDownloaderTests {
     }
 
     @Test("Reading an image stops when the agent shuts down, and counts as cancelled, not as failed")
-    func endsWithinImage() async throws {
+    func stopsReadingOnShutdown() async throws {
         let host = try TestHost(files: [Self.path: Self.image])
         await withTaskGroup(of: Void.self) { group in
             group.cancelAll()
@@ -196,14 +196,14 @@ struct ImageDownloaderTests {
     }
 
     @Test("The error for an image that the hub does not have names its digest")
-    func missing() async throws {
+    func namesMissingDigest() async throws {
         let host = try TestHost { _ in HTTPResponse(status: 404) }
         let error = await #expect(throws: HostFailure.self) { try await download(to: MemoryFiles(), of: host) }
         #expect(error?.message.contains("the hub has no image \(Self.digest)") == true)
     }
 
     @Test("An image that does not fit is not downloaded, and its partial file is deleted", arguments: [0, 1])
-    func room(missing: Int64) async throws {
+    func rejectsImageThatDoesNotFit(missing: Int64) async throws {
         let host = try host()
         let partial = "an operating"
         let needed = HostRecordFiles.reserve + Int64(Self.image.utf8.count - partial.utf8.count)

@@ -1,14 +1,14 @@
 import Effects
 import HostStateMachine
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import HostAgent
 
 @Suite("Import of the system's container images", .timeLimit(.minutes(1)))
 struct ImageImportTests {
-    /// Answers each question about a service with the next of these states; `nil` stands for an error.
+    /// Returns these states in turn; `nil` stands for an error.
     private final class ChangingServices: ServiceSupervisor {
         let started = RecordedRestarts()
         private let states: Mutex<[ServiceState?]>
@@ -28,7 +28,7 @@ struct ImageImportTests {
     }
 
     @Test("The host's tasks wait until the import has ended", arguments: [ServiceState.active, .failed])
-    func waits(end: ServiceState) async throws {
+    func waitsForImport(end: ServiceState) async throws {
         let host = try TestHost()
         var effects = host.effects
         effects.services = ChangingServices([.activating, nil, .activating, end])
@@ -41,8 +41,8 @@ struct ImageImportTests {
         try await done
     }
 
-    @Test("They wait for an hour, however long the machine has been up")
-    func isLimited() async throws {
+    @Test("Tasks wait for at most an hour, however long the machine has been up")
+    func waitsAtMostOneHour() async throws {
         var host = try TestHost(services: .activating)
         let clock = SkippingClock()
         try await clock.sleep(for: .seconds(10_000))
@@ -51,8 +51,8 @@ struct ImageImportTests {
         #expect(clock.uptime == .seconds(13_600))
     }
 
-    @Test("An import that has not begun is started, and one that has ended is not", arguments: [true, false])
-    func notBegun(hasEnded: Bool) async throws {
+    @Test("An import that has not run yet is started, and one that has ended is not", arguments: [true, false])
+    func startsPendingImport(hasEnded: Bool) async throws {
         let host = try TestHost()
         let services = ChangingServices([hasEnded ? .active : .inactive])
         var effects = host.effects
@@ -66,7 +66,7 @@ struct ImageImportTests {
         var host = try TestHost()
         host.inactiveSlot = RecordedCommands(.exited(1), errorOutput: "ctr: no space left on device")
         let images = ImageImport(effects: host.effects, logger: host.logger)
-        let message = "the container images of the new system cannot be imported: ctr: no space left on device"
+        let message = "cannot import the container images of the new system: ctr: no space left on device"
         await #expect(throws: HostFailure(.commandFailed, message)) { try await images.importFromInactiveSlot() }
     }
 }

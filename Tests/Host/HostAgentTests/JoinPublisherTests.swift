@@ -1,26 +1,26 @@
 import CorbelAPI
 import Effects
 import KubeClient
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import HostAgent
 
 @Suite("Credentials for joining hosts", .timeLimit(.minutes(1)))
 struct JoinPublisherTests {
-    @Test("Credentials that cannot be read are published anew", arguments: ["", #"{"authority"#, "{}"])
-    func unreadable(present: String) async throws {
+    @Test("Credentials that cannot be read are published anew", arguments: ["", #"{"caBundle"#, "{}"])
+    func republishesUnreadableCredentials(present: String) async throws {
         let cluster = EdgeCluster(namespace: "default", name: "edge").json
         var secret = Secret(namespace: "default", name: ObjectName.joinSecret("edge"))
         secret.json["data", "worker"] = .string(Base64.encode(Array(present.utf8)))
         let held = Mutex(secret.json)
-        let host = try TestHost(commands: RecordedCommands(.exited(0), output: TestHost.kubeconfig)) { call in
-            if call.method == "PUT" {
-                let update = try JSONValue(parsing: call.body)
+        let host = try TestHost(commands: RecordedCommands(.exited(0), output: TestHost.kubeconfig)) { request in
+            if request.method == "PUT" {
+                let update = try JSONValue(parsing: request.body)
                 held.withLock { $0 = update }
             }
-            return HTTPResponse(call.url.contains("/secrets/") ? held.withLock { $0 } : ["items": [cluster]])
+            return HTTPResponse(request.url.contains("/secrets/") ? held.withLock { $0 } : ["items": [cluster]])
         }
         let site = KubeClient(
             server: "https://127.0.0.1:6444", httpClient: host.httpClient, registry: .site, userAgent: "test")
@@ -32,18 +32,18 @@ struct JoinPublisherTests {
     }
 
     @Test("A wrong mode of a file is an error, and does not end the agent", arguments: [-1, 70_000])
-    func wrongMode(mode: Int) throws {
+    func rejectsInvalidFileMode(mode: Int) throws {
         let file: JSONValue = ["path": "ca.crt", "content": "AA==", "mode": JSONValue(mode)]
-        let json: JSONValue = ["authority": "AA==", "certificate": "AA==", "key": "AA==", "files": [file]]
+        let json: JSONValue = ["caBundle": "AA==", "certificate": "AA==", "key": "AA==", "files": [file]]
         let error = #expect(throws: StatusError.self) { try JoinMaterial(json: json) }
         #expect(error?.message.hasPrefix("join.files[0].mode: ") == true)
     }
 
     @Test("If kubeadm keeps failing, the leader tries again, and reports it once")
-    func failingProgram() async throws {
+    func logsFailingKubeadmOnce() async throws {
         let cluster = EdgeCluster(namespace: "default", name: "edge").json
-        let host = try TestHost(commands: RecordedCommands(.exited(1), errorOutput: "ca.key is missing")) { call in
-            if call.url.contains("/secrets/") { throw StatusError(.notFound, "there is no such Secret") }
+        let host = try TestHost(commands: RecordedCommands(.exited(1), errorOutput: "ca.key is missing")) { request in
+            if request.url.contains("/secrets/") { throw StatusError(.notFound, "there is no such Secret") }
             return HTTPResponse(["items": [cluster]])
         }
         let site = KubeClient(
@@ -54,6 +54,6 @@ struct JoinPublisherTests {
             publisher.run, { [time = host.time] in for _ in 0..<3 { await time.advance(by: .seconds(2)) } },
         ])
         #expect(host.commands.lines.count == 4)
-        #expect(log.messages == ["join material: kubeadm kubeconfig user: ca.key is missing"])
+        #expect(log.messages == ["cannot publish join material error=kubeadm kubeconfig user: ca.key is missing"])
     }
 }

@@ -15,8 +15,8 @@ struct KubeadmStepsTests {
 
     /// The files of a control-plane host that the steps read.
     private static let controlPlane = [
-        "/etc/kubernetes/pki/ca.crt": "authority", "/var/lib/etcd/member/wal/0.wal": "log",
-        "/etc/kubernetes/pki/etcd/ca.crt": "authority", "/etc/kubernetes/pki/etcd/healthcheck-client.crt": "client",
+        "/etc/kubernetes/pki/ca.crt": "CA", "/var/lib/etcd/member/wal/0.wal": "log",
+        "/etc/kubernetes/pki/etcd/ca.crt": "CA", "/etc/kubernetes/pki/etcd/healthcheck-client.crt": "client",
         "/etc/kubernetes/pki/etcd/healthcheck-client.key": "key", manifest("etcd"): "a pod",
         manifest("kube-apiserver"): "a pod", manifest("kube-controller-manager"): "a pod",
         manifest("kube-scheduler"): "a pod",
@@ -46,9 +46,9 @@ struct KubeadmStepsTests {
             return CommandResult(word.map(command.arguments.contains) ?? false ? .signalled(9) : .exited(0))
         }
         let clock = SkippingClock()
-        var host = try TestHost(files: disk, commands: commands, services: services) { call in
+        var host = try TestHost(files: disk, commands: commands, services: services) { request in
             guard clock.uptime >= startup else { throw StatusError(.serviceUnavailable, "connection refused") }
-            if call.url.hasSuffix("/member/list") {
+            if request.url.hasSuffix("/member/list") {
                 return HTTPResponse(["members": [["ID": "1", "name": .string(TestHost.name)]]])
             }
             return HTTPResponse(["apiVersion": "v1", "kind": "Node", "metadata": ["name": .string(TestHost.name)]])
@@ -68,7 +68,7 @@ struct KubeadmStepsTests {
     }
 
     @Test("An interrupted `kubeadm init` runs again, and an existing cluster is left alone")
-    func initialises() async throws {
+    func repeatsInterruptedInit() async throws {
         var disk: [String: String] = [:]
         let steps = try Kubeadm().initialize(node())
         #expect(
@@ -84,7 +84,7 @@ struct KubeadmStepsTests {
     @Test(
         "An interrupted `kubeadm join` runs again even if the node has registered",
         arguments: [HostPool.Role.controlPlane, .worker])
-    func joins(_ role: HostPool.Role) async throws {
+    func repeatsInterruptedJoin(_ role: HostPool.Role) async throws {
         var disk = ["/etc/kubernetes/kubelet.conf": TestHost.kubeconfig]
         let steps = try Kubeadm().join(node(role))
         #expect(try await run(steps, &disk, cutOffAt: "join") == ["kubeadm join"])
@@ -93,7 +93,7 @@ struct KubeadmStepsTests {
     }
 
     @Test("A changed configuration is applied, and is rolled back even if applying it was interrupted")
-    func configures() async throws {
+    func appliesAndRollsBackConfiguration() async throws {
         var disk = Self.controlPlane
         _ = try await run(try Kubeadm().initialize(node()), &disk)
         let (before, after) = (try Kubeadm().configure(node()), try Kubeadm().configure(node(maxPods: 150)))
@@ -108,11 +108,11 @@ struct KubeadmStepsTests {
             try await run(after, &disk) == [
                 "kubeadm init phase control-plane all", Self.uploadConfig, Self.upgradeNode,
             ],
-            "the manifest of an API server that does not answer is written first")
+            "the manifest of an API server that is unreachable is written first")
     }
 
     @Test("An agent that starts during an upgrade does not undo it", arguments: [true, false])
-    func upgrades(isCutOff: Bool) async throws {
+    func agentStartKeepsUpgrade(isCutOff: Bool) async throws {
         var disk = Self.controlPlane
         _ = try await run(try Kubeadm().initialize(node()), &disk)
         var next = node()
@@ -175,7 +175,7 @@ struct KubeadmStepsTests {
         let render = "kubeadm init phase etcd local"
         var disk = Self.controlPlane
         #expect(try await !run(try Kubeadm().configure(node()), &disk).contains(render))
-        // Without it, the member does not answer.
+        // Without it, the member is unreachable.
         disk["/etc/kubernetes/pki/etcd/ca.crt"] = nil
         #expect(try await !run(try Kubeadm().configure(node()), &disk).contains(render), "nothing has changed")
         let lines = try await run(try Kubeadm().configure(node(maxPods: 150)), &disk)
@@ -191,7 +191,7 @@ struct KubeadmStepsTests {
     }
 
     @Test("kubelet returns to its host's API server after an interrupted upgrade", arguments: [true, false])
-    func kubeletServer(rollsBack: Bool) async throws {
+    func pointsKubeletBackAtLocalServer(rollsBack: Bool) async throws {
         let path = "/etc/kubernetes/kubelet.conf"
         func kubeconfig(_ server: String) -> String {
             "clusters:\n- cluster:\n    server: https://\(server)\n  name: shop-1\n"
@@ -250,7 +250,7 @@ struct KubeadmStepsTests {
         let (path, before, after) = ("/var/lib/kubelet/config.yaml", node(.worker), node(.worker, maxPods: 150))
         var disk = [path: "maxPods: 110"]
         _ = try await run(try Kubeadm().join(before), &disk)
-        // Stands in for kubeadm, which fetches what the control plane has published.
+        // Fakes kubeadm, which fetches what the control plane has published.
         disk[path] = "maxPods: 150"
         var next = after
         next.kubernetesVersion = "1.34.2"

@@ -1,8 +1,8 @@
 import CorbelAPI
 import Effects
 import KubeClient
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import HostAgent
@@ -10,11 +10,11 @@ import Testing
 @Suite("Kubeconfigs on a host")
 struct KubeconfigReaderTests {
     private static let kubeconfig = Kubeconfig(
-        name: "default", server: "https://127.0.0.1:6444", authority: Array("authority".utf8), userName: "default-auth",
+        name: "default", server: "https://127.0.0.1:6444", caBundle: Array("CA".utf8), userName: "default-auth",
         certificate: Array("certificate".utf8), privateKey: Array("key".utf8))
 
     @Test("A YAML kubeconfig is converted once per change, and kubelet's rotated certificate is read every time")
-    func kept() async throws {
+    func cachesYAMLConversion() async throws {
         let path = "/etc/kubernetes/kubelet.conf"
         let rotated = "/var/lib/kubelet/pki/kubelet-client-current.pem"
         let commands = RecordedCommands { _ in
@@ -36,7 +36,7 @@ struct KubeconfigReaderTests {
             try await host.files.writeDurably(rotated, Array(certificate.utf8), mode: 0o600)
             #expect(try await site.node() != nil)
             let expected = ClientIdentity(
-                authorities: Self.kubeconfig.authority, certificate: Array(certificate.utf8),
+                caBundle: Self.kubeconfig.caBundle, certificate: Array(certificate.utf8),
                 privateKey: Array(certificate.utf8))
             #expect(identities.withLock { $0.last } == expected)
         }
@@ -47,7 +47,7 @@ struct KubeconfigReaderTests {
     }
 
     @Test("A JSON kubeconfig needs no conversion")
-    func json() async throws {
+    func readsJSONDirectly() async throws {
         let host = try TestHost(files: ["/etc/kubernetes/admin.conf": Self.kubeconfig.json.encodedText])
         let read = try await KubeconfigReader(effects: host.effects).kubeconfig(at: "/etc/kubernetes/admin.conf")
         #expect(read.json == Self.kubeconfig.json)

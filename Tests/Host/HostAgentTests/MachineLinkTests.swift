@@ -2,8 +2,8 @@ import CorbelAPI
 import Effects
 import HostStateMachine
 import KubeClient
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import HostAgent
@@ -22,12 +22,12 @@ struct MachineLinkTests {
         ],
     ]
 
-    @Test("A plane that answers \"too many requests\" gets no report until its retry time has passed")
+    @Test("After a 429, no report is sent until Retry-After has passed")
     func waitsForRetryTime() async throws {
-        let host = try TestHost { call in
-            guard call.method == "PUT" else { return HTTPResponse(Self.machines) }
-            let refusal = StatusError(.tooManyRequests, "later", retryAfter: .seconds(60))
-            return HTTPResponse(refusal.json, status: refusal.code)
+        let host = try TestHost { request in
+            guard request.method == "PUT" else { return HTTPResponse(Self.machines) }
+            let error = StatusError(.tooManyRequests, "later", retryAfter: .seconds(60))
+            return HTTPResponse(error.json, status: error.code)
         }
         func reports() -> Int { host.httpClient.calls.count { $0.method == "PUT" } }
         let link = try await link(of: host)
@@ -40,26 +40,26 @@ struct MachineLinkTests {
         #expect(reports() == 2)
     }
 
-    @Test("A plane that hangs does not block new reports, and gets the latest one when it answers")
-    func hangs() async throws {
+    @Test("A server that hangs does not block new reports, and gets the latest one once it responds")
+    func deliversLatestReportAfterHang() async throws {
         let isHanging = Mutex(false)
-        let silence = ManualClock()
-        let host = try TestHost { call in
-            guard call.method == "PUT" else { return HTTPResponse(Self.machines) }
-            if isHanging.withLock({ $0 }) { try await silence.sleep(for: .seconds(30)) }
-            return HTTPResponse(status: 200, body: call.body)
+        let delay = ManualClock()
+        let host = try TestHost { request in
+            guard request.method == "PUT" else { return HTTPResponse(Self.machines) }
+            if isHanging.withLock({ $0 }) { try await delay.sleep(for: .seconds(30)) }
+            return HTTPResponse(status: 200, body: request.body)
         }
         let link = try await link(of: host)
         isHanging.withLock { $0 = true }
         let before = host.httpClient.calls.count
         await withTaskGroup(of: Void.self) { group in
-            group.addTask { await link.deliverNews() }
-            await link.take(serving(at: "first:6443"))
-            #expect(await silence.waitForSleepers(1))
-            await link.take(serving(at: "second:6443"))
-            await link.take(serving(at: "third:6443"))
-            silence.pass(.seconds(30))
-            #expect(await silence.waitForSleepers(1))
+            group.addTask { await link.deliverChanges() }
+            await link.record(observation(at: "first:6443"))
+            #expect(await delay.waitForSleepers(1))
+            await link.record(observation(at: "second:6443"))
+            await link.record(observation(at: "third:6443"))
+            delay.pass(.seconds(30))
+            #expect(await delay.waitForSleepers(1))
             group.cancelAll()
         }
         let bodies = host.httpClient.calls.dropFirst(before).map { String(decoding: $0.body, as: UTF8.self) }
@@ -68,10 +68,10 @@ struct MachineLinkTests {
         #expect(bodies.last?.contains("third:6443") == true)
     }
 
-    /// A plane that accepts a write only if it is based on the newest version of the machine.
-    private final class StrictPlane: Sendable {
+    /// An API server that accepts a write only if it is based on the newest version of the machine.
+    private final class FakeAPIServer: Sendable {
         private let machine: Mutex<HostMachine>
-        /// The methods whose next call is answered late, with the state from when the request arrived.
+        /// The methods whose next response is delayed, with the state from when the request arrived.
         let late = Mutex<Set<String>>([])
         let delay = ManualClock()
 
@@ -83,16 +83,16 @@ struct MachineLinkTests {
         }
 
         var endpoint: String? { machine.withLock { $0.apiServer?.endpoint } }
-        var etcd: JSONValue? { machine.withLock { $0.json["status", "etcd"] } }
+        var etcd: JSONValue? { machine.withLock { $0.json["status", "datastore"] } }
         var resources: JSONValue? { machine.withLock { $0.json["status", "resources"] } }
-        var ready: Condition? { machine.withLock { $0.condition("Ready") } }
+        var ready: Condition? { machine.withLock { $0.condition(.ready) } }
 
         func change(_ body: (inout HostMachine) -> Void) { machine.withLock { body(&$0) } }
 
-        func reply(to call: HTTPRequest) async throws -> HTTPResponse {
-            let reply = call.method == "PUT" ? write(HostMachine(json: try JSONValue(parsing: call.body))) : list
-            if late.withLock({ $0.remove(call.method) }) != nil { try await delay.sleep(for: .seconds(20)) }
-            return reply
+        func response(to request: HTTPRequest) async throws -> HTTPResponse {
+            let result = request.method == "PUT" ? write(HostMachine(json: try JSONValue(parsing: request.body))) : list
+            if late.withLock({ $0.remove(request.method) }) != nil { try await delay.sleep(for: .seconds(20)) }
+            return result
         }
 
         private var list: HTTPResponse {
@@ -113,67 +113,67 @@ struct MachineLinkTests {
     }
 
     @Test("The last report waits for the one in flight and is accepted; a cancelled caller stops waiting")
-    func waitsForItsTurn() async throws {
-        let plane = StrictPlane()
-        let link = try await link(of: try TestHost { try await plane.reply(to: $0) })
-        plane.late.withLock { $0 = ["PUT"] }
+    func serializesDeliveries() async throws {
+        let server = FakeAPIServer()
+        let link = try await link(of: try TestHost { try await server.response(to: $0) })
+        server.late.withLock { $0 = ["PUT"] }
         await withTaskGroup(of: Void.self) { group in
-            await link.take(serving(at: "first:6443"))
+            await link.record(observation(at: "first:6443"))
             group.addTask { await link.deliverIfPossible() }
-            #expect(await plane.delay.waitForSleepers(1))
-            await link.take(serving(at: "last:6443"))
+            #expect(await server.delay.waitForSleepers(1))
+            await link.record(observation(at: "last:6443"))
             group.addTask { await link.deliverIfPossible() }
             await withTaskGroup(of: Void.self) { cancelled in
                 cancelled.addTask { await link.deliverIfPossible() }
-                // Gives both tasks time to begin.
+                // Gives both tasks time to start.
                 for _ in 0..<1000 { await Task.yield() }
                 cancelled.cancelAll()
             }
-            plane.delay.pass(.seconds(20))
+            server.delay.pass(.seconds(20))
         }
-        #expect(plane.endpoint == "last:6443")
+        #expect(server.endpoint == "last:6443")
     }
 
-    @Test("A late answer to a list request does not replace a machine that a report has updated since")
+    @Test("A late response to a list request does not replace a machine that a report has updated since")
     func ignoresLateList() async throws {
-        let plane = StrictPlane()
-        let host = try TestHost { try await plane.reply(to: $0) }
+        let server = FakeAPIServer()
+        let host = try TestHost { try await server.response(to: $0) }
         let link = try await link(of: host)
-        plane.late.withLock { $0 = ["GET"] }
+        server.late.withLock { $0 = ["GET"] }
         await withTaskGroup(of: Void.self) { group in
-            group.addTask { try? await link.follow { _ in } }
-            #expect(await plane.delay.waitForSleepers(1))
-            await link.take(serving(at: "first:6443"))
+            group.addTask { try? await link.watch { _ in } }
+            #expect(await server.delay.waitForSleepers(1))
+            await link.record(observation(at: "first:6443"))
             await link.deliverIfPossible()
-            plane.delay.pass(.seconds(20))
+            server.delay.pass(.seconds(20))
             #expect(await host.time.waitForSleepers(1))
             group.cancelAll()
         }
-        await link.take(serving(at: "last:6443"))
+        await link.record(observation(at: "last:6443"))
         await link.deliverIfPossible()
-        #expect(plane.endpoint == "last:6443")
+        #expect(server.endpoint == "last:6443")
     }
 
     @Test("A host that is not ready says why")
-    func notReady() async throws {
-        let plane = StrictPlane()
-        let link = try await link(of: try TestHost { try await plane.reply(to: $0) })
+    func reportsWhyNotReady() async throws {
+        let server = FakeAPIServer()
+        let link = try await link(of: try TestHost { try await server.response(to: $0) })
         var observation = HostObservation()
         observation.health.network = .failing("no interface that is up has the address 192.0.2.11")
-        await link.take(observation)
+        await link.record(observation)
         await link.deliverIfPossible()
-        #expect(plane.ready?.message == "network: no interface that is up has the address 192.0.2.11")
+        #expect(server.ready?.message == "network: no interface that is up has the address 192.0.2.11")
     }
 
-    @Test("A host reports its usage of resources, and keeps the last report until it knows better")
-    func resources() async throws {
-        let plane = StrictPlane()
-        plane.change { $0.json["status", "resources"] = ["cpu": 10, "disk": 90] }
-        let link = try await link(of: try TestHost { try await plane.reply(to: $0) })
-        #expect(plane.resources == ["cpu": 10, "disk": 90])
-        await link.take(["disk": 80])
+    @Test("A host reports its usage of resources, and keeps the last report until it has a new sample")
+    func mergesResourceUsage() async throws {
+        let server = FakeAPIServer()
+        server.change { $0.json["status", "resources"] = ["cpu": 10, "disk": 90] }
+        let link = try await link(of: try TestHost { try await server.response(to: $0) })
+        #expect(server.resources == ["cpu": 10, "disk": 90])
+        await link.record(ResourceUsage { $0.disk = 80 })
         await link.deliverIfPossible()
-        #expect(plane.resources == ["cpu": 10, "disk": 80])
+        #expect(server.resources == ["cpu": 10, "disk": 80])
     }
 
     private static let healthyMember: JSONValue = [
@@ -181,7 +181,7 @@ struct MachineLinkTests {
         "members": [["id": "1a", "name": .string(TestHost.name), "learner": false]],
     ]
 
-    /// The member when it has no quorum or does not answer.
+    /// The member when it has no quorum or is unreachable.
     private static var failingMember: JSONValue {
         var member = healthyMember
         member["leader"] = false
@@ -190,18 +190,18 @@ struct MachineLinkTests {
     }
 
     @Test(
-        "An etcd member is unhealthy once it has failed two checks in a row, whether or not it answers",
+        "An etcd member is unhealthy once it has failed two checks in a row, whether or not it responds",
         arguments: [true, false])
-    func failingEtcdMember(isSilent: Bool) async throws {
-        let plane = StrictPlane()
-        let link = try await link(of: try TestHost { try await plane.reply(to: $0) })
+    func failingEtcdMember(isUnreachable: Bool) async throws {
+        let server = FakeAPIServer()
+        let link = try await link(of: try TestHost { try await server.response(to: $0) })
         func reported(after observation: HostObservation) async -> JSONValue? {
-            await link.take(observation)
+            await link.record(observation)
             await link.deliverIfPossible()
-            return plane.etcd
+            return server.etcd
         }
         let success = observation(of: Self.healthyMember, isHealthy: true)
-        let failure = observation(of: isSilent ? nil : Self.failingMember, isHealthy: false)
+        let failure = observation(of: isUnreachable ? nil : Self.failingMember, isHealthy: false)
         for _ in 0..<2 {
             #expect(await reported(after: success) == Self.healthyMember)
             #expect(await reported(after: failure) == Self.healthyMember, "one failed check changes nothing")
@@ -211,32 +211,32 @@ struct MachineLinkTests {
     }
 
     @Test(
-        "An etcd member that has not answered since the agent started is unhealthy, or gone if its host leaves",
+        "An etcd member that has not responded since the agent started is unhealthy, or gone if its host leaves",
         arguments: [true, false])
-    func silentEtcdMemberAfterStart(isLeaving: Bool) async throws {
-        let plane = StrictPlane()
-        plane.change {
-            $0.json["status", "etcd"] = Self.healthyMember
+    func unreachableEtcdMemberAfterStart(isLeaving: Bool) async throws {
+        let server = FakeAPIServer()
+        server.change {
+            $0.json["status", "datastore"] = Self.healthyMember
             if isLeaving { $0.json["metadata", "deletionTimestamp"] = "2026-01-01T00:00:00Z" }
         }
-        let link = try await link(of: try TestHost { try await plane.reply(to: $0) })
-        #expect(plane.etcd == Self.healthyMember, "nothing has been checked yet")
-        for _ in 0..<2 { await link.take(observation(of: nil, isHealthy: false)) }
+        let link = try await link(of: try TestHost { try await server.response(to: $0) })
+        #expect(server.etcd == Self.healthyMember, "nothing has been checked yet")
+        for _ in 0..<2 { await link.record(observation(of: nil, isHealthy: false)) }
         await link.deliverIfPossible()
-        #expect(plane.etcd == (isLeaving ? nil : Self.failingMember))
+        #expect(server.etcd == (isLeaving ? nil : Self.failingMember))
     }
 
     private func observation(of etcd: JSONValue?, isHealthy: Bool) -> HostObservation {
         var observation = HostObservation()
-        observation.hasEtcdMember = true
-        observation.health.etcdMember = isHealthy ? .healthy : .failing("it does not answer")
-        observation.etcd = etcd
+        observation.hasDatastoreMember = true
+        observation.health.datastoreMember = isHealthy ? .healthy : .failing("not responding")
+        observation.datastore = etcd.map(DatastoreStatus.init(json:))
         return observation
     }
 
-    private func serving(at endpoint: String) -> HostObservation {
+    private func observation(at endpoint: String) -> HostObservation {
         var observation = HostObservation()
-        observation.apiServer = APIServerAddress(endpoint: endpoint, authority: "")
+        observation.apiServer = APIServerAddress(endpoint: endpoint, caBundle: "")
         return observation
     }
 
@@ -244,12 +244,12 @@ struct MachineLinkTests {
     private func link(of host: TestHost) async throws -> MachineLink {
         let client = KubeClient(server: "https://hub", httpClient: host.httpClient, registry: .hub, userAgent: "test")
         let link = MachineLink(
-            hostName: TestHost.name, address: TestHost.address, namespace: "default", planes: { [("hub", client)] },
+            hostName: TestHost.name, address: TestHost.address, namespace: "default", owners: { [("hub", client)] },
             time: host.time, logger: host.logger)
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask {
                 do {
-                    try await link.follow { _ in }
+                    try await link.watch { _ in }
                 } catch is CancellationError {
                     // The link knows its machine now.
                 }

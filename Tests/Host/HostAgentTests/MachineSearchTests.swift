@@ -1,15 +1,15 @@
 import CorbelAPI
 import Effects
 import KubeClient
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import HostAgent
 
 @Suite("Search for a host's own machine", .timeLimit(.minutes(1)))
 final class MachineSearchTests: Sendable {
-    /// The name of the host's machine. The plane has another machine, too.
+    /// The name of the host's machine. The API server has another machine, too.
     private let name = Mutex("edge-host-1")
 
     private func machine(_ name: String, of host: String) -> JSONValue {
@@ -19,40 +19,40 @@ final class MachineSearchTests: Sendable {
         return machine.json
     }
 
-    private func answer(to call: HTTPRequest) -> HTTPResponse {
+    private func response(to request: HTTPRequest) -> HTTPResponse {
         // Accepts reports unchanged.
-        guard call.method == "GET" else { return HTTPResponse(status: 200, body: call.body) }
+        guard request.method == "GET" else { return HTTPResponse(status: 200, body: request.body) }
         let own = machine(name.withLock { $0 }, of: TestHost.name)
-        if call.url.contains("watch=true") {
+        if request.url.contains("watch=true") {
             let event: JSONValue = ["type": "MODIFIED", "object": own]
             return HTTPResponse(status: 200, body: event.encoded + [0x0A])
         }
         let all = [machine("edge-another", of: "another"), own]
         let shown = all.filter { machine in
-            !call.url.contains("fieldSelector")
-                || call.url.contains("metadata.name%3D\(machine["metadata", "name"]?.stringValue ?? "")")
+            !request.url.contains("fieldSelector")
+                || request.url.contains("metadata.name%3D\(machine["metadata", "name"]?.stringValue ?? "")")
         }
         return HTTPResponse(["metadata": ["resourceVersion": "7"], "items": .array(shown)])
     }
 
     /// Returns the read requests in order, each with the name of the machine that it selects, or `all`.
     private func reads(to host: TestHost) -> [String] {
-        host.httpClient.calls.filter { $0.method == "GET" }.map { call in
-            let verb = call.url.contains("watch=true") ? "watch" : "list"
-            let selector = call.url.split(separator: "metadata.name%3D").dropFirst().first?.prefix { $0 != "&" }
+        host.httpClient.calls.filter { $0.method == "GET" }.map { request in
+            let verb = request.url.contains("watch=true") ? "watch" : "list"
+            let selector = request.url.split(separator: "metadata.name%3D").dropFirst().first?.prefix { $0 != "&" }
             return "\(verb) \(selector ?? "all")"
         }
     }
 
     @Test("A host lists all machines once, then only its own until that gets another name")
     func selectsByName() async throws {
-        let host = try TestHost { self.answer(to: $0) }
+        let host = try TestHost { self.response(to: $0) }
         let client = KubeClient(server: "https://site.example", httpClient: host.httpClient, registry: .site)
         let link = MachineLink(
             hostName: TestHost.name, address: TestHost.address, namespace: "default",
-            planes: { [("site", client)] }, time: host.time, logger: host.logger)
+            owners: { [("site", client)] }, time: host.time, logger: host.logger)
         await withTaskGroup(of: Void.self) { group in
-            group.addTask { try? await link.follow { _ in } }
+            group.addTask { try? await link.watch { _ in } }
             func wait(for count: Int) async {
                 while reads(to: host).count < count, !Task.isCancelled {
                     host.time.pass(.seconds(1))

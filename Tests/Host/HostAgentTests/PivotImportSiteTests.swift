@@ -1,10 +1,10 @@
 import APIMachinery
 import CorbelAPI
 import Effects
+import HubSync
 import KubeClient
-import ClusterControllers
-import TestSupport
 import TestKubernetes
+import TestSupport
 import Testing
 
 @testable import HostAgent
@@ -32,29 +32,31 @@ struct PivotImportSiteTests {
     private func host(of cluster: EdgeCluster, sealing bundle: PivotBundle) async throws -> TestHost {
         let site = try await TestControlPlane.site
         var files = TestHost.registeredFiles
-        files[SiteAccess.administratorPath] = site.kubeconfig.json.encodedText
+        files[TestHost.adminKubeconfigPath] = site.kubeconfig.json.encodedText
         files["/var/lib/corbel/identity/registration.json"] =
-            #"{"namespace": "\#(Self.namespace)", "name": "host-1", "authority": "hosts"}"#
+            #"{"namespace": "\#(Self.namespace)", "name": "host-1", "caBundle": "hosts"}"#
         var edgeHost = EdgeHost(namespace: Self.namespace, name: TestHost.name)
         edgeHost.resourceVersion = "1"
         edgeHost.consumerCluster = cluster.name
         let status = try #require(PivotStatus(of: cluster))
         let sealed: JSONValue = ["cluster": cluster.json, "bundle": bundle.json(status)]
-        return try TestHost(files: files) { [edgeHost] call in
-            if call.url.hasPrefix(site.kubeconfig.server) { return try await site.httpClient.send(call, limit: 1 << 24) }
-            if call.url.contains("/pivot/") { return HTTPResponse(sealed) }
-            return HTTPResponse(call.url.contains("/edgeclusters/") ? cluster.json : edgeHost.json)
+        return try TestHost(files: files) { [edgeHost] request in
+            if request.url.hasPrefix(site.kubeconfig.server) {
+                return try await site.httpClient.send(request, limit: 1 << 24)
+            }
+            if request.url.contains("/pivot/") { return HTTPResponse(sealed) }
+            return HTTPResponse(request.url.contains("/edgeclusters/") ? cluster.json : edgeHost.json)
         }
     }
 
     @Test("The server stores every object unchanged, so the host reports the digest that the hub has sealed")
-    func imports() async throws {
+    func reportsSealedDigest() async throws {
         let (cluster, bundle) = Self.sealed()
         #expect(bundle.moved.contains { $0.groupKind == HostMachine.groupKind })
         let host = try await host(of: cluster, sealing: bundle)
         let (hub, log) = (host.hub, RecordedLog())
         let machine = MachineLink(
-            hostName: TestHost.name, address: TestHost.address, namespace: Self.namespace, planes: { [] },
+            hostName: TestHost.name, address: TestHost.address, namespace: Self.namespace, owners: { [] },
             time: host.time, logger: host.logger)
         let importer = PivotImporter(
             registration: try await hub.register(), configuration: host.configuration, effects: host.effects,

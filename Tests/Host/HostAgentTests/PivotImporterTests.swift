@@ -3,8 +3,8 @@ import Effects
 import KubeClient
 import PKI
 import Revisions
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import HostAgent
@@ -13,7 +13,7 @@ import Testing
 struct PivotImporterTests {
     private static let site = "https://site.example:6443"
     private static let kubeconfig = Kubeconfig(
-        name: "edge", server: site, authority: Array("authority".utf8), userName: "admin",
+        name: "edge", server: site, caBundle: Array("CA".utf8), userName: "admin",
         certificate: Array("certificate".utf8), privateKey: Array("key".utf8))
     private static let files = TestHost.registeredFiles.merging([
         "/etc/kubernetes/admin.conf": kubeconfig.json.encodedText
@@ -28,39 +28,40 @@ struct PivotImporterTests {
     }
 
     /// - Parameter version: The version of the EdgeCluster. Each has sealed another bundle.
-    private static func hubAnswer(
-        to call: HTTPRequest, sealing others: [JSONValue] = [], version: Int = 1
+    private static func hubResponse(
+        to request: HTTPRequest, sealing others: [JSONValue] = [], version: Int = 1
     ) -> JSONValue {
         var sealed = cluster(["novelty": "on"])
         let copy = sealed.json
         sealed.resourceVersion = String(version)
         sealed.json["status", "pivot"] = ["step": "Sealed", "epoch": 2, "digest": .string("sha256:\(version)")]
-        if call.url.contains("/pivot/") {
+        if request.url.contains("/pivot/") {
             return ["cluster": sealed.json, "bundle": ["epoch": 2, "moved": [], "copied": .array([copy] + others)]]
         }
-        if call.url.contains("/edgeclusters/") { return sealed.json }
+        if request.url.contains("/edgeclusters/") { return sealed.json }
         var host = EdgeHost(namespace: "default", name: "host-1")
         host.resourceVersion = "1"
         host.consumerCluster = "edge"
         return host.json
     }
 
-    private static func siteAnswer(to call: HTTPRequest) -> JSONValue {
+    private static func siteResponse(to request: HTTPRequest) -> JSONValue {
         let held = cluster([:]).json
-        if call.method == "PUT" { return held }
-        if call.url.contains("/customresourcedefinitions/") {
+        if request.method == "PUT" { return held }
+        if request.url.contains("/customresourcedefinitions/") {
             // A newer version has registered all kinds with the server.
             return ["metadata": ["annotations": ["corbel.dev/version": "99.0.0"]]]
         }
-        if call.url.hasSuffix("/namespaces") { return ["items": [Namespace(name: "default").json]] }
-        return ["items": call.url.hasSuffix("/edgeclusters") ? [held] : []]
+        if request.url.hasSuffix("/namespaces") { return ["items": [Namespace(name: "default").json]] }
+        return ["items": request.url.hasSuffix("/edgeclusters") ? [held] : []]
     }
 
     @Test("Writes to a site that drops fields are repeated, with a pause in between")
-    func pauses() async throws {
-        let host = try TestHost(files: Self.files) { call in
+    func pausesBetweenIneffectiveWrites() async throws {
+        let host = try TestHost(files: Self.files) { request in
             try Task.checkCancellation()
-            return HTTPResponse(call.url.hasPrefix(Self.site) ? Self.siteAnswer(to: call) : Self.hubAnswer(to: call))
+            return HTTPResponse(
+                request.url.hasPrefix(Self.site) ? Self.siteResponse(to: request) : Self.hubResponse(to: request))
         }
         func writes() -> Int { host.httpClient.calls.count { $0.method == "PUT" } }
         try await running(on: host) {
@@ -71,15 +72,16 @@ struct PivotImporterTests {
     }
 
     @Test("A host that is reset during its pivot reports that")
-    func reset() async throws {
-        let host = try TestHost(files: Self.files) { call in
+    func resumesReportsAfterReset() async throws {
+        let host = try TestHost(files: Self.files) { request in
             try Task.checkCancellation()
-            return HTTPResponse(call.url.hasPrefix(Self.site) ? Self.siteAnswer(to: call) : Self.hubAnswer(to: call))
+            return HTTPResponse(
+                request.url.hasPrefix(Self.site) ? Self.siteResponse(to: request) : Self.hubResponse(to: request))
         }
         let machine = Self.machine(of: host)
         try await running(on: host, machine) {
             #expect(await machine.isHeld)
-            try await host.files.remove(SiteAccess.administratorPath)
+            try await host.files.remove(TestHost.adminKubeconfigPath)
             await host.time.advance(by: .seconds(2))
             #expect(await !machine.isHeld)
         }
@@ -87,7 +89,7 @@ struct PivotImporterTests {
 
     private static func machine(of host: TestHost) -> MachineLink {
         MachineLink(
-            hostName: TestHost.name, address: TestHost.address, namespace: "default", planes: { [] }, time: host.time,
+            hostName: TestHost.name, address: TestHost.address, namespace: "default", owners: { [] }, time: host.time,
             logger: host.logger)
     }
 
@@ -112,25 +114,25 @@ struct PivotImporterTests {
         var files = Self.files
         files["/var/lib/corbel/identity/revisions.pem"] = try signer.verifier.pem.text
         let sealed = other.json
-        let host = try TestHost(files: files) { call in
+        let host = try TestHost(files: files) { request in
             try Task.checkCancellation()
             return HTTPResponse(
-                call.url.hasPrefix(Self.site)
-                    ? Self.siteAnswer(to: call) : Self.hubAnswer(to: call, sealing: [sealed]))
+                request.url.hasPrefix(Self.site)
+                    ? Self.siteResponse(to: request) : Self.hubResponse(to: request, sealing: [sealed]))
         }
         try await running(on: host) {}
         return host.httpClient.calls.contains { $0.method == "POST" && $0.url.hasPrefix(Self.site) }
     }
 
-    @Test("A pivot brings nothing to the site that is no part of the cluster")
-    func foreignObjects() async throws {
+    @Test("A pivot brings nothing to the site that is not part of the cluster")
+    func rejectsForeignObjects() async throws {
         #expect(try await isImported(Secret(namespace: "default", name: "password")))
         #expect(try await !isImported(Secret(namespace: "kube-system", name: "password")))
         #expect(try await !isImported(ClusterRoleBinding(name: "everybody")))
     }
 
     @Test("A pivot brings a revision to the site only if it is signed with the key that the host knows")
-    func forgedRevisions() async throws {
+    func rejectsForgedRevisions() async throws {
         let signer = Signer()
         var revision = ClusterRevision(namespace: "default", name: "edge-1")
         revision.clusterName = "edge"
@@ -146,7 +148,7 @@ struct PivotImporterTests {
     }
 
     @Test("A pivot brings no revision of another cluster to the site, even if it is signed")
-    func otherClustersRevision() async throws {
+    func rejectsRevisionOfOtherCluster() async throws {
         let signer = Signer()
         var revision = ClusterRevision(namespace: "default", name: "till-1")
         revision.clusterName = "till"
@@ -154,16 +156,16 @@ struct PivotImporterTests {
         #expect(try await !isImported(revision, trusting: signer))
     }
 
-    @Test("A refused bundle is fetched again less and less often, and at once if the hub seals another")
-    func refusedBundle() async throws {
+    @Test("A rejected bundle is fetched again less and less often, and at once if the hub seals another")
+    func backsOffOnRejectedBundle() async throws {
         let version = Mutex(1)
         let foreign = ClusterRoleBinding(name: "everybody").json
-        let host = try TestHost(files: Self.files) { call in
+        let host = try TestHost(files: Self.files) { request in
             try Task.checkCancellation()
             return HTTPResponse(
-                call.url.hasPrefix(Self.site)
-                    ? Self.siteAnswer(to: call)
-                    : Self.hubAnswer(to: call, sealing: [foreign], version: version.withLock { $0 }))
+                request.url.hasPrefix(Self.site)
+                    ? Self.siteResponse(to: request)
+                    : Self.hubResponse(to: request, sealing: [foreign], version: version.withLock { $0 }))
         }
         func fetches() -> Int { host.httpClient.calls.count { $0.url.contains("/pivot/") } }
         try await running(on: host) {
@@ -175,13 +177,13 @@ struct PivotImporterTests {
         }
     }
 
-    @Test("After a pivot, the hub is asked once a minute, and at once when the host joins another cluster")
-    func finishedPivot() async throws {
-        let host = try TestHost(files: Self.files) { call in
+    @Test("After a pivot, the hub is polled once a minute, and at once when the host joins another cluster")
+    func pollsEveryMinuteAfterPivot() async throws {
+        let host = try TestHost(files: Self.files) { request in
             try Task.checkCancellation()
-            var answer = Self.hubAnswer(to: call)
-            if call.url.contains("/edgeclusters/") { answer["status", "pivot", "step"] = "Deleted" }
-            return HTTPResponse(answer)
+            var response = Self.hubResponse(to: request)
+            if request.url.contains("/edgeclusters/") { response["status", "pivot", "step"] = "Deleted" }
+            return HTTPResponse(response)
         }
         func polls() -> Int { host.httpClient.calls.count { $0.url.contains("/edgeclusters/") } }
         try await running(on: host) {
@@ -189,10 +191,10 @@ struct PivotImporterTests {
             #expect(polls() == 1)
             await host.time.advance(by: .seconds(5))
             #expect(polls() == 2)
-            let kubeconfig = try await host.files.read(SiteAccess.administratorPath, limit: 1 << 20)
-            try await host.files.remove(SiteAccess.administratorPath)
+            let kubeconfig = try await host.files.read(TestHost.adminKubeconfigPath, limit: 1 << 20)
+            try await host.files.remove(TestHost.adminKubeconfigPath)
             await host.time.advance(by: .seconds(5))
-            try await host.files.writeDurably(SiteAccess.administratorPath, kubeconfig, mode: 0o600)
+            try await host.files.writeDurably(TestHost.adminKubeconfigPath, kubeconfig, mode: 0o600)
             await host.time.advance(by: .seconds(5))
             #expect(polls() == 3)
         }

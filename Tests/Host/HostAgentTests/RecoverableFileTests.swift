@@ -1,13 +1,13 @@
 import CorbelAPI
 import Effects
 import PKI
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import HostAgent
 
-@Suite("Files without which a host would be lost", .timeLimit(.minutes(1)))
+@Suite("Files with a last good copy", .timeLimit(.minutes(1)))
 struct RecoverableFileTests {
     private static let path = "/corbel/file"
     private let files = MemoryFiles()
@@ -26,8 +26,8 @@ struct RecoverableFileTests {
         try await files.writeDurably(path, Array(text.utf8), mode: 0o640)
     }
 
-    @Test("A valid change counts, and is what remains of a lost file")
-    func change() async throws {
+    @Test("A valid change takes effect, and updates the copy")
+    func copyFollowsValidChange() async throws {
         for text in ["one", "two"] {
             try await write(text)
             #expect(try await read() == text)
@@ -52,7 +52,7 @@ struct RecoverableFileTests {
     }
 
     @Test("While the disk cannot read a file, its last valid content is used")
-    func unreadable() async throws {
+    func usesCopyOfUnreadableFile() async throws {
         try await write("one")
         _ = try await read()
         files.damage(Self.path, at: 0)
@@ -70,7 +70,7 @@ struct RecoverableFileTests {
     }
 
     @Test("A host keeps its key, wherever the file ends, and whichever of its bytes has changed")
-    func key() async throws {
+    func hostKeySurvivesDamage() async throws {
         let store = HostIdentityStore(directory: "/corbel", files: files)
         let path = "/corbel/identity/host.key"
         let digest = try await store.key(logger: log.logger).publicKeyDigest
@@ -90,21 +90,21 @@ struct RecoverableFileTests {
         #expect(try await store.key(logger: log.logger).publicKeyDigest == digest)
     }
 
-    @Test("A host continues to trust its hub if the file of the authority is damaged", arguments: [0, 100])
-    func authority(length: Int) async throws {
+    @Test("A host continues to trust its hub if the file of the CA is damaged", arguments: [0, 100])
+    func hubCASurvivesDamage(length: Int) async throws {
         let path = "/etc/corbel/hub-ca.pem"
-        let authority = try CertificateAuthority.selfSigned(
+        let ca = try CertificateAuthority.selfSigned(
             commonName: "hub", now: ManualClock.start, random: CountedRandom())
-        let host = try TestHost(files: TestHost.registeredFiles.merging([path: authority.certificate.text]) { $1 })
+        let host = try TestHost(files: TestHost.registeredFiles.merging([path: ca.certificate.text]) { $1 })
         let trusted = Mutex<[[UInt8]]>([])
         var effects = host.effects
         effects.httpClient = { [httpClient = host.httpClient] identity in
-            trusted.withLock { $0.append(identity.authorities) }
+            trusted.withLock { $0.append(identity.caBundle) }
             return httpClient
         }
         _ = try await HubLink(host.configuration, effects: effects, logger: host.logger).register()
-        try await host.files.writeDurably(path, Array(authority.certificate.bytes.prefix(length)), mode: 0o644)
+        try await host.files.writeDurably(path, Array(ca.certificate.bytes.prefix(length)), mode: 0o644)
         _ = try await HubLink(host.configuration, effects: effects, logger: host.logger).register()
-        #expect(trusted.withLock { $0 } == [authority.certificate.bytes, authority.certificate.bytes])
+        #expect(trusted.withLock { $0 } == [ca.certificate.bytes, ca.certificate.bytes])
     }
 }

@@ -15,33 +15,33 @@ struct ResetTests {
         case knowsNoMember
         /// etcd would lose its quorum without the host's member.
         case keepsMember
-        case isSilent
+        case isUnreachable
     }
 
-    /// Creates a host that has joined or initialised its cluster, perhaps not completely.
+    /// Creates a host that has joined or initialized its cluster, perhaps not completely.
     private func host(
         _ other: OtherMember, mode: HostConfig.Mode = .join, hasData: Bool = true
     ) throws -> TestHost {
         let settings: JSONValue = [
             "distribution": "kubeadm", "cluster": "shop-1", "role": "control-plane", "mode": .string(mode.rawValue),
         ]
-        let site = SiteAddress(endpoints: ["192.0.2.11:6443", "192.0.2.12:6443"], authority: "authority")
+        let site = SiteAddress(endpoints: ["192.0.2.11:6443", "192.0.2.12:6443"], caBundle: "CA")
         var files = TestHost.controlPlaneFiles.merging([
             "/etc/kubernetes/admin.conf": TestHost.kubeconfig, "/var/lib/corbel/site.json": site.json.encodedText,
             "/var/lib/corbel/settings.json": settings.encodedText,
         ]) { $1 }
         if !hasData { files["/var/lib/etcd/member/wal"] = nil }
         let commands = RecordedCommands(.exited(0))
-        return try TestHost(files: files, commands: commands) { call in
-            guard call.url.hasPrefix("https://192.0.2.12:2379/"), other != .isSilent else {
+        return try TestHost(files: files, commands: commands) { request in
+            guard request.url.hasPrefix("https://192.0.2.12:2379/"), other != .isUnreachable else {
                 throw StatusError(.serviceUnavailable, "no response")
             }
-            if call.url.hasSuffix("member/list") {
+            if request.url.hasSuffix("member/list") {
                 let own: JSONValue = ["ID": "26", "name": .string(TestHost.name)]
                 let others: [JSONValue] = [["ID": "27", "name": "host-2"]]
                 return HTTPResponse(["members": .array(other == .knowsNoMember ? others : others + [own])])
             }
-            guard call.url.hasSuffix("member/remove") else { return HTTPResponse([:]) }
+            guard request.url.hasSuffix("member/remove") else { return HTTPResponse([:]) }
             #expect(commands.lines == [], "the member is removed while it still runs")
             if other == .removesMember { return HTTPResponse([:]) }
             return HTTPResponse(["message": "etcdserver: unhealthy cluster"], status: 503)
@@ -62,18 +62,18 @@ struct ResetTests {
         }
     }
 
-    @Test("A host that is told to remove its own etcd member has another one do that")
+    @Test("A host removes its own etcd member through another member")
     func removesOwnMember() async throws {
         let host = try host(.removesMember)
-        _ = try await host.executor.perform(.removeEtcdMember("1a", of: TestHost.name)) { _ in }
+        _ = try await host.executor.perform(.removeDatastoreMember("1a", of: TestHost.name)) { _ in }
         let removals = host.httpClient.calls.filter { $0.url.hasSuffix("member/remove") }
         #expect(removals.map { $0.url.hasPrefix("https://192.0.2.12:2379/") } == [true])
     }
 
-    @Test("A host that has left its cluster runs none of its stages any more, and takes nothing to the next one")
+    @Test("A host that has left its cluster runs none of its stages any more, and keeps none of its settings")
     func forgetsSettings() async throws {
         let host = try host(.removesMember)
-        let names = ["settings.json", "next-settings.json", "etcd-members", "renewing-certificates"]
+        let names = ["settings.json", "next-settings.json", "datastore-members", "renewing-certificates"]
         for name in names.dropFirst() {
             try await host.files.writeDurably("/var/lib/corbel/\(name)", Array("{}".utf8), mode: 0o600)
         }
@@ -92,31 +92,31 @@ struct ResetTests {
         #expect(host.files.texts["/var/lib/corbel/settings.json"] == settings)
     }
 
-    @Test("A host that is told to forget its site no longer knows its API servers")
+    @Test("`forgetSite` deletes the addresses of the site's API servers")
     func forgetsSite() async throws {
-        let site = SiteAddress(endpoints: ["192.0.2.12:6443"], authority: "authority")
+        let site = SiteAddress(endpoints: ["192.0.2.12:6443"], caBundle: "CA")
         let host = try TestHost(files: ["/var/lib/corbel/site.json": site.json.encodedText])
         #expect(await host.directory.servers().count == 1)
         _ = try await host.executor.perform(.forgetSite) { _ in }
         #expect(await host.directory.servers().isEmpty)
     }
 
-    @Test("A host that undoes its join keeps its data while etcd needs its member or does not answer")
-    func keepsData() async throws {
-        for other in [OtherMember.keepsMember, .isSilent] {
+    @Test("A host that undoes its join keeps its data while etcd needs its member or is unreachable")
+    func keepsDataWhileMemberIsNeeded() async throws {
+        for other in [OtherMember.keepsMember, .isUnreachable] {
             let host = try host(other)
             let failure = await #expect(throws: HostFailure.self) {
                 _ = try await host.executor.perform(.resetHost) { _ in }
             }
-            #expect(failure?.kind == .cancelled, "the plan repeats nothing else forever")
+            #expect(failure?.kind == .cancelled, "the state machine retries only this kind forever")
             #expect(host.commands.lines == [] && !isReset(host))
         }
     }
 
     @Test(
-        "A host that is told to leave, has never voted or was alone is reset whatever etcd answers",
+        "A host that is leaving, has never voted or was the only member is reset whatever etcd's state",
         arguments: OtherMember.allCases)
-    func waitsForNothing(other: OtherMember) async throws {
+    func resetsWithoutWaitingForEtcd(other: OtherMember) async throws {
         let leaving = try host(other)
         _ = try await leaving.executor.perform(.resetHost, isLeavingCluster: true) { _ in }
         #expect(isReset(leaving))

@@ -1,3 +1,4 @@
+import CorbelAPI
 import TestSupport
 import Testing
 
@@ -7,10 +8,10 @@ import Testing
 struct ResourceWatcherTests {
     /// Returns what a host reports after five minutes, in each of which its processors have worked for `busy` of 100
     /// ticks.
-    private func usage(files: [String: String], busy: Int) async throws -> [String: Int]? {
+    private func usage(files: [String: String], busy: Int) async throws -> JSONValue? {
         let host = try TestHost(files: files)
         let watcher = ResourceWatcher(effects: host.effects, dataDirectory: "/var/lib/corbel")
-        let (reports, feed) = AsyncStream.makeStream(of: [String: Int].self)
+        let (reports, feed) = AsyncStream.makeStream(of: ResourceUsage.self)
         // The time before the agent started counts as the first minute.
         func work(until minute: Int) async throws {
             let line = "cpu  \(busy * minute) 0 0 \((90 - busy) * minute) \(10 * minute) 0 0 0 0 0\ncpu0 1 2 3\n"
@@ -20,24 +21,24 @@ struct ResourceWatcherTests {
         let task = Task { try await watcher.run { feed.yield($0) } }
         defer { task.cancel() }
         var received = reports.makeAsyncIterator()
-        #expect(await received.next()?.isEmpty == true, "one reading may be a peak")
+        #expect(await received.next() == ResourceUsage(), "one sample may be a peak")
         for minute in 2...5 {
             try await work(until: minute)
             await host.time.advance(by: .seconds(60))
         }
-        for _ in 2...4 { #expect(await received.next()?.isEmpty == true) }
-        return await received.next()
+        for _ in 2...4 { #expect(await received.next() == ResourceUsage()) }
+        return await received.next()?.json
     }
 
-    @Test("Waiting for a disk is no work, and memory that can be reclaimed is free")
-    func reads() async throws {
+    @Test("I/O wait counts as idle, and reclaimable memory as free")
+    func excludesIOWaitAndCaches() async throws {
         let memory = "MemTotal:        1000 kB\nMemFree:           10 kB\nMemAvailable:     250 kB\n"
         #expect(
             try await usage(files: ["/proc/meminfo": memory], busy: 62) == ["cpu": 60, "memory": 70, "disk": 70])
     }
 
     @Test("What cannot be read is not reported")
-    func unreadable() async throws {
+    func omitsUnreadableResources() async throws {
         #expect(try await usage(files: [:], busy: 0) == ["cpu": 0, "disk": 70])
     }
 }

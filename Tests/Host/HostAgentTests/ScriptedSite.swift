@@ -1,13 +1,13 @@
 import CorbelAPI
 import Effects
-import TestSupport
 import Synchronization
+import TestSupport
 
 @testable import HostAgent
 
 /// The responses of a site that has a cluster with an endpoint, and the lease of its leaders.
 final class ScriptedSite: Sendable {
-    let answers = Mutex(true)
+    let isReachable = Mutex(true)
     /// Whether requests hang without a response.
     let hangs = Mutex(false)
     let endpoint: Mutex<String>
@@ -38,11 +38,11 @@ final class ScriptedSite: Sendable {
         }
     }
 
-    func reply(to call: HTTPRequest) async throws -> HTTPResponse {
-        let isWatch = call.url.contains("watch=true")
-        if hangs.withLock({ $0 }) || isWatch && !call.url.contains("/leases") { await Signal().wait() }
+    func response(to request: HTTPRequest) async throws -> HTTPResponse {
+        let isWatch = request.url.contains("watch=true")
+        if hangs.withLock({ $0 }) || isWatch && !request.url.contains("/leases") { await Signal().wait() }
         try Task.checkCancellation()
-        guard answers.withLock({ $0 }), !call.url.contains("hub.example") else {
+        guard isReachable.withLock({ $0 }), !request.url.contains("hub.example") else {
             throw StatusError(.serviceUnavailable, "no connection")
         }
         if isWatch {
@@ -50,24 +50,24 @@ final class ScriptedSite: Sendable {
             let event: JSONValue = ["type": "MODIFIED", "object": lease.json]
             return HTTPResponse(status: 200, body: Array((event.encodedText + "\n").utf8))
         }
-        if call.url.contains("/leases/") { return HTTPResponse(try await lease(after: call).json) }
-        if call.url.contains("/customresourcedefinitions/") {
+        if request.url.contains("/leases/") { return HTTPResponse(try await lease(after: request).json) }
+        if request.url.contains("/customresourcedefinitions/") {
             return HTTPResponse(["metadata": ["annotations": ["corbel.dev/version": "99.0.0"]]])
         }
         var cluster = EdgeCluster(namespace: "default", name: "edge")
         cluster.spec = ["network": ["controlPlaneEndpoint": ["host": .string(endpoint.withLock { $0 })]]]
         // The reconcilers list all namespaces, and so have nothing to do.
-        let items = call.url.contains("/namespaces/default/edgeclusters") ? [cluster.json] : []
+        let items = request.url.contains("/namespaces/default/edgeclusters") ? [cluster.json] : []
         return HTTPResponse(["metadata": ["resourceVersion": "1"], "items": .array(items)])
     }
 
-    private func lease(after call: HTTPRequest) async throws -> Lease {
-        if call.method == "GET" { return lease }
-        if call.method == "PATCH" { await patchGate.withLock { $0 }?.wait() }
-        let body = Lease(json: try JSONValue(parsing: call.body))
+    private func lease(after request: HTTPRequest) async throws -> Lease {
+        if request.method == "GET" { return lease }
+        if request.method == "PATCH" { await patchGate.withLock { $0 }?.wait() }
+        let body = Lease(json: try JSONValue(parsing: request.body))
         return try stored.withLock { lease in
             let version = lease.resourceVersion
-            if call.method == "PATCH" {
+            if request.method == "PATCH" {
                 for (name, value) in body.annotations { lease.annotations[name] = value }
             } else {
                 guard body.resourceVersion == version else { throw StatusError(.conflict, "the lease has changed") }

@@ -4,26 +4,26 @@ import HostStateMachine
 import KubeClient
 import PKI
 import Revisions
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import HostAgent
 
 @Suite("Settings of a host")
 struct SettingsReaderTests {
-    /// A plane whose revisions each have a stage named after them. It can be unreachable.
-    private final class Plane: Sendable {
-        let answers = Mutex(true)
+    /// An owner whose revisions each have a stage named after them. It can be unreachable.
+    private final class FakeOwner: Sendable {
+        let isReachable = Mutex(true)
         let distribution = Mutex("kubeadm")
         let signer = Mutex(Signer())
         /// The revision that it returns for every name; `nil` for the right one.
         let replayed = Mutex<String?>(nil)
 
-        func reply(_ call: HTTPRequest) throws -> HTTPResponse {
-            guard answers.withLock({ $0 }) else { throw StatusError(.serviceUnavailable, "no connection") }
-            let name = call.url.split(separator: "/").last.map(String.init) ?? ""
-            if call.url.contains("/secrets/") {
+        func response(_ request: HTTPRequest) throws -> HTTPResponse {
+            guard isReachable.withLock({ $0 }) else { throw StatusError(.serviceUnavailable, "no connection") }
+            let name = request.url.split(separator: "/").last.map(String.init) ?? ""
+            if request.url.contains("/secrets/") {
                 let value: JSONValue = ["cluster": "edge", "role": "worker", "mode": "Join"]
                 return HTTPResponse([
                     "apiVersion": "v1", "kind": "Secret", "metadata": ["name": .string(name)],
@@ -46,13 +46,13 @@ struct SettingsReaderTests {
         HostState(revision: revision, osVersion: "1", osImage: "os:1", osDigest: "", kubernetesVersion: "1.34.1")
     }
 
-    private func reader(_ plane: Plane, trusting key: SignatureVerifier? = nil) throws -> SettingsReader {
-        let host = try TestHost { try plane.reply($0) }
+    private func reader(_ owner: FakeOwner, trusting key: SignatureVerifier? = nil) throws -> SettingsReader {
+        let host = try TestHost { try owner.response($0) }
         let client = KubeClient(server: "https://hub.example", httpClient: host.httpClient, registry: .hub)
         return SettingsReader(
             configuration: host.configuration,
             record: HostRecordFiles(directory: "/var/lib/corbel", files: host.files),
-            plane: { (client, "default", key) })
+            owner: { (client, "default", key) })
     }
 
     /// Returns the revision whose stages the host has.
@@ -60,51 +60,51 @@ struct SettingsReaderTests {
         node?.stages.profile?["network"]?.arrayValue?.first?["name"]?.stringValue
     }
 
-    @Test("A host that reaches no plane rolls back to its earlier settings, whatever it has had since")
-    func rollsBack() async throws {
-        let plane = Plane()
-        let reader = try reader(plane)
+    @Test("A host whose owner is unreachable rolls back to its earlier settings, whatever it has had since")
+    func rollsBackOffline() async throws {
+        let owner = FakeOwner()
+        let reader = try reader(owner)
         #expect(stage(try await reader.node(for: Self.state("r1"))) == "r1")
         #expect(stage(try await reader.node(for: Self.state("r2"))) == "r2")
-        plane.answers.withLock { $0 = false }
+        owner.isReachable.withLock { $0 = false }
         #expect(stage(try await reader.node(for: Self.state("r1"))) == "r1")
         #expect(stage(try await reader.lastNode()) == "r1", "periodic stages follow the settings that the host has")
         #expect(stage(try await reader.node(for: Self.state("r2"))) == "r2")
         #expect(stage(try await reader.node(for: Self.state("r1"))) == "r1")
     }
 
-    @Test("Prepared settings of a new revision are available before any plane can be reached")
-    func prepares() async throws {
-        let plane = Plane()
-        let reader = try reader(plane)
+    @Test("Prepared settings of a new revision are available while the owner is unreachable")
+    func usesPrefetchedSettingsOffline() async throws {
+        let owner = FakeOwner()
+        let reader = try reader(owner)
         _ = try await reader.node(for: Self.state("r1"))
         try await reader.prepare(for: Self.state("r2"))
         #expect(stage(try await reader.lastNode()) == "r1")
-        plane.answers.withLock { $0 = false }
+        owner.isReachable.withLock { $0 = false }
         #expect(stage(try await reader.node(for: Self.state("r2"))) == "r2")
         #expect(
             stage(try await reader.node(for: Self.state("r3"))) == "r2",
-            "without a plane, the settings stay as they are")
+            "while the owner is unreachable, the settings stay as they are")
         #expect(stage(try await reader.node(for: Self.state("r2"))) == "r2")
     }
 
-    @Test("Settings from a plane replace copies that the disk has damaged")
+    @Test("Settings from the owner replace copies that the disk has damaged")
     func damagedCopies() async throws {
-        let plane = Plane()
-        let reader = try reader(plane)
+        let owner = FakeOwner()
+        let reader = try reader(owner)
         for name in ["settings.json", "next-settings.json"] {
             try await reader.record.files.writeDurably("/var/lib/corbel/\(name)", Array("{\"rev".utf8), mode: 0o600)
         }
         #expect(stage(try await reader.node(for: Self.state("r1"))) == "r1")
         #expect(stage(try await reader.lastNode()) == "r1")
         try await reader.prepare(for: Self.state("r2"))
-        plane.answers.withLock { $0 = false }
+        owner.isReachable.withLock { $0 = false }
         #expect(stage(try await reader.node(for: Self.state("r2"))) == "r2")
     }
 
-    @Test("A host that has lost the authority of the hosts' certificates waits for it, and changes nothing until then")
-    func unknownAuthority() async throws {
-        let reader = try reader(Plane())
+    @Test("A host that has lost the CA of the hosts' certificates waits for it, and changes nothing until then")
+    func waitsForLostHostCA() async throws {
+        let reader = try reader(FakeOwner())
         _ = try await reader.node(for: Self.state("r1"))
         let registration = Array(#"{"namespace": "default", "name": "host-1"}"#.utf8)
         try await reader.record.files.writeDurably(
@@ -116,10 +116,10 @@ struct SettingsReaderTests {
 
     @Test("An unknown distribution is refused, and the host keeps its settings")
     func unknownDistribution() async throws {
-        let plane = Plane()
-        let reader = try reader(plane)
+        let owner = FakeOwner()
+        let reader = try reader(owner)
         _ = try await reader.node(for: Self.state("r1"))
-        plane.distribution.withLock { $0 = "next" }
+        owner.distribution.withLock { $0 = "next" }
         await #expect(throws: HostFailure(.invalid, "this agent does not know the distribution \"next\"")) {
             _ = try await reader.node(for: Self.state("r2"))
         }
@@ -128,10 +128,10 @@ struct SettingsReaderTests {
 
     @Test("A host accepts settings from the hub only if their revision is signed with the key that it knows")
     func forgedRevision() async throws {
-        let plane = Plane()
-        let reader = try reader(plane, trusting: try plane.signer.withLock { try $0.verifier })
+        let owner = FakeOwner()
+        let reader = try reader(owner, trusting: try owner.signer.withLock { try $0.verifier })
         #expect(stage(try await reader.node(for: Self.state("r1"))) == "r1")
-        plane.signer.withLock { $0 = Signer() }
+        owner.signer.withLock { $0 = Signer() }
         let error = await #expect(throws: StatusError.self) { _ = try await reader.node(for: Self.state("r2")) }
         #expect(error?.message.contains("r2 is not signed") == true)
         #expect(stage(try await reader.lastNode()) == "r1")
@@ -139,19 +139,19 @@ struct SettingsReaderTests {
 
     @Test("A host accepts no other signed revision in place of the one that its task names")
     func replayedRevision() async throws {
-        let plane = Plane()
-        let reader = try reader(plane, trusting: try plane.signer.withLock { try $0.verifier })
-        plane.replayed.withLock { $0 = "r1" }
+        let owner = FakeOwner()
+        let reader = try reader(owner, trusting: try owner.signer.withLock { try $0.verifier })
+        owner.replayed.withLock { $0 = "r1" }
         #expect(stage(try await reader.node(for: Self.state("r1"))) == "r1")
         let error = await #expect(throws: StatusError.self) { _ = try await reader.node(for: Self.state("r2")) }
         #expect(error?.message.contains("r2 is not signed") == true)
     }
 
     @Test("A host that has never had any settings has none")
-    func none() async throws {
-        let plane = Plane()
-        plane.answers.withLock { $0 = false }
-        let node = try await reader(plane).node(for: Self.state("r1"))
+    func hasNoSettingsInitially() async throws {
+        let owner = FakeOwner()
+        owner.isReachable.withLock { $0 = false }
+        let node = try await reader(owner).node(for: Self.state("r1"))
         #expect(node == nil)
     }
 }

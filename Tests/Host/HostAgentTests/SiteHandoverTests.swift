@@ -1,8 +1,8 @@
 import CorbelAPI
 import Effects
 import HostStateMachine
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import HostAgent
@@ -15,9 +15,10 @@ struct SiteHandoverTests {
 
     private func makeHost(_ name: String, knowing servers: [String] = ["192.0.2.12:6443"]) throws -> TestHost {
         var files = TestHost.registeredFiles.mapValues { $0.replacing("host-1", with: name) }
-        files[SiteAccess.administratorPath] = TestHost.kubeconfig
-        files["/var/lib/corbel/site.json"] = SiteAddress(endpoints: servers, authority: "pem").json.encodedText
-        return try TestHost(files: files, commands: ScriptedSite.commands()) { [site] in try await site.reply(to: $0) }
+        files[TestHost.adminKubeconfigPath] = TestHost.kubeconfig
+        files["/var/lib/corbel/site.json"] = SiteAddress(endpoints: servers, caBundle: "pem").json.encodedText
+        return try TestHost(files: files, commands: ScriptedSite.commands()) { [site] in try await site.response(to: $0)
+        }
     }
 
     /// Runs `body` once the host leads and has the address. `body` may start more tasks, which end with it.
@@ -68,7 +69,7 @@ struct SiteHandoverTests {
     }
 
     @Test("Without a successor, a leader goes down after four seconds, and stays out of the election meanwhile")
-    func withoutSuccessor() async throws {
+    func timesOutWithoutSuccessor() async throws {
         let host = try makeHost("host-1")
         let power = HandoverPower(machine: host.power, handover: host.handover)
         try await whileLeading(host) { group in
@@ -84,7 +85,7 @@ struct SiteHandoverTests {
     }
 
     @Test("A host whose reboot fails takes part in the election again")
-    func failedReboot() async throws {
+    func rejoinsElectionAfterFailedReboot() async throws {
         let host = try makeHost("host-1")
         await #expect(throws: EffectError.self) {
             try await host.handover.shutDown { throw EffectError(.ioError, "cannot reboot") }
@@ -93,7 +94,7 @@ struct SiteHandoverTests {
     }
 
     @Test("The only control-plane host reboots at once, and keeps the address until it is down")
-    func alone() async throws {
+    func onlyHostRebootsAtOnce() async throws {
         let host = try makeHost("host-1", knowing: ["\(TestHost.address):6443"])
         try await whileLeading(host) { _ in
             try await HandoverPower(machine: host.power, handover: host.handover).reboot()
@@ -104,10 +105,10 @@ struct SiteHandoverTests {
     @Test(
         "A host is out of the election while it leaves the control plane, and only then",
         arguments: [
-            (HostAction.Operation.resetHost, true), (.removeEtcdMember("a1", of: "host-1"), true),
-            (.removeEtcdMember("a2", of: "host-2"), false), (.confirmEtcdQuorum, false),
+            (HostAction.Operation.resetHost, true), (.removeDatastoreMember("a1", of: "host-1"), true),
+            (.removeDatastoreMember("a2", of: "host-2"), false), (.confirmQuorum, false),
         ])
-    func operations(operation: HostAction.Operation, withdraws: Bool) async throws {
+    func withdrawsOnlyWhenLeaving(operation: HostAction.Operation, withdraws: Bool) async throws {
         let host = try makeHost("host-1")
         let leadership = host.leadership
         #expect(try await host.handover.perform(operation) { leadership.isWithdrawn } == withdraws)
@@ -115,7 +116,7 @@ struct SiteHandoverTests {
     }
 
     @Test("New connections go to another API server while the host's own may restart")
-    func restartingOwnServer() async throws {
+    func prefersOtherServersDuringRestart() async throws {
         let handover = try makeHost("host-1").handover
         let state = HostState(revision: "r2", osVersion: "1", osImage: "", osDigest: "", kubernetesVersion: "")
         let during = try await handover.perform(.renewCertificates(state, within: nil)) {
@@ -126,7 +127,7 @@ struct SiteHandoverTests {
     }
 
     @Test("An agent that is stopped releases the lease, and its balancer runs until it has handed over")
-    func stopping() async throws {
+    func handsOverOnShutdown() async throws {
         let host = try makeHost("host-1")
         let agent = Agent(host.configuration, effects: host.effects, logger: host.logger)
         let ending = Signal()

@@ -4,8 +4,8 @@ import Effects
 import KubeClient
 import Logging
 import ResourceClient
-import TestSupport
 import TestKubernetes
+import TestSupport
 import Testing
 
 @testable import HostAgent
@@ -25,7 +25,9 @@ struct SiteKindsTests {
 
     /// Runs `define`, and returns the URLs to which it wrote.
     private func define() async throws -> [String] {
-        let httpClient = ScriptedHTTPClient { [controlPlane] in try await controlPlane.httpClient.send($0, limit: 1 << 24) }
+        let httpClient = ScriptedHTTPClient { [controlPlane] in
+            try await controlPlane.httpClient.send($0, limit: 1 << 24)
+        }
         try await SiteKinds(site: try controlPlane.client(through: httpClient), logger: Logger(label: "test")).define()
         return httpClient.calls.filter { $0.method != "GET" }.map(\.url)
     }
@@ -39,7 +41,7 @@ struct SiteKindsTests {
     }
 
     @Test("The server accepts a definition of each kind that is not built in, and gets no second write")
-    func defines() async throws {
+    func definesEachKindOnce() async throws {
         let names = try await site.list(CustomResourceDefinition.self).map(\.name)
         #expect(names.sorted() == SiteKinds.definitions.map(\.name).sorted())
         #expect(names.contains("edgeclusters.corbel.dev") && names.contains("machines.cluster.x-k8s.io"))
@@ -47,7 +49,7 @@ struct SiteKindsTests {
     }
 
     @Test("An older definition is replaced, and a newer one stays", arguments: [("0.0.1", true), ("99.0.0", false)])
-    func versions(version: String, isReplaced: Bool) async throws {
+    func replacesOnlyOlderDefinitions(version: String, isReplaced: Bool) async throws {
         try await setPacks(version: .string(version), shortNames: ["other"])
         _ = try await define()
         let after = try await site.get(Self.packs)
@@ -57,7 +59,7 @@ struct SiteKindsTests {
     }
 
     @Test("Several hosts can define the kinds at the same time")
-    func concurrently() async throws {
+    func toleratesConcurrentWriters() async throws {
         try await setPacks(version: "0.0.1")
         async let first = define()
         async let second = define()
@@ -66,7 +68,7 @@ struct SiteKindsTests {
     }
 
     @Test("A definition without a version is not overwritten if it lacks nothing")
-    func unversioned() async throws {
+    func keepsCompleteUnversionedDefinition() async throws {
         try await setPacks(version: .null)
         #expect(try await define() == [])
         try await setPacks(version: .string(CorbelVersion.current))

@@ -1,7 +1,7 @@
 import CorbelAPI
 import Effects
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import HostAgent
@@ -9,34 +9,36 @@ import Testing
 @Suite("The site's leader", .timeLimit(.minutes(1)))
 struct SiteLeaderTests {
     private static let files = TestHost.registeredFiles.merging([
-        SiteAccess.administratorPath: TestHost.kubeconfig
+        TestHost.adminKubeconfigPath: TestHost.kubeconfig
     ]) { $1 }
 
-    /// Answers for a site that has no clusters yet, and whose policies refuse roles.
-    private static func answer(to call: HTTPRequest) async throws -> HTTPResponse {
-        if call.url.contains("watch=true") {
+    /// Responds as a site that has no clusters yet, and whose policies refuse roles.
+    private static func response(to request: HTTPRequest) async throws -> HTTPResponse {
+        if request.url.contains("watch=true") {
             // Waits until the task is cancelled.
             for await _ in AsyncStream<Never>.makeStream().stream {}
         }
         try Task.checkCancellation()
-        if call.url.contains("/clusterroles/") { throw StatusError(.forbidden, "no role may contain a wildcard") }
-        if call.method == "PUT" { return HTTPResponse(try JSONValue(parsing: call.body)) }
-        if call.url.contains("/leases/") {
+        if request.url.contains("/clusterroles/") { throw StatusError(.forbidden, "no role may contain a wildcard") }
+        if request.method == "PUT" { return HTTPResponse(try JSONValue(parsing: request.body)) }
+        if request.url.contains("/leases/") {
             let lease = Lease(namespace: SiteLeader.lease.namespace, name: SiteLeader.lease.name)
             return HTTPResponse(Unstructured(lease).json)
         }
-        if call.url.contains("/customresourcedefinitions/") {
+        if request.url.contains("/customresourcedefinitions/") {
             // A newer version has registered all kinds with the server.
             return HTTPResponse(["metadata": ["annotations": ["corbel.dev/version": "99.0.0"]]])
         }
         return HTTPResponse(["metadata": ["resourceVersion": "1"], "items": []])
     }
 
-    @Test("A request that fails does not end the term, with which the site's endpoint would go")
-    func failedRequest() async throws {
+    @Test("A failed request does not end the term, which would release the site's endpoint")
+    func failedRequestKeepsTerm() async throws {
         let attempts = Atomic(0)
-        let host = try TestHost(files: Self.files) { call in
-            guard call.url.contains("/customresourcedefinitions/") else { return try await Self.answer(to: call) }
+        let host = try TestHost(files: Self.files) { request in
+            guard request.url.contains("/customresourcedefinitions/") else {
+                return try await Self.response(to: request)
+            }
             attempts.add(1, ordering: .relaxed)
             throw StatusError(.internalError, "the API server is shutting down")
         }
@@ -45,9 +47,9 @@ struct SiteLeaderTests {
         try await runTogether([leader.run, { try await host.passTime { attempts.load(ordering: .relaxed) >= 2 } }])
     }
 
-    @Test("A site that refuses the roles of its users is still led")
-    func refusedRoles() async throws {
-        let host = try TestHost(files: Self.files) { try await Self.answer(to: $0) }
+    @Test("The controllers run even if the site rejects its users' roles")
+    func leadsDespiteRejectedRoles() async throws {
+        let host = try TestHost(files: Self.files) { try await Self.response(to: $0) }
         let leader = try await host.leader()
         let isCalled: @Sendable (String) -> Bool = { [httpClient = host.httpClient] part in
             httpClient.calls.contains { $0.url.contains(part) }

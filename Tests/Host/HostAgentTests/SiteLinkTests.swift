@@ -41,7 +41,7 @@ struct SiteLinkTests {
         link = SiteLink(namespace: namespace, site: site, time: SystemClock())
         for client in [hubClient, site] {
             var cluster = EdgeCluster(try await client.get(EdgeCluster.key(namespace: namespace, name: "edge")))
-            cluster.json["status"] = ["plane": "Site", "epoch": 2]
+            cluster.json["status"] = ["owner": "Site", "epoch": 2]
             _ = try await client.updateStatus(cluster, by: "test")
         }
     }
@@ -78,7 +78,7 @@ struct SiteLinkTests {
     }
 
     @Test("The link carries changes, and the hub sends nothing while there are none")
-    mutating func rests() async throws {
+    mutating func transfersOnlyChanges() async throws {
         try await link.exchange(with: hub)
         hub.forget()
         try await link.exchange(with: hub)
@@ -94,7 +94,7 @@ struct SiteLinkTests {
     }
 
     @Test("The link reports the outcome of an update to the hub")
-    mutating func reports() async throws {
+    mutating func reportsUpdateOutcome() async throws {
         try await propose("edge-2")
         try await link.exchange(with: hub)
         var update = ClusterUpdate(try await site.get(ClusterUpdate.key(namespace: namespace, name: "edge-2")))
@@ -120,7 +120,7 @@ struct SiteLinkTests {
     }
 
     /// Returns the error with which the site refuses an exchange; `nil` if it accepts.
-    private mutating func refusal() async throws -> StatusError? {
+    private mutating func exchangeError() async throws -> StatusError? {
         do {
             try await link.exchange(with: hub)
             return nil
@@ -141,14 +141,14 @@ struct SiteLinkTests {
         var cluster = EdgeCluster(try await hubClient.get(key))
         cluster.json["status", "pools"] = [["name": "workers", "role": "worker", "hosts": ["edge-2"]]]
         _ = try await hubClient.updateStatus(cluster, by: "test")
-        for _ in 0..<3 { #expect(try await refusal()?.reason == .invalid) }
+        for _ in 0..<3 { #expect(try await exchangeError()?.reason == .invalid) }
         #expect(try await site.get(key).json["status", "pools"]?.arrayValue?.first?["name"] == "workers")
         #expect(ClusterUpdate(try await site.get(update.key)).isAborted)
         #expect(try await site.find(ClusterUpdate.self, namespace: namespace, name: "edge-3") == nil)
     }
 
-    @Test("A site that refuses the cluster's spec gets updates all the same, and the hub shows what it waits for")
-    mutating func goesOnAfterRefusedCluster() async throws {
+    @Test("A site that refuses the cluster's spec still gets updates, and the hub shows what it waits for")
+    mutating func continuesAfterRejectedSpec() async throws {
         let key = EdgeCluster.key(namespace: namespace, name: "edge")
         func renew(_ policy: JSONValue) async throws {
             var cluster = EdgeCluster(try await hubClient.get(key))
@@ -160,7 +160,7 @@ struct SiteLinkTests {
         }
         try await renew("Next")
         try await propose("edge-2")
-        for _ in 0..<3 { #expect(try await refusal()?.reason == .invalid) }
+        for _ in 0..<3 { #expect(try await exchangeError()?.reason == .invalid) }
         #expect(try await site.find(ClusterUpdate.self, namespace: namespace, name: "edge-2") != nil)
         let held = EdgeCluster(try await site.get(key))
         #expect(held.latestRevision == "edge-2" && held.spec["certificates"] == nil)
@@ -168,7 +168,7 @@ struct SiteLinkTests {
         #expect(wait["message"]?.stringValue?.contains("spec.certificates.renewal") == true)
         #expect(wait["unblockedBy"]?.stringValue?.contains("a release of Corbel that accepts it") == true)
         try await renew("OnRequest")
-        #expect(try await refusal() == nil)
+        #expect(try await exchangeError() == nil)
         #expect(try await site.get(key).spec["certificates", "renewal"] == "OnRequest")
         #expect(try await waits().isEmpty)
     }
@@ -194,14 +194,14 @@ struct SiteLinkTests {
         _ = try await hubClient.update(cluster, by: "test")
         try await propose("edge-2", needing: "registry")
         try await propose("edge-3")
-        for _ in 0..<4 { #expect(try await refusal()?.reason == .invalid) }
+        for _ in 0..<4 { #expect(try await exchangeError()?.reason == .invalid) }
         #expect(EdgeCluster(try await site.get(key)).isPaused)
         #expect(try await hasUpdate("edge-3"))
         #expect(try await !hasUpdate("edge-2"))
         let wait = try #require(try await waits().first)
         #expect(wait["reason"] == "WriteRefused" && wait["message"]?.stringValue?.contains("is immutable") == true)
         try await site.delete(secret.key)
-        #expect(try await refusal() == nil)
+        #expect(try await exchangeError() == nil)
         #expect(try await hasUpdate("edge-2"))
         #expect(try await waits().isEmpty)
     }
@@ -228,35 +228,35 @@ struct SiteLinkTests {
             }
             return try signer.sign(revision.signedBytes(as: key))
         }
-        for _ in 0..<2 { #expect(try await refusal()?.message.contains("edge-3 is not signed") == true) }
+        for _ in 0..<2 { #expect(try await exchangeError()?.message.contains("edge-3 is not signed") == true) }
         #expect(try await site.find(ClusterRevision.self, namespace: namespace, name: "edge-3") == nil)
         #expect(try await site.find(ClusterUpdate.self, namespace: namespace, name: "edge-3") == nil)
     }
 
     @Test("An object of another kind in the place of a revision does not reach the site")
-    mutating func impostor() async throws {
+    mutating func rejectsObjectOfWrongKind() async throws {
         try await propose("edge-2")
         let key = ClusterRevision.key(namespace: namespace, name: "edge-2")
         var impostor = try await hubClient.get(key)
         impostor.json["apiVersion"] = "v1"
         impostor.json["kind"] = "ConfigMap"
         hub.impostors.withLock { $0[key] = impostor }
-        #expect(try await refusal()?.message.contains("instead of") == true)
+        #expect(try await exchangeError()?.message.contains("instead of") == true)
         #expect(try await !site.exists(impostor.key))
         hub.impostors.withLock { $0 = [:] }
-        #expect(try await refusal() == nil, "the wrong response is not cached")
+        #expect(try await exchangeError() == nil, "the wrong response is not cached")
         #expect(try await site.exists(key))
     }
 
     @Test("The cluster's waits at the hub show what the site refuses, until it accepts it")
-    mutating func showsRefusals() async throws {
+    mutating func reportsRejectedWritesAsWaits() async throws {
         func waits() async throws -> [JSONValue] {
             try await hubClient.get(EdgeCluster.key(namespace: namespace, name: "edge")).json["status", "waits"]?
                 .arrayValue ?? []
         }
         link.revisionKey = try Signer().verifier
         try await propose("edge-2")
-        for _ in 0..<3 { #expect(try await refusal()?.reason == .invalid) }
+        for _ in 0..<3 { #expect(try await exchangeError()?.reason == .invalid) }
         let wait = try #require(try await waits().first)
         #expect(wait["since"] != nil)
         #expect(wait["reason"] == "WriteRefused" && wait["message"]?.stringValue?.contains("edge-2") == true)
@@ -280,19 +280,19 @@ struct SiteLinkTests {
     }
 
     @Test("The hub learns the cluster's health even while the site refuses an update")
-    mutating func reportsDespiteRefusals() async throws {
+    mutating func reportsHealthDespiteRejectedWrites() async throws {
         try await propose("edge-2", distribution: "next")
         let key = EdgeCluster.key(namespace: namespace, name: "edge")
         var held = EdgeCluster(try await site.get(key))
         held.json["status", "health"] = ["level": "Red"]
         _ = try await site.updateStatus(held, by: "test")
-        #expect(try await refusal()?.reason == .invalid)
+        #expect(try await exchangeError()?.reason == .invalid)
         #expect(try await hubClient.get(key).json["status", "health", "level"] == "Red")
         #expect(try await site.find(ClusterUpdate.self, namespace: namespace, name: "edge-2") == nil)
     }
 
     @Test("The EdgeCluster at a site resists deletion, and is created again after a forced one")
-    mutating func keepsCopy() async throws {
+    mutating func recreatesDeletedEdgeCluster() async throws {
         var head = Cluster(namespace: namespace, name: "edge")
         head.spec = ["paused": false]
         head.annotations["corbel.dev/revision"] = "edge-1"
@@ -324,22 +324,22 @@ private final class WatchedHub: ResourceClient {
 
     func forget() { objects.withLock { $0 = [] } }
 
-    private func note(_ what: String) { objects.withLock { $0.append(what) } }
+    private func record(_ what: String) { objects.withLock { $0.append(what) } }
 
     func get(_ key: ObjectKey) async throws -> Unstructured {
         let object = try await base.get(key)
-        note("\(key.kind.kind) \(key.name)")
+        record("\(key.kind.kind) \(key.name)")
         return impostors.withLock { $0[key] } ?? object
     }
 
     func get(_ key: ObjectKey, unlessAt resourceVersion: String) async throws -> Unstructured? {
-        let news = try await base.get(key, unlessAt: resourceVersion)
-        if news != nil { note("\(key.kind.kind) \(key.name)") }
-        return news
+        let changed = try await base.get(key, unlessAt: resourceVersion)
+        if changed != nil { record("\(key.kind.kind) \(key.name)") }
+        return changed
     }
 
     func list(_ kind: GroupKind, _ options: ListOptions) async throws -> ResourceList {
-        note("all \(kind.kind)")
+        record("all \(kind.kind)")
         return try await base.list(kind, options)
     }
 

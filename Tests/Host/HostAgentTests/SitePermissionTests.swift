@@ -2,12 +2,12 @@ import APIMachinery
 import CorbelAPI
 import KubeClient
 import ResourceClient
-import TestSupport
 import TestKubernetes
+import TestSupport
 import Testing
 
-@testable import HostAgent
 @testable import ClusterControllers
+@testable import HostAgent
 
 @Suite("Permissions at a site, as kube-apiserver enforces them", .timeLimit(.minutes(3)))
 struct SitePermissionTests {
@@ -30,7 +30,7 @@ struct SitePermissionTests {
     }
 
     @Test("Viewers read nodes, workloads and Corbel's kinds, but no Secrets, and write nothing")
-    func viewers() async throws {
+    func viewersAreReadOnly() async throws {
         try await SiteRoles.write(to: try controlPlane.client())
         let viewer = try controlPlane.client(as: "vera", groups: ["corbel:viewers"])
         for kind in [Node.groupKind, Pod.groupKind, EdgeCluster.groupKind, Machine.groupKind, HostMachine.groupKind] {
@@ -44,7 +44,7 @@ struct SitePermissionTests {
     }
 
     @Test("A host writes only the status of its own machine, and reads only its own Secret")
-    func hosts() async throws {
+    func hostsAccessOnlyOwnObjects() async throws {
         var machine = Machine(namespace: namespace, name: "own")
         machine.uid = "machine-uid"
         machine.clusterName = "edge"

@@ -1,7 +1,7 @@
 import CorbelAPI
 import Effects
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import HostAgent
@@ -35,7 +35,7 @@ struct StageRunnerTests {
     }
 
     @Test("What cloud-init's keys have written is on the disk before the system counts as having them")
-    func syncs() async throws {
+    func syncsBeforeWritingMarker() async throws {
         let files = Mutex<MemoryFiles?>(nil)
         let commands = RecordedCommands { command in
             if command.program == "sync" {
@@ -64,7 +64,7 @@ struct StageRunnerTests {
     }
 
     @Test("A host that joins a cluster runs its stages, even if others have run in the same boot")
-    func becomesMember() async throws {
+    func rerunsStagesOnJoin() async throws {
         let host = try TestHost()
         try await host.stages.run(HostStages(profile: ["boot": [["commands": ["another cluster's"]]]]))
         try await host.stages.run(Self.stages, isFirst: true)
@@ -86,7 +86,7 @@ struct StageRunnerTests {
     }
 
     @Test("Documents that an earlier release accepted still run, without the stages that are refused now")
-    func refusedStages() async throws {
+    func skipsUnknownStages() async throws {
         let host = try TestHost()
         var stages = Self.stages
         stages.profile?["after-install"] = [["commands": ["never"]]]
@@ -96,7 +96,7 @@ struct StageRunnerTests {
     }
 
     @Test("A failing step holds up neither the next one nor the host")
-    func failing() async throws {
+    func continuesAfterFailedStep() async throws {
         let commands = RecordedCommands { command in
             CommandResult(.exited(command.arguments.last == "profile boot" ? 1 : 0))
         }
@@ -106,9 +106,9 @@ struct StageRunnerTests {
     }
 
     @Test(
-        "Boot stages that the end of the agent interrupts run again at its next start",
+        "Boot stages that a shutdown of the agent interrupts run again at its next start",
         arguments: [("user once", 1), ("user once", 0), ("user boot", 1), ("user boot", 0)] as [(String, Int32)])
-    func interrupted(command: String, status: Int32) async throws {
+    func repeatsInterruptedStages(command: String, status: Int32) async throws {
         let commands = RecordedCommands {
             guard $0.arguments.last == command else { return CommandResult(.exited(0)) }
             withUnsafeCurrentTask { $0?.cancel() }
@@ -136,7 +136,7 @@ struct StageRunnerTests {
     }
 
     @Test("A host without stages runs nothing")
-    func none() async throws {
+    func runsNothingWithoutStages() async throws {
         let host = try TestHost()
         try await host.stages.run(HostStages())
         #expect(ran(host) == [])

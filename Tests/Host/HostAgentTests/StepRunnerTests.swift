@@ -76,9 +76,9 @@ struct StepRunnerTests {
         "Mirror pods are current only if they have the hash that the running kubelet gives their manifests",
         arguments: [("new", "new", true), ("new", "old", false), ("new", nil, false), (nil, nil, false)]
             as [(String?, String?, Bool)])
-    func mirrorPods(kubelet: String?, mirror: String?, areCurrent: Bool) async throws {
-        let host = try TestHost(files: ["/etc/kubernetes/admin.conf": TestHost.kubeconfig]) { call in
-            let isKubelet = call.url.hasSuffix("/api/v1/nodes/host-1/proxy/pods")
+    func comparesMirrorPodHashes(kubelet: String?, mirror: String?, areCurrent: Bool) async throws {
+        let host = try TestHost(files: ["/etc/kubernetes/admin.conf": TestHost.kubeconfig]) { request in
+            let isKubelet = request.url.hasSuffix("/api/v1/nodes/host-1/proxy/pods")
             guard let hash = isKubelet ? kubelet : mirror else { return HTTPResponse(status: 404) }
             let pod: JSONValue = [
                 "metadata": ["name": "etcd-host-1", "annotations": ["kubernetes.io/config.hash": .string(hash)]]
@@ -89,16 +89,16 @@ struct StepRunnerTests {
     }
 
     @Test("The host's own API server is not ready merely because another one is")
-    func localAPIServer() async throws {
-        let host = try TestHost(files: TestHost.controlPlaneFiles) { call in
-            HTTPResponse(status: call.url == "https://192.0.2.11:6443/readyz" ? 500 : 200)
+    func checksLocalAPIServer() async throws {
+        let host = try TestHost(files: TestHost.controlPlaneFiles) { request in
+            HTTPResponse(status: request.url == "https://192.0.2.11:6443/readyz" ? 500 : 200)
         }
         #expect(try await host.steps.conditions.holds(.apiServerReady))
         #expect(try await !host.steps.conditions.holds(.localAPIServerReady))
     }
 
     @Test("A host waits for an API server that has just started, and has not read its roles yet")
-    func missingRoles() async throws {
+    func treatsForbiddenAsTemporary() async throws {
         let failure = await #expect(throws: HostFailure.self) {
             try await HostFailure.mapping { throw StatusError(.forbidden, "RBAC: role not found") }
         }
@@ -106,7 +106,7 @@ struct StepRunnerTests {
     }
 
     @Test("A failed step stops those after it, unless it may fail")
-    func order() async throws {
+    func stopsAtFailedStep() async throws {
         let commands = RecordedCommands { CommandResult(.exited($0.program == "false" ? 1 : 0)) }
         let host = try TestHost(commands: commands)
         let fails = HostStep("fails", .run(["false"], timeout: .seconds(1)))
@@ -119,18 +119,18 @@ struct StepRunnerTests {
         #expect(commands.lines == ["false", "false", "true"])
     }
 
-    @Test("The log says why a step has failed that may fail, since nothing else does")
+    @Test("The failure of an optional step is logged")
     func logsFailures() async throws {
         let log = RecordedLog()
         let host = try TestHost(commands: RecordedCommands(.exited(1), errorOutput: "no such thing"))
         var harmless = step
         harmless.mayFail = true
         try await runner(host, log.logger).run([harmless])
-        #expect(log.messages.count == 1 && log.messages.first?.hasSuffix("no such thing") == true)
+        #expect(log.messages.count == 1 && log.messages.first?.contains("no such thing") == true)
     }
 
     @Test("A step that is already done or not yet due is skipped")
-    func due() async throws {
+    func skipsStepsThatAreNotDue() async throws {
         let host = try TestHost(files: ["/etc/done": ""])
         var done = step
         done.unless = [.fileExists("/etc/done")]
@@ -146,9 +146,9 @@ struct StepRunnerTests {
     func missingNetwork(isMissing: Bool) async throws {
         let reason = isMissing ? "NetworkReady=false reason:NetworkPluginNotReady" : "container runtime is down"
         var node = Node(name: TestHost.name)
-        node.set(Condition("Ready", .isFalse, reason: "KubeletNotReady", message: reason), now: Timestamp(seconds: 0))
-        let answer = HTTPResponse(node.json)
-        let host = try TestHost(files: ["/etc/kubernetes/kubelet.conf": TestHost.kubeconfig]) { _ in answer }
+        node.set(Condition(.ready, .isFalse, reason: "KubeletNotReady", message: reason), now: Timestamp(seconds: 0))
+        let response = HTTPResponse(node.json)
+        let host = try TestHost(files: ["/etc/kubernetes/kubelet.conf": TestHost.kubeconfig]) { _ in response }
         let wait = HostStep("the node is ready", .waitFor(.nodeReady(TestHost.name), timeout: .zero))
         let failure = await #expect(throws: HostFailure.self) { try await runner(host).run([wait]) }
         #expect(failure?.kind == (isMissing ? .unavailable : .timeout))

@@ -4,8 +4,8 @@ import HostStateMachine
 import KubeClient
 import Logging
 import PKI
-import TestSupport
 import Synchronization
+import TestSupport
 
 @testable import HostAgent
 
@@ -13,24 +13,25 @@ import Synchronization
 struct TestHost {
     static let name = "host-1"
     static let address = "192.0.2.11"
+    static let adminKubeconfigPath = "/etc/kubernetes/admin.conf"
     /// The files on the disk of a control-plane host that the agent reads.
     static let controlPlaneFiles = [
-        "/etc/kubernetes/pki/ca.crt": "authority", "/var/lib/etcd/member/wal": "",
-        "/etc/kubernetes/pki/etcd/ca.crt": "authority", "/etc/kubernetes/pki/etcd/healthcheck-client.crt": "client",
+        "/etc/kubernetes/pki/ca.crt": "CA", "/var/lib/etcd/member/wal": "",
+        "/etc/kubernetes/pki/etcd/ca.crt": "CA", "/etc/kubernetes/pki/etcd/healthcheck-client.crt": "client",
         "/etc/kubernetes/pki/etcd/healthcheck-client.key": "key",
     ]
 
     /// The files on the disk of a host that has registered with its hub.
     static let registeredFiles = [
-        "/etc/corbel/hub-ca.pem": "authority",
+        "/etc/corbel/hub-ca.pem": "CA",
         "/var/lib/corbel/identity/registration.json":
-            #"{"namespace": "default", "name": "host-1", "authority": "hosts"}"#,
+            #"{"namespace": "default", "name": "host-1", "caBundle": "hosts"}"#,
         "/var/lib/corbel/identity/host.pem": "certificate",
     ]
 
     /// The content of a kubeconfig that points to the host's balancer.
     static let kubeconfig = Kubeconfig(
-        name: "default", server: "https://127.0.0.1:6444", authority: [1], userName: "kubelet", certificate: [2],
+        name: "default", server: "https://127.0.0.1:6444", caBundle: [1], userName: "kubelet", certificate: [2],
         privateKey: [3]
     ).json.encodedText
 
@@ -55,15 +56,15 @@ struct TestHost {
     init(
         files: [String: String] = [:],
         commands: RecordedCommands = RecordedCommands(.exited(0)), services: ServiceState = .active,
-        answers: @escaping @Sendable (HTTPRequest) async throws -> HTTPResponse = { _ in HTTPResponse(status: 200) }
+        responses: @escaping @Sendable (HTTPRequest) async throws -> HTTPResponse = { _ in HTTPResponse(status: 200) }
     ) throws {
         self.files = MemoryFiles(files)
         self.commands = commands
         self.services = services
-        httpClient = ScriptedHTTPClient(answers)
+        httpClient = ScriptedHTTPClient(responses)
         configuration = try AgentConfiguration(json: [
             "name": .string(Self.name), "address": .string(Self.address), "dataDirectory": "/var/lib/corbel",
-            "hub": ["url": "https://hub.example:7443", "authorityFile": "/etc/corbel/hub-ca.pem"],
+            "hub": ["url": "https://hub.example:7443", "caFile": "/etc/corbel/hub-ca.pem"],
         ])
     }
 
@@ -72,7 +73,7 @@ struct TestHost {
             files: files, commands: commands, inactiveSlot: inactiveSlot,
             services: SteadyServices(always: services, restarts: restarts), slots: NoSlots(),
             bootLoader: bootLoader,
-            power: power, time: skippingTime ?? time as any TimeSource, realTime: time, balancer: balancer,
+            power: power, time: skippingTime ?? time as any TimeSource, balancer: balancer,
             announcer: announcer, random: Zeros(),
             httpClient: { [httpClient] _ in httpClient })
     }
@@ -127,9 +128,10 @@ struct TestHost {
         return ActionExecutor(
             configuration: configuration, effects: effects, record: record,
             images: ImageDownloader(
-                configuration: configuration, effects: effects, record: record, httpClient: { [httpClient] in httpClient },
+                configuration: configuration, effects: effects, record: record,
+                httpClient: { [httpClient] in httpClient },
                 logger: logger),
-            settings: SettingsReader(configuration: configuration, record: record, plane: { nil }), site: site,
+            settings: SettingsReader(configuration: configuration, record: record, owner: { nil }), site: site,
             logger: logger)
     }
 
@@ -251,7 +253,7 @@ private struct Zeros: RandomSource {
     func bytes(_ count: Int) -> [UInt8] { [UInt8](repeating: 0, count: count) }
 }
 
-/// A log handler that keeps every message.
+/// A log handler that keeps every message, followed by its metadata as `key=value`.
 struct RecordedLog: LogHandler {
     private final class Lines: Sendable {
         let all = Mutex<[String]>([])
@@ -275,5 +277,8 @@ struct RecordedLog: LogHandler {
         set { metadata[key] = newValue }
     }
 
-    func log(event: LogEvent) { lines.all.withLock { $0.append("\(event.message)") } }
+    func log(event: LogEvent) {
+        let fields = (event.metadata ?? [:]).map { " \($0.key)=\($0.value)" }.sorted()
+        lines.all.withLock { $0.append("\(event.message)" + fields.joined()) }
+    }
 }

@@ -41,7 +41,7 @@ struct TrialRecoveryTests {
             .success([]), .success([UInt8](repeating: 1, count: BootVariables.blockSize)),
             .failure(EffectError(.corrupt, "the file is too short")), .failure(EffectError(.ioError, "a bad sector")),
         ] as [Result<[UInt8], EffectError>])
-    func staysUp(copy: Result<[UInt8], EffectError>) async throws {
+    func staysUpWithoutBootVariables(copy: Result<[UInt8], EffectError>) async throws {
         #expect(try await !restarts(copy, journal: Self.trial))
     }
 }

@@ -11,16 +11,16 @@ struct UserAccountsTests {
     /// Creates a host with the user `ops`, whose home is outside `/home`.
     private func host(files: [String: String] = [:]) throws -> TestHost {
         let commands = RecordedCommands { command in
-            let answer = command.program == "getent" ? "ops:x:1000:1000:Operations,,,:/srv/ops:/bin/sh\n" : ""
-            return CommandResult(.exited(0), output: Array(answer.utf8))
+            let output = command.program == "getent" ? "ops:x:1000:1000:Operations,,,:/srv/ops:/bin/sh\n" : ""
+            return CommandResult(.exited(0), output: Array(output.utf8))
         }
         return try TestHost(files: files, commands: commands)
     }
 
-    private static let addition = "runuser -u ops -- sh -c \(UserAccounts.additionOfKeys) sh /srv/ops"
+    private static let addition = "runuser -u ops -- sh -c \(UserAccounts.addKeysScript) sh /srv/ops"
 
     @Test("The user adds the keys, in their home, wherever that is")
-    func keys() async throws {
+    func addsKeysAsUser() async throws {
         let host = try host(files: ["/srv/ops/.profile": ""])
         try await UserAccounts(effects: host.effects).authorize(["one"], for: "ops")
         #expect(host.commands.lines == ["getent passwd ops", Self.addition])
@@ -28,7 +28,7 @@ struct UserAccountsTests {
     }
 
     @Test("A home that is created for the keys belongs to the user")
-    func home() async throws {
+    func createsHomeOwnedByUser() async throws {
         let host = try host()
         try await UserAccounts(effects: host.effects).authorize(["one"], for: "ops")
         #expect(host.commands.lines == ["getent passwd ops", "chown ops: /srv/ops", Self.addition])

@@ -1,7 +1,7 @@
 import CorbelAPI
 import Effects
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import HostAgent
@@ -16,8 +16,8 @@ struct UserConnectionsTests {
     private func run(
         _ files: [String: String], requests: JSONValue, forwarding count: Int
     ) async throws -> TestHost {
-        let host = try TestHost(files: files) { call in
-            if call.url.contains("/connections/") { return HTTPResponse(status: 200, body: Array("hello".utf8)) }
+        let host = try TestHost(files: files) { request in
+            if request.url.contains("/connections/") { return HTTPResponse(status: 200, body: Array("hello".utf8)) }
             return HTTPResponse(["state": "Approved", "requests": requests])
         }
         let hub = host.hub
@@ -35,9 +35,9 @@ struct UserConnectionsTests {
         return host
     }
 
-    @Test("While a user wants connections, a control-plane host leads them to its site's API servers only")
-    func forwards() async throws {
-        let files = TestHost.registeredFiles.merging([SiteAccess.administratorPath: "{}"]) { $1 }
+    @Test("While a user wants connections, a control-plane host forwards them to its site's API servers only")
+    func forwardsOnlyToBalancer() async throws {
+        let files = TestHost.registeredFiles.merging([TestHost.adminKubeconfigPath: "{}"]) { $1 }
         let host = try await run(files, requests: ["connect": ["cluster": "shop"]], forwarding: 16)
         let forwarded = host.balancer.forwarded.withLock { $0 }
         #expect(forwarded.count == 16)
@@ -48,8 +48,8 @@ struct UserConnectionsTests {
     }
 
     @Test("A host opens none if no user wants any, or if it has no API server")
-    func idle() async throws {
-        let controlPlane = TestHost.registeredFiles.merging([SiteAccess.administratorPath: "{}"]) { $1 }
+    func opensNoneUnlessRequested() async throws {
+        let controlPlane = TestHost.registeredFiles.merging([TestHost.adminKubeconfigPath: "{}"]) { $1 }
         let cases: [([String: String], JSONValue)] = [
             (controlPlane, [:]), (TestHost.registeredFiles, ["connect": ["cluster": "shop"]]),
         ]

@@ -31,7 +31,7 @@ struct GrubBootLoaderTests {
     }
 
     @Test("A block that was never written is empty, whether its file exists or not")
-    func empty() async throws {
+    func unwrittenBlockIsEmpty() async throws {
         try await withLoader { path, loader in
             #expect(try await loader.readBlock(0).isEmpty)
             #expect(try await !files.exists(path))
@@ -42,7 +42,7 @@ struct GrubBootLoaderTests {
     }
 
     @Test("If the partition is not mounted, no block is read or written, and no file is created")
-    func unmounted() async throws {
+    func failsWithoutPartition() async throws {
         try await withLoader(mountedAt: "/efi-of-another") { path, loader in
             #expect(await effectError { try await loader.readBlock(0) }?.code == .notFound)
             #expect(await effectError { try await loader.writeBlock(0, block(1)) }?.code == .notFound)
@@ -52,7 +52,7 @@ struct GrubBootLoaderTests {
     }
 
     @Test("A block is written in place, and writing one leaves the other unchanged")
-    func places() async throws {
+    func writesInPlace() async throws {
         try await withLoader { path, loader in
             try await loader.writeBlock(1, block(1))
             #expect(try await loader.readBlock(0).isEmpty)
@@ -81,7 +81,7 @@ struct GrubBootLoaderTests {
     }
 
     @Test("A file of the wrong length reads as empty, and the next write replaces it", arguments: [0, 511, 5000])
-    func lengths(count: Int) async throws {
+    func replacesFileOfWrongLength(count: Int) async throws {
         try await withLoader { path, loader in
             try await files.makeDirectory(path, mode: 0o700)
             try await files.writeDurably(path + "/boot-0.env", [UInt8](repeating: 1, count: count), mode: 0o600)
@@ -92,7 +92,7 @@ struct GrubBootLoaderTests {
     }
 
     @Test("A change to any character damages the copy, except to the number of tries")
-    func damage() async throws {
+    func detectsChangedCharacter() async throws {
         try await withLoader { path, loader in
             try await loader.writeBlock(0, block(7))
             let whole = try await files.read(path + "/boot-0.env", limit: 1 << 16)

@@ -17,7 +17,7 @@ struct GrubScriptTests {
     /// Covers every state that the agent writes, with the newer copy in either place, and the older one intact or
     /// never written.
     @Test("The script starts the slot that BootChoice picks, and counts alike", arguments: Slot.allCases, Slot.allCases)
-    func choice(committed: Slot, first: Slot) async throws {
+    func agreesWithBootChoice(committed: Slot, first: Slot) async throws {
         try await BootDisk.with { disk in
             for (index, (a, b)) in Self.flags.flatMap({ a in Self.flags.map { (a, $0) } }).enumerated() {
                 let older = BootBlocks.initial(committed: committed).first
@@ -32,7 +32,7 @@ struct GrubScriptTests {
     }
 
     @Test("Copies are ordered by sequence number, compared as numbers, not as text")
-    func sequence() async throws {
+    func comparesSequencesNumerically() async throws {
         try await BootDisk.with { disk in
             let nine = BootVariables(sequence: 9, .a, .a, Self.flags[0], .init()).encode()
             let ten = BootVariables(sequence: 10, .a, .b, Self.flags[0], .init(triesLeft: 2)).encode()
@@ -42,12 +42,12 @@ struct GrubScriptTests {
     }
 
     @Test("The script starts slot A if both copies are damaged")
-    func damaged() async throws {
+    func bootsSlotAWithoutVariables() async throws {
         try await BootDisk.with { disk in try await disk.expectChoice(BootBlocks(first: [], second: [])) }
     }
 
     @Test("A slot that cannot be loaded loses its remaining tries, and the other slot starts")
-    func unloadable() async throws {
+    func skipsUnloadableSlot() async throws {
         try await BootDisk.with { disk in
             let trial = BootVariables(sequence: 5, .a, .b, Self.flags[0], .init(triesLeft: 3))
             try await disk.write(BootBlocks(first: trial.encode(), second: []))
@@ -61,8 +61,8 @@ struct GrubScriptTests {
         }
     }
 
-    @Test("A system can bring its own rules: this one gives way to the other after fewer boots")
-    func ownRules() async throws {
+    @Test("A slot's start.cfg can change the rules, such as falling back after fewer boots")
+    func runsStartScript() async throws {
         try await BootDisk.with { disk in
             let variables = BootVariables(sequence: 5, .b, .b, Self.flags[0], .init(triesLeft: 6, isSuccessful: true))
             try await disk.write(BootBlocks(first: variables.encode(), second: []))
@@ -74,16 +74,16 @@ struct GrubScriptTests {
                 """
             try await disk.write(startScript: rules, to: .b)
             #expect(try await disk.start() == [.b])
-            // If the other one cannot be loaded, it is this one's turn after all.
+            // If the other one cannot be loaded, this slot boots after all.
             #expect(try await disk.start(unloadable: .a) == [.a, .b])
             #expect(try await disk.read().current?.b == Self.flags[0])
         }
     }
 
     @Test(
-        "A system starts in spite of mistakes in its own rules",
+        "A system starts despite errors in its start.cfg",
         arguments: ["", "if [", "}", "function start {", "unknown", "source /missing", "set device="])
-    func mistakenRules(mistake: String) async throws {
+    func toleratesBrokenStartScript(mistake: String) async throws {
         try await BootDisk.with { disk in
             try await disk.write(BootBlocks.initial(committed: .a))
             try await disk.write(startScript: "set_tries A 5\n" + mistake, to: .a)
@@ -92,8 +92,8 @@ struct GrubScriptTests {
         }
     }
 
-    @Test("A trial ends if the system's own rules never start it")
-    func stuckRules() async throws {
+    @Test("A trial ends if the slot's start.cfg never starts the system")
+    func endsTrialWithStuckStartScript() async throws {
         try await BootDisk.with { disk in
             let trial = BootVariables(sequence: 5, .a, .b, Self.flags[0], .init(triesLeft: 2))
             try await disk.write(BootBlocks(first: trial.encode(), second: []))
@@ -116,8 +116,7 @@ extension BootVariables {
 
 /// A disk like a machine's, with the boot loader's script in the first partition. The slots have no file systems.
 private struct BootDisk {
-    private static let script = #filePath.replacing(
-        "Tests/Host/HostLinuxTests/GrubScriptTests.swift", with: "packaging/boot/grub.cfg")
+    private static let script = packageDirectory + "/packaging/boot/grub.cfg"
 
     let directory: String
     private let files = LinuxFiles()

@@ -5,7 +5,7 @@ import Testing
 @Suite("Paths of slots and boot variables in the agent's configuration")
 struct LinuxHostConfigurationTests {
     @Test("The defaults are the partition labels and the EFI system partition")
-    func defaults() throws {
+    func appliesDefaults() throws {
         let host = try LinuxHostConfiguration(json: ["name": "host-1"])
         #expect(host.slotA == "/dev/disk/by-partlabel/CORBEL_A")
         #expect(host.slotB == "/dev/disk/by-partlabel/CORBEL_B")
@@ -13,7 +13,7 @@ struct LinuxHostConfigurationTests {
     }
 
     @Test("Each path can be configured")
-    func paths() throws {
+    func readsPaths() throws {
         let host = try LinuxHostConfiguration(json: [
             "host": ["slots": ["a": "/dev/vda2", "b": "/dev/vda3"], "bootVariables": "/boot/vars"]
         ])
@@ -29,7 +29,7 @@ struct LinuxHostConfigurationTests {
             (["bootVariables": ""], "host.bootVariables", ""),
             (["bootVariables": "/boot/"], "host.bootVariables", "/boot/"),
         ] as [(JSONValue, String, String)])
-    func problems(host: JSONValue, field: String, value: String) throws {
+    func namesInvalidField(host: JSONValue, field: String, value: String) throws {
         let error = try #require(throws: StatusError.self) {
             try LinuxHostConfiguration(json: ["name": "host-1", "host": host])
         }
@@ -38,7 +38,7 @@ struct LinuxHostConfigurationTests {
     }
 
     @Test("Unknown fields are reported but accepted, since an older agent may read a newer configuration")
-    func unknown() throws {
+    func reportsUnknownFields() throws {
         let host = try LinuxHostConfiguration(json: ["host": ["bootvariables": "/boot", "slots": ["c": "/dev/vda4"]]])
         #expect(host.unknownFields.map(\.field) == ["host.bootvariables", "host.slots.c"])
         #expect(host.bootVariables == "/boot/efi/corbel")

@@ -1,5 +1,5 @@
+import Digests
 import Effects
-import PKI
 import TestSupport
 import Testing
 
@@ -18,7 +18,7 @@ struct PartitionSlotsTests {
 
     private func image(_ bytes: [UInt8], _ version: String = "1.1.0") -> SlotImage {
         SlotImage(
-            version: version, digest: "sha256:" + SHA256Digest.hexadecimal(of: bytes), byteCount: Int64(bytes.count))
+            version: version, digest: SHA256Digest.prefixed(of: bytes), byteCount: Int64(bytes.count))
     }
 
     private func bytes(_ count: Int, seed: UInt8 = 1) -> [UInt8] {
@@ -43,13 +43,13 @@ struct PartitionSlotsTests {
     }
 
     @Test("A partition that was never written is empty")
-    func empty() async throws {
+    func unwrittenSlotIsEmpty() async throws {
         #expect(try await slots().content(of: .a) == .empty)
         #expect(try await slots().content(of: .b) == .empty)
     }
 
     @Test("An image is written to the slot that is not booted, and found there", arguments: [SlotName.a, .b])
-    func writes(booted: SlotName) async throws {
+    func writesInactiveSlot(booted: SlotName) async throws {
         let slots = slots(booted: "corbel.slot=\(booted.rawValue)")
         let content = bytes(50_000)
         try await write(content, through: slots)
@@ -76,7 +76,7 @@ struct PartitionSlotsTests {
     }
 
     @Test(
-        "A program that the other slot lacks is told from a slot that cannot be mounted",
+        "A program that the other slot lacks is distinguished from a slot that cannot be mounted",
         arguments: [(Int32(240), EffectError.Code.ioError), (241, .notFound)])
     func missingProgram(status: Int32, code: EffectError.Code) async throws {
         let slots = slots()
@@ -86,7 +86,7 @@ struct PartitionSlotsTests {
     }
 
     @Test("An image may fill the slot up to its labels, but not beyond")
-    func capacity() async throws {
+    func enforcesCapacity() async throws {
         let content = bytes(Self.capacity)
         try await write(content, through: slots())
         #expect(try await slots().content(of: .b) == .complete(image(content)))
@@ -99,7 +99,7 @@ struct PartitionSlotsTests {
     }
 
     @Test("After a writer is closed, the next one for the same image resumes its work")
-    func resumes() async throws {
+    func resumesWrite() async throws {
         let slots = slots()
         let content = bytes(50_000)
         let first = try await slots.openInactiveSlot(for: image(content))
@@ -114,7 +114,7 @@ struct PartitionSlotsTests {
     }
 
     @Test("A different image starts from the beginning")
-    func anotherImage() async throws {
+    func restartsForAnotherImage() async throws {
         let slots = slots()
         let first = try await slots.openInactiveSlot(for: image(bytes(50_000)))
         try await first.write(bytes(30_000))
@@ -159,7 +159,7 @@ struct PartitionSlotsTests {
     }
 
     @Test("An image is finished only with all of its bytes, and accepts no more after that")
-    func lengths() async throws {
+    func enforcesImageLength() async throws {
         let content = bytes(20_000)
         let writer = try await slots().openInactiveSlot(for: image(content))
         try await writer.write(Array(content[..<10_000]))
@@ -171,7 +171,7 @@ struct PartitionSlotsTests {
     }
 
     @Test("A writer that is cancelled while it verifies an image leaves that to the next one")
-    func endsWithinImage() async throws {
+    func resumesCancelledVerification() async throws {
         let slots = slots()
         let content = bytes(50_000)
         let writer = try await slots.openInactiveSlot(for: image(content))
@@ -210,7 +210,7 @@ struct PartitionSlotsTests {
             ("corbel.slot=A", SlotName.a), ("quiet corbel.slot=B\n", .b), ("corbel.slot=A corbel.slot=B", .b),
             ("corbel.slot=C", nil), ("corbel.slot=a", nil), ("xcorbel.slot=A", nil), ("corbel.slot=", nil), ("", nil),
         ])
-    func booted(line: String, slot: SlotName?) async throws {
+    func readsBootedSlot(line: String, slot: SlotName?) async throws {
         let slots = slots(booted: line)
         if let slot {
             #expect(try await slots.bootedSlot() == slot)
@@ -225,7 +225,7 @@ struct PartitionSlotsTests {
     @Test(
         "After a power cut in any write, the slot's label is true, and the next attempt completes the image",
         arguments: [0, 0.3, 0.999, 1])
-    func powerCuts(share: Double) async throws {
+    func labelSurvivesPowerCut(share: Double) async throws {
         let old = bytes(40_000, seed: 5)
         let new = bytes(45_000, seed: 6)
         try await write(old, "1.0.0", through: slots())

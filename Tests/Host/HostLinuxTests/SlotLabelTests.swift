@@ -17,7 +17,7 @@ struct SlotLabelTests {
     }
 
     @Test("A label with any byte of its text changed is invalid")
-    func damage() {
+    func detectsChangedByte() {
         let whole = SlotLabel(generation: 7, state: .complete(Self.image)).encoded
         let length = whole.prefix { $0 != 0 }.count
         for index in 0..<length {
@@ -28,7 +28,7 @@ struct SlotLabelTests {
     }
 
     @Test("A block that is not a label is rejected", arguments: [0, 1, 512, 4095, 4097, 8192])
-    func lengths(count: Int) {
+    func rejectsInvalidBlocks(count: Int) {
         #expect(SlotLabel.decode([UInt8](repeating: 0, count: count)) == nil)
         #expect(SlotLabel.decode([UInt8](repeating: 0x0A, count: count)) == nil)
         let whole = SlotLabel(generation: 1, state: .empty).encoded

@@ -6,7 +6,7 @@ import Testing
 @Suite("Services and power through systemd")
 struct SystemdTests {
     @Test("A service is started, stopped and restarted through its unit")
-    func changes() async throws {
+    func controlsUnits() async throws {
         let commands = RecordedCommands(.exited(0))
         let services = SystemdSupervisor(commands: commands)
         try await services.start("kubelet")
@@ -26,13 +26,13 @@ struct SystemdTests {
             ("activating", .activating), ("deactivating", .deactivating), ("failed", .failed),
             ("inactive\nJob=", .inactive), ("inactive\nJob=71", .activating), ("active\nJob=71", .active),
         ])
-    func states(word: String, state: ServiceState) async throws {
+    func mapsUnitStates(word: String, state: ServiceState) async throws {
         let commands = RecordedCommands(.exited(0), output: "LoadState=loaded\nActiveState=\(word)\n")
         #expect(try await SystemdSupervisor(commands: commands).state(of: "kubelet") == state)
     }
 
     @Test("An unknown unit is not found, and an unknown state is an error")
-    func unknown() async throws {
+    func reportsUnknownUnitsAndStates() async throws {
         let absent = SystemdSupervisor(
             commands: RecordedCommands(.exited(0), output: "LoadState=not-found\nActiveState=inactive\n"))
         #expect(await effectError { try await absent.state(of: "kubelet") }?.code == .notFound)
@@ -46,14 +46,14 @@ struct SystemdTests {
     }
 
     @Test("An invalid unit name runs no program", arguments: ["", "-h", "a b", "a/b", "a\n", "ü"])
-    func names(name: String) async throws {
+    func rejectsInvalidUnitNames(name: String) async throws {
         let commands = RecordedCommands(.exited(0))
         #expect(await effectError { try await SystemdSupervisor(commands: commands).start(name) }?.code == .invalid)
         #expect(commands.lines.isEmpty)
     }
 
     @Test("The boot ID comes from the kernel, and systemd performs a reboot")
-    func power() async throws {
+    func rebootsThroughSystemd() async throws {
         let commands = RecordedCommands(.exited(0))
         let files = MemoryFiles(["/proc/sys/kernel/random/boot_id": "1b9d6bcd-bbfd\n"])
         let power = SystemdPower(commands: commands, files: files)
@@ -66,7 +66,7 @@ struct SystemdTests {
     }
 
     @Test("If systemd hangs, or the disk cannot even start a program, the kernel performs a reboot")
-    func kernel() async throws {
+    func fallsBackToSysRq() async throws {
         let commands = RecordedCommands { command in
             if command.program != "systemctl" { return CommandResult(.exited(0)) }
             let reason = "Failed to reboot system via logind: Connection timed out\n"

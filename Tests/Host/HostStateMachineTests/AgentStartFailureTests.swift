@@ -41,7 +41,7 @@ struct AgentStartFailureTests {
     ]
 
     @Test("The machine restarts only if that ends a trial", arguments: rows)
-    func restarts(_ row: Row) {
+    func rebootsOnlyToEndTrial(_ row: Row) {
         var blocks = BootBlocks(first: [], second: [])
         if let first = row.first {
             var variables = BootVariables(committed: .a)

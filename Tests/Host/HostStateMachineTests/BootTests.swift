@@ -21,7 +21,7 @@ struct BootTests {
     }
 
     @Test("A block with any one byte changed is detected as damaged")
-    func damage() {
+    func detectsChangedByte() {
         let block = Self.trial.encode()
         for index in block.indices {
             var damaged = block
@@ -33,13 +33,13 @@ struct BootTests {
     @Test(
         "Garbage is not decoded as a block",
         arguments: [[], [0], Array(repeating: 0, count: 512), Array(repeating: 0xFF, count: 512)])
-    func garbage(_ bytes: [UInt8]) {
+    func rejectsGarbage(_ bytes: [UInt8]) {
         #expect(BootVariables.decode(bytes) == nil)
         #expect(BootBlocks(first: bytes, second: bytes).current == nil)
     }
 
     @Test("A torn write leaves the older copy intact, wherever it tears")
-    func tornWrite() {
+    func tornWriteKeepsOtherCopy() {
         let blocks = BootBlocks.initial(committed: .a)
         let write = blocks.write(Self.trial)
         let old = write.copy == 0 ? blocks.first : blocks.second
@@ -53,8 +53,8 @@ struct BootTests {
         }
     }
 
-    @Test("Writes alternate between the copies, and the newest copy counts")
-    func alternates() {
+    @Test("Writes alternate between the copies, and the newest copy is current")
+    func writesAlternateBetweenCopies() {
         var blocks = BootBlocks.initial(committed: .b)
         var copies: [Int] = []
         for tries in 1...4 {
@@ -119,7 +119,7 @@ struct BootTests {
                 $0.b.triesLeft = 0
             },
         ])
-    func choice(_ row: Row) {
+    func choosesSlot(_ row: Row) {
         var blocks = BootBlocks(first: [], second: [])
         if let variables = row.variables { blocks.apply(blocks.write(variables)) }
         let choice = BootChoice.choose(blocks)
@@ -127,8 +127,8 @@ struct BootTests {
         #expect(choice.write?.variables[row.slot].triesLeft == row.triesLeftAfter)
     }
 
-    @Test("After eight boots of a good slot the other one has a turn, if it is good too", arguments: [true, false])
-    func turnOfOther(isGood: Bool) {
+    @Test("After eight boots of a good slot the other slot boots once, if it is good too", arguments: [true, false])
+    func fallsBackAfterEightBoots(isGood: Bool) {
         var variables = BootVariables(committed: .b)
         if isGood { variables.a = variables.b }
         var blocks = BootBlocks(first: variables.encode(), second: [])

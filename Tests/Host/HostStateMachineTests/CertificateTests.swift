@@ -16,7 +16,7 @@ struct CertificateTests {
     }
 
     @Test("A host renews a certificate only if it has expired or is about to", arguments: [-1_000_000, 0, 599, 1200])
-    func renews(_ seconds: Int) {
+    func renewsOnlyNearExpiry(_ seconds: Int) {
         var world = idle(.seconds(seconds))
         world.run(rounds: 30) { _ in false }
         #expect(renewals(world) == (seconds < 600 ? 1 : 0))
@@ -26,7 +26,7 @@ struct CertificateTests {
     }
 
     @Test("A failed renewal is retried with backoff, and the host reports the reason")
-    func fails() {
+    func retriesFailedRenewal() {
         var world = idle(.zero)
         world.failing["renew expiring"] = .init(failure: HostFailure(.commandFailed, "kubeadm ended with 1"), times: 3)
         world.run(rounds: 10) { _ in false }
@@ -37,17 +37,17 @@ struct CertificateTests {
         #expect(world.reports.last?.certificates?.message == "")
     }
 
-    @Test("A renewal is retried every few minutes while the site does not answer")
-    func awaitsTheSite() {
+    @Test("A renewal is retried every few minutes while the site is unreachable")
+    func retriesWhileSiteIsUnreachable() {
         var world = idle(.zero)
         world.failing["renew expiring"] = .init(
-            failure: HostFailure(.unavailable, "the site does not answer"), times: 10)
+            failure: HostFailure(.unavailable, "the site is unreachable"), times: 10)
         world.run(rounds: 720) { _ in false }
         #expect(renewals(world) == 1)
     }
 
     @Test("A renewal without effect is retried with backoff")
-    func noEffect() {
+    func backsOffIfExpiryIsUnchanged() {
         var world = idle(.zero)
         world.renewedLifetime = .zero
         world.run(rounds: 720) { _ in false }
@@ -56,19 +56,19 @@ struct CertificateTests {
     }
 
     @Test("A host that waits for its cluster to recover still renews certificates, and its task continues")
-    func duringATask() {
+    func renewsDuringTask() {
         var world = CrashWorld(.clusterFails, task: CrashWorld.task())
         world.certificateLifetime = .seconds(86_400)
         world.boot()
-        world.run { $0.booted == .b && $0.plan.wantsHealth }
+        world.run { $0.booted == .b && $0.stateMachine.wantsHealth }
         world.certificateLifetime = .zero
         world.run(rounds: 5) { _ in false }
         #expect(renewals(world) == 1)
-        #expect(world.plan.record.current?.step == .validating)
+        #expect(world.stateMachine.record.current?.step == .validating)
     }
 
     @Test("A host without a cluster renews nothing")
-    func free() {
+    func renewsNothingWithoutCluster() {
         var world = CrashWorld(.good, task: nil)
         world.journal = HostJournal.encode([.committed(.a)])
         world.certificateLifetime = .zero

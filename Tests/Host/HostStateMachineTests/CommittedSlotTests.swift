@@ -38,8 +38,8 @@ struct CommittedSlotTests {
         }
     }
 
-    @Test("If it no longer starts, the host runs the system before it, and takes the next one")
-    func fallback() {
+    @Test("If the committed system no longer boots, the host runs the previous one, and accepts the next update")
+    func fallsBackAndAcceptsNextUpdate() {
         var world = updated()
         world.behaviours[CrashWorld.newDigest] = .panics
         world.boot()
@@ -50,7 +50,7 @@ struct CommittedSlotTests {
     }
 
     @Test("A fallback survives a power cut at any action of the next update", arguments: CrashWorld.Cut.allCases)
-    func fallbackAndCut(_ cut: CrashWorld.Cut) {
+    func fallbackSurvivesPowerCut(_ cut: CrashWorld.Cut) {
         var start = updated()
         start.behaviours[CrashWorld.newDigest] = .panics
         start.boot()
@@ -63,8 +63,8 @@ struct CommittedSlotTests {
         }
     }
 
-    @Test("If power cuts keep it from starting, it runs again after the next boot, and other tasks do not wait for it")
-    func powerCuts() {
+    @Test("A committed system that power cuts kept from booting is tried again, and other tasks do not wait for it")
+    func retriesCommittedSlotAfterPowerCuts() {
         var world = updated()
         world.cutBoots = Set(2...10)
         world.boot()
@@ -76,12 +76,12 @@ struct CommittedSlotTests {
         #expect(world.booted == .a && world.bootsOfNew == 10, "once the machine has stayed up, one boot is enough")
         world.run(rounds: 80) { _ in false }
         world.boot()
-        #expect(world.booted == .b && world.plan.committed == .b)
-        #expect(world.plan.record.failedImages == [] && world.violations == [])
+        #expect(world.booted == .b && world.stateMachine.committed == .b)
+        #expect(world.stateMachine.record.failedImages == [] && world.violations == [])
     }
 
-    @Test("An update that a fallback interrupts before it has written anything begins anew")
-    func interruptedUpdate() {
+    @Test("An update that a fallback interrupts before it has written anything restarts")
+    func restartsUpdateAfterFallback() {
         var world = updated()
         world.spec.task = nextUpdate
         world.boot()
@@ -101,7 +101,7 @@ struct CommittedSlotTests {
         return task
     }
 
-    @Test("A revert to the system that the host falls back to meanwhile goes on, and keeps that system")
+    @Test("A revert continues if the host falls back to its target, and commits that system")
     func revertAfterFallback() {
         var world = updated()
         world.spec.task = revert(gate: .prepare)
@@ -111,32 +111,33 @@ struct CommittedSlotTests {
         world.boot()
         #expect(world.booted == .a)
         world.assign(HostSpec(task: revert()))
-        #expect(world.status?.phase == .done && world.plan.committed == .a, "\(world.performed)")
+        #expect(world.status?.phase == .done && world.stateMachine.committed == .a, "\(world.performed)")
         #expect(!world.reports.contains { $0.task?.phase == .failed })
         world.run(rounds: 80) { _ in false }
         world.boot()
         #expect(world.booted == .a && world.violations == [])
     }
 
-    @Test("A revert puts the system before it on trial, even if the copy that says so is damaged at once")
-    func damagedTrial() {
+    @Test("A revert puts the previous system on trial, even if the copy that records the trial is damaged")
+    func revertTrialSurvivesDamagedCopy() {
         var world = updated()
         world.spec.task = revert()
         world.boot()
         world.run { $0.booted == .a }
         let (first, second) = (world.blocks.first, world.blocks.second)
         for blocks in [BootBlocks(first: first, second: []), BootBlocks(first: [], second: second)] {
-            var plan = HostStateMachine()
+            var stateMachine = HostStateMachine()
             let facts = HostFacts(
                 booted: .a, bootID: "revert", slots: world.slots, bootBlocks: blocks, journal: world.journal,
-                hasEtcdMember: true)
-            _ = plan.handle(.started(facts), at: HostMoment(uptime: .seconds(20), now: Timestamp(seconds: 1_000_000)))
-            #expect(plan.status?.phase == .applying, "\(plan.status?.json.encodedText ?? "")")
+                hasDatastoreMember: true)
+            _ = stateMachine.handle(
+                .started(facts), at: HostMoment(uptime: .seconds(20), now: Timestamp(seconds: 1_000_000)))
+            #expect(stateMachine.status?.phase == .applying, "\(stateMachine.status?.json.encodedText ?? "")")
         }
     }
 
-    @Test("Boots that last do not add up")
-    func lasting() {
+    @Test("Stable boots do not use up the tries of a good slot")
+    func stableBootsRestoreTries() {
         var world = updated()
         for _ in 0..<30 {
             world.boot()
@@ -145,8 +146,8 @@ struct CommittedSlotTests {
         #expect(world.bootsOfNew == 31)
     }
 
-    @Test("If the boot variables cannot be written, the host still carries out other tasks", arguments: [true, false])
-    func unwritable(isDamaged: Bool) {
+    @Test("If the boot variables cannot be written, the host still runs other tasks", arguments: [true, false])
+    func runsTasksWithUnwritableVariables(isDamaged: Bool) {
         var world = CrashWorld(.good, task: nil)
         if isDamaged { world.blocks = BootBlocks(first: world.blocks.first, second: []) }
         world.failing["bootVariables"] = .init(failure: HostFailure(.io, "read-only file system"))

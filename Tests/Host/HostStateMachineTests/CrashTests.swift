@@ -6,7 +6,7 @@ import Testing
 struct CrashTests {
     @Test(
         "Without a power cut, a good image ends Done and any other Reverted", arguments: CrashWorld.Behaviour.allCases)
-    func undisturbed(_ behaviour: CrashWorld.Behaviour) {
+    func endsWithoutPowerCut(_ behaviour: CrashWorld.Behaviour) {
         var world = CrashWorld(behaviour)
         world.boot()
         world.run()
@@ -16,7 +16,7 @@ struct CrashTests {
         switch behaviour {
         case .good: #expect(status?.cause == nil)
         case .clusterFails, .neverKnown, .noPodNetwork, .systemPodFails:
-            #expect(status?.cause == .cluster && world.plan.record.failedImages == [])
+            #expect(status?.cause == .cluster && world.stateMachine.record.failedImages == [])
         default: #expect(status?.cause == .host)
         }
         #expect(world.booted == (behaviour == .good ? .b : .a))
@@ -27,18 +27,18 @@ struct CrashTests {
     private static let kinds: [CrashWorld.Behaviour] = [.good, .panics, .crashes, .neverHealthy, .clusterFails]
 
     @Test("One power cut at any action", arguments: kinds, CrashWorld.Cut.allCases)
-    func oneCut(_ behaviour: CrashWorld.Behaviour, _ cut: CrashWorld.Cut) {
+    func survivesOnePowerCut(_ behaviour: CrashWorld.Behaviour, _ cut: CrashWorld.Cut) {
         forEachAction(behaviour) { start, action in
             var world = start
             world.cuts = [.init(action: action, kind: cut)]
             world.run()
             checkEnd(world, behaviour, "\(cut) \(action)")
-            checkMemory(world, behaviour)
+            checkFailedImages(world, behaviour)
         }
     }
 
     @Test("A second power cut soon after the first", arguments: kinds, CrashWorld.Cut.allCases)
-    func twoCuts(_ behaviour: CrashWorld.Behaviour, _ cut: CrashWorld.Cut) {
+    func survivesTwoPowerCuts(_ behaviour: CrashWorld.Behaviour, _ cut: CrashWorld.Cut) {
         forEachAction(behaviour) { start, action in
             for distance in 1...2 {
                 var world = start
@@ -51,7 +51,7 @@ struct CrashTests {
 
     @Test(
         "A good image ends Done and is not blamed if the power is cut during or soon after its boot", arguments: 1...2)
-    func cutBoots(_ boot: Int) {
+    func survivesPowerCutDuringBoot(_ boot: Int) {
         var world = CrashWorld(.good)
         world.cutBoots = [boot]
         world.boot()
@@ -63,13 +63,13 @@ struct CrashTests {
             world.cutBoots = [boot]
             world.run()
             checkEnd(world, .good, "after \(action), and in boot \(boot) of the new slot")
-            #expect(world.plan.record.failedImages == [], "after \(action): \(world.performed)")
+            #expect(world.stateMachine.record.failedImages == [], "after \(action): \(world.performed)")
             #expect(world.status?.phase == .done, "after \(action): \(world.performed)")
         }
     }
 
     @Test("A good image ends Done and is not blamed after several power cuts during its validation")
-    func cutsInARow() {
+    func survivesPowerCutsDuringValidation() {
         var world = CrashWorld(.good)
         world.boot()
         world.run { $0.booted == .b }
@@ -80,11 +80,11 @@ struct CrashTests {
         }
         world.run()
         #expect(world.status?.phase == .done, "\(world.performed)")
-        #expect(world.plan.record.failedImages == [])
+        #expect(world.stateMachine.record.failedImages == [])
     }
 
     @Test("A power cut before the agent starts does not end a trial, even if others came before it")
-    func cutAfterOthers() {
+    func survivesPowerCutBeforeAgentStarts() {
         var world = CrashWorld(.good)
         world.cutBoots = [3]
         world.boot()
@@ -99,7 +99,7 @@ struct CrashTests {
     }
 
     @Test("Power cuts that are minutes apart do not add up to a crash loop")
-    func cutsFarApart() {
+    func distantPowerCutsAreNoCrashLoop() {
         var world = CrashWorld(.clusterFails, task: CrashWorld.task(validateLimit: .seconds(100_000)))
         world.boot()
         world.run { $0.booted == .b }
@@ -110,11 +110,11 @@ struct CrashTests {
         world.behaviours[CrashWorld.newDigest] = .good
         world.run()
         #expect(world.status?.phase == .done, "\(world.performed)")
-        #expect(world.plan.record.failedImages == [])
+        #expect(world.stateMachine.record.failedImages == [])
     }
 
     @Test("A power cut that loses the journal, at any action", arguments: kinds)
-    func lostJournal(_ behaviour: CrashWorld.Behaviour) {
+    func survivesLostJournal(_ behaviour: CrashWorld.Behaviour) {
         forEachAction(behaviour) { start, action in
             var world = start
             world.spec.reportedRunning = CrashWorld.old
@@ -142,38 +142,39 @@ struct CrashTests {
 
     private func checkEnd(_ ended: CrashWorld, _ behaviour: CrashWorld.Behaviour, _ what: String) {
         var world = ended
-        func story() -> Comment {
+        func context() -> Comment {
             "\(behaviour), \(what): \(world.performed), \(world.status?.json.encodedText ?? "")"
         }
-        #expect(world.violations == [], story())
-        #expect(world.plan.record.current == nil, story())
+        #expect(world.violations == [], context())
+        #expect(world.stateMachine.record.current == nil, context())
         let phase = world.status?.phase
-        let isRefusedAfterLoss = phase == .refused && world.status?.reason == "ImageFailedHere"
-        #expect(phase == .done || phase == .reverted || (isRefusedAfterLoss && world.losesJournalAfter != nil), story())
-        if behaviour != .good { #expect(phase != .done, story()) }
-        if world.losesJournalAfter == nil { #expect(world.configured == (phase == .done ? "r2" : "r1"), story()) }
-        // The host must come up again by itself with a good slot.
+        let isRefusedAfterLoss = phase == .refused && world.status?.reason == "ImageFailedBefore"
+        #expect(
+            phase == .done || phase == .reverted || (isRefusedAfterLoss && world.losesJournalAfter != nil), context())
+        if behaviour != .good { #expect(phase != .done, context()) }
+        if world.losesJournalAfter == nil { #expect(world.configured == (phase == .done ? "r2" : "r1"), context()) }
+        // The host must boot again by itself with a good slot.
         (world.cuts, world.losesJournalAfter) = ([], nil)
         world.boot()
         world.run(rounds: 20)
-        #expect(world.behaviour == .good && world.booted == world.plan.committed, story())
-        #expect(world.violations == [], story())
+        #expect(world.behaviour == .good && world.booted == world.stateMachine.committed, context())
+        #expect(world.violations == [], context())
     }
 
     /// Checks that an image that failed through the host's fault is remembered and not tried again, and that one
     /// that the cluster kept from becoming healthy is not blamed.
-    private func checkMemory(_ ended: CrashWorld, _ behaviour: CrashWorld.Behaviour) {
+    private func checkFailedImages(_ ended: CrashWorld, _ behaviour: CrashWorld.Behaviour) {
         var world = ended
         let before = world.bootsOfNew
-        func story() -> Comment { "\(behaviour): \(world.performed)" }
+        func context() -> Comment { "\(behaviour): \(world.performed)" }
         guard world.booted == .a else { return }
-        guard ended.plan.record.failedImages.contains(CrashWorld.newDigest) else {
-            #expect(behaviour == .clusterFails || behaviour == .neverKnown || behaviour == .good, story())
+        guard ended.stateMachine.record.failedImages.contains(CrashWorld.newDigest) else {
+            #expect(behaviour == .clusterFails || behaviour == .neverKnown || behaviour == .good, context())
             return
         }
         world.spec.task = CrashWorld.task(id: "again")
         world.boot()
         world.run()
-        #expect(world.status?.reason == "ImageFailedHere" && world.bootsOfNew == before, story())
+        #expect(world.status?.reason == "ImageFailedBefore" && world.bootsOfNew == before, context())
     }
 }

@@ -2,8 +2,8 @@ import CorbelAPI
 import HostStateMachine
 import Testing
 
-/// A simulated host with two slots, boot variables, a journal as bytes, and a boot loader that follows
-/// ``BootChoice``. Its power can be cut after or during any action. It checks the invariants of the slots at every step.
+/// A simulated host with two slots, boot variables, a journal as bytes, and a boot loader that follows ``BootChoice``.
+/// Its power can be cut after or during any action. It checks the invariants of the slots at each step.
 struct CrashWorld {
     enum Behaviour: String, CaseIterable {
         case good, panics, hangs, crashes, neverHealthy, clusterFails, neverKnown, noPodNetwork, systemPodFails
@@ -46,7 +46,7 @@ struct CrashWorld {
     var cutBoots: Set<Int> = []
     /// Whether the boot loader can record tries. If not, it starts only slots that are good.
     var bootLoaderWrites = true
-    /// The failures to inject, by the action's word.
+    /// The failures to inject, by the action's `summary`.
     var failing: [String: Failing] = [:]
     /// Whether the agent checks the host's health.
     var checksHealth = true
@@ -54,7 +54,7 @@ struct CrashWorld {
     var certificateLifetime: Duration?
     /// The lifetime of a renewed certificate.
     var renewedLifetime = Duration.seconds(365 * 86_400)
-    var hasEtcdMember = true
+    var hasDatastoreMember = true
     /// The action after which the power is cut and the journal is lost.
     var losesJournalAfter: Int?
 
@@ -67,7 +67,7 @@ struct CrashWorld {
     private(set) var boots = 0
     private(set) var bootsOfNew = 0
     private(set) var uptime: Duration = .zero
-    private(set) var plan = HostStateMachine()
+    private(set) var stateMachine = HostStateMachine()
     private(set) var actions = 0
     private(set) var performed: [String] = []
     private(set) var reports: [HostReport] = []
@@ -80,7 +80,7 @@ struct CrashWorld {
 
     static func task(
         _ type: HostTask.TaskType = .repave, id: String = "t1", validateLimit: Duration = .seconds(180),
-        parameters: [String: String] = [:]
+        parameters: TaskParameters = TaskParameters()
     ) -> HostTask {
         HostTask(
             id: id, type: type, target: new, gate: .proceed, epoch: 1, leaseTransitions: 0,
@@ -126,12 +126,12 @@ struct CrashWorld {
 
     private mutating func startAgent() {
         var configuration = HostStateMachine.Configuration()
-        configuration.checkpoint = .seconds(15)
-        plan = HostStateMachine(configuration: configuration)
+        configuration.checkpointInterval = .seconds(15)
+        stateMachine = HostStateMachine(configuration: configuration)
         let facts = HostFacts(
             booted: booted, bootID: "boot-\(boots)", slots: slots, bootBlocks: blocks, journal: journal,
-            hasEtcdMember: hasEtcdMember)
-        queue = plan.handle(.started(facts), at: moment)
+            hasDatastoreMember: hasDatastoreMember)
+        queue = stateMachine.handle(.started(facts), at: moment)
         feed(.specChanged(spec))
     }
 
@@ -142,7 +142,7 @@ struct CrashWorld {
         run()
     }
 
-    private mutating func feed(_ event: HostEvent) { queue += plan.handle(event, at: moment) }
+    private mutating func feed(_ event: HostEvent) { queue += stateMachine.handle(event, at: moment) }
 
     /// Runs until the task has ended, or for `rounds` of five seconds.
     mutating func run(rounds: Int = 700, until isDone: ((CrashWorld) -> Bool)? = nil) {
@@ -182,11 +182,12 @@ struct CrashWorld {
 
     private var health: HealthReport {
         var report = HealthReport(
-            network: .healthy, agent: .healthy, kubelet: .healthy, node: .healthy, etcdMember: .healthy, etcdMembers: 3,
+            network: .healthy, agent: .healthy, nodeService: .healthy, node: .healthy, datastoreMember: .healthy,
+            datastoreMembers: 3,
             quorum: .healthy, apiServer: .healthy)
-        if !hasEtcdMember { report.etcdMember = nil }
+        if !hasDatastoreMember { report.datastoreMember = nil }
         switch behaviour {
-        case .neverHealthy: report.kubelet = .failing("exited")
+        case .neverHealthy: report.nodeService = .failing("exited")
         case .clusterFails: report.quorum = .failing("no leader")
         case .neverKnown: report.node = .unknown
         case .noPodNetwork: (report.node, report.awaitsPodNetwork) = (.failing("cni plugin not initialized"), true)
@@ -212,9 +213,9 @@ struct CrashWorld {
         }
         actions += 1
         let cut = cuts.first { $0.action == actions }
-        let word = action.operation.word
-        if let failing = failing[word], failing.times > 0 {
-            self.failing[word]?.times -= 1
+        let summary = action.operation.summary
+        if let failing = failing[summary], failing.times > 0 {
+            self.failing[summary]?.times -= 1
             queue.removeAll { $0.isOfBatch }
             return feed(.failed(action.id, failing.failure))
         }
@@ -242,9 +243,9 @@ struct CrashWorld {
         case .setBootVariables(let write): setBootVariables(write, isTorn: isTorn)
         case .commit(let write): commit(write, isTorn: isTorn)
         case .writeSlot(let spare, let digest, let version): writeSlot(spare.slot, digest, version, isTorn: isTorn)
-        case .confirmEtcdQuorum: break
+        case .confirmQuorum: break
         case .applyConfiguration(let state, let occasion):
-            performed.append(operation.word)
+            performed.append(operation.summary)
             occasions.append(occasion)
             if !isTorn { configured = state.revision }
             // kubeadm applies a configuration if the booted system has its version.
@@ -252,12 +253,12 @@ struct CrashWorld {
                 controlPlane = isTorn ? nil : state.kubernetesVersion
             }
         case .runSteps(.upgradeKubernetes(_, let state, _)), .runSteps(.undoUpgrade(_, let state)):
-            performed.append(operation.word)
+            performed.append(operation.summary)
             controlPlane = isTorn ? nil : state.kubernetesVersion
         case .renewCertificates:
-            performed.append(operation.word)
+            performed.append(operation.summary)
             certificateLifetime = renewedLifetime
-        default: performed.append(operation.word)
+        default: performed.append(operation.summary)
         }
     }
 
@@ -312,7 +313,7 @@ extension HostAction {
 }
 
 extension HostAction.Operation {
-    var word: String {
+    var summary: String {
         switch self {
         case .writeJournal: "writeJournal"
         case .rewriteJournal: "rewriteJournal"
@@ -327,10 +328,10 @@ extension HostAction.Operation {
         case .runSteps(.bootstrap): "bootstrap"
         case .runSteps(.upgradeKubernetes(_, let to, _)): "upgrade to \(to.kubernetesVersion)"
         case .runSteps(.undoUpgrade(_, let to)): "undo to \(to.kubernetesVersion)"
-        case .removeEtcdMember(let id, _): "removeEtcdMember \(id)"
-        case .moveEtcdLeader: "moveEtcdLeader"
-        case .confirmEtcdQuorum: "confirmEtcdQuorum"
-        case .snapshotEtcd(let name, _): "snapshotEtcd \(name)"
+        case .removeDatastoreMember(let id, _): "removeDatastoreMember \(id)"
+        case .moveDatastoreLeader: "moveDatastoreLeader"
+        case .confirmQuorum: "confirmQuorum"
+        case .snapshotDatastore(let name, _): "snapshotDatastore \(name)"
         case .renewCertificates(_, let time): "renew\(time == nil ? "" : " expiring")"
         case .resetHost: "resetHost"
         case .forgetSite: "forgetSite"

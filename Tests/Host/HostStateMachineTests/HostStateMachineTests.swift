@@ -7,7 +7,7 @@ import Testing
 struct HostStateMachineTests {
     struct Row: Sendable, CustomTestStringConvertible {
         var type: HostTask.TaskType
-        var parameters: [String: String] = [:]
+        var parameters: TaskParameters = TaskParameters()
         var performs: [String]
         var testDescription: String { type.rawValue }
     }
@@ -15,29 +15,34 @@ struct HostStateMachineTests {
     private static let rows: [Row] = [
         Row(type: .reloadConfiguration, performs: ["configure r1", "configure r2"]),
         Row(
-            type: .restartServices, parameters: ["services": "kubelet, containerd"],
+            type: .restartServices, parameters: TaskParameters { $0.services = ["kubelet", "containerd"] },
             performs: ["configure r1", "configure r2", "restart kubelet,containerd"]),
         Row(type: .reboot, performs: ["configure r1", "configure r2", "reboot", "configure r2"]),
         Row(
             type: .upgradeKubernetes,
-            performs: ["configure r1", "snapshotEtcd before-r2", "upgrade to 1.34.1", "configure r2"]),
-        Row(type: .removeEtcdMember, parameters: ["member": "m"], performs: ["configure r1", "removeEtcdMember m"]),
-        Row(type: .moveEtcdLeader, performs: ["configure r1", "moveEtcdLeader"]),
-        Row(type: .snapshotEtcd, parameters: ["snapshot": "s"], performs: ["configure r1", "snapshotEtcd s"]),
+            performs: ["configure r1", "snapshotDatastore before-r2", "upgrade to 1.34.1", "configure r2"]),
+        Row(
+            type: .removeDatastoreMember, parameters: TaskParameters { $0.member = "m" },
+            performs: ["configure r1", "removeDatastoreMember m"]),
+        Row(type: .moveDatastoreLeader, performs: ["configure r1", "moveDatastoreLeader"]),
+        Row(
+            type: .snapshotDatastore, parameters: TaskParameters { $0.snapshot = "s" },
+            performs: ["configure r1", "snapshotDatastore s"]),
         Row(type: .renewCertificates, performs: ["configure r1", "renew"]),
         Row(
-            type: .renewCertificates, parameters: ["withinSeconds": "60"],
+            type: .renewCertificates, parameters: TaskParameters { $0.withinSeconds = 60 },
             performs: ["configure r1", "renew expiring"]),
         Row(type: .reset, performs: ["configure r1", "resetHost"]),
         Row(
-            type: .reset, parameters: ["forgetsSite": "true"], performs: ["configure r1", "resetHost", "forgetSite"]),
+            type: .reset, parameters: TaskParameters { $0.forgetsSite = true },
+            performs: ["configure r1", "resetHost", "forgetSite"]),
     ]
 
     @Test("Each task type performs exactly its own actions", arguments: rows)
-    func types(_ row: Row) {
+    func performsActionsOfTaskType(_ row: Row) {
         var task = CrashWorld.task(row.type, parameters: row.parameters)
         if row.type == .upgradeKubernetes { task.target?.kubernetesVersion = "1.34.1" }
-        if row.type == .removeEtcdMember { task.target = nil }
+        if row.type == .removeDatastoreMember { task.target = nil }
         var world = CrashWorld(.good, task: task)
         let status = run(&world)
         #expect(status?.phase == .done)
@@ -51,10 +56,10 @@ struct HostStateMachineTests {
             (HostTask.TaskType.repave, true), (.upgradeKubernetes, true), (.restartServices, false), (.reboot, false),
             (.reloadConfiguration, false),
         ])
-    func restartsKubelet(_ type: HostTask.TaskType, _ restarts: Bool) {
+    func restartsNode(_ type: HostTask.TaskType, _ restarts: Bool) {
         var world = CrashWorld(.good, task: CrashWorld.task(type))
         #expect(run(&world)?.phase == .done)
-        #expect(world.occasions.prefix(2) == [.start, .task(restartsKubelet: restarts)])
+        #expect(world.occasions.prefix(2) == [.start, .task(restartsNode: restarts)])
     }
 
     @Test(
@@ -66,16 +71,16 @@ struct HostStateMachineTests {
         var world = CrashWorld(.good, task: task)
         if !succeeds { world.failing["configure r2"] = .init(failure: HostFailure(.invalid, "no such flag")) }
         #expect(run(&world)?.phase == (succeeds ? .done : .reverted))
-        let begin = ["configure r1", "snapshotEtcd before-r2", "upgrade to 1.34.1"]
+        let start = ["configure r1", "snapshotDatastore before-r2", "upgrade to 1.34.1"]
         let end =
             succeeds
             ? ["configure r2", "reboot", "configure r2"]
             : ["undo to 1.33.6", "configure r1", "reboot", "configure r1"]
-        #expect(world.performed == begin + end)
+        #expect(world.performed == start + end)
     }
 
     @Test("Each task type survives a power cut at any action", arguments: rows, CrashWorld.Cut.allCases)
-    func cuts(_ row: Row, _ cut: CrashWorld.Cut) {
+    func everyTaskTypeSurvivesPowerCut(_ row: Row, _ cut: CrashWorld.Cut) {
         let start = CrashWorld(.good, task: CrashWorld.task(row.type, parameters: row.parameters))
         var undisturbed = start
         #expect(run(&undisturbed)?.phase == .done)
@@ -97,11 +102,11 @@ struct HostStateMachineTests {
         #expect(status?.phase == .reverted, "\(world.performed)")
         #expect(status?.message.hasSuffix("cannot be undone: the CRDs stay") ?? false)
         #expect(world.performed.suffix(2) == ["undo to 1.33.6", "configure r1"])
-        #expect(world.plan.record.running == CrashWorld.old)
+        #expect(world.stateMachine.record.running == CrashWorld.old)
     }
 
     @Test("A host whose rollback has failed repairs what the upgrade has left behind, without another task")
-    func failedRollback() {
+    func repairsAfterFailedRollback() {
         var task = CrashWorld.task(.upgradeKubernetes)
         task.target?.kubernetesVersion = "1.34.1"
         var world = CrashWorld(.good, task: task)
@@ -140,14 +145,15 @@ struct HostStateMachineTests {
     }
 
     @Test("A rollback that waits too long fails, and the configuration is restored once the cluster is available")
-    func configurationRollbackLater() {
+    func restoresConfigurationAfterFailedRollback() {
         var world = rollingBackWithoutCluster
         world.run()
         #expect(world.status?.phase == .failed && world.status?.reason == "Unavailable", "\(world.performed)")
-        var removal = CrashWorld.task(.removeEtcdMember, id: "remove", parameters: ["member": "dead"])
+        var removal = CrashWorld.task(
+            .removeDatastoreMember, id: "remove", parameters: TaskParameters { $0.member = "dead" })
         removal.target = nil
         world.assign(HostSpec(task: removal))
-        #expect(world.status?.phase == .done && world.performed.last == "removeEtcdMember dead")
+        #expect(world.status?.phase == .done && world.performed.last == "removeDatastoreMember dead")
         // Longer than the agent retries after its start.
         world.run(rounds: 500) { _ in false }
         #expect(world.configured == "r2")
@@ -160,19 +166,19 @@ struct HostStateMachineTests {
     @Test(
         "A failed download fails the task and changes nothing",
         arguments: [(HostFailure.Kind.noSpace, HostTaskStatus.Cause.host), (.notFound, .cluster), (.invalid, .cluster)])
-    func download(_ kind: HostFailure.Kind, _ cause: HostTaskStatus.Cause) {
+    func failedDownloadChangesNothing(_ kind: HostFailure.Kind, _ cause: HostTaskStatus.Cause) {
         var world = CrashWorld(.good)
         world.failing["downloadImage"] = .init(failure: HostFailure(kind, "no"))
         // The host waits some hours for free space.
         let status = run(&world, rounds: 4000)
         #expect(
             status?.phase == .failed && status?.cause == cause && status?.reason == kind.rawValue, "\(world.performed)")
-        #expect(world.plan.record.failedImages == [] && world.slots.b == nil)
+        #expect(world.stateMachine.record.failedImages == [] && world.slots.b == nil)
     }
 
     @Test("A host without free space waits and continues once there is some")
-    func noSpace() {
-        for step in ["downloadImage", "snapshotEtcd before-r2"] {
+    func waitsForFreeSpace() {
+        for step in ["downloadImage", "snapshotDatastore before-r2"] {
             var task = CrashWorld.task()
             if step != "downloadImage" {
                 task = CrashWorld.task(.upgradeKubernetes)
@@ -192,12 +198,12 @@ struct HostStateMachineTests {
         world.failing["configure r2"] = .init(failure: HostFailure(.noSpace, "disk full"), times: 100)
         let status = run(&world)
         #expect(status?.phase == .reverted && status?.reason == "NoSpace", "\(world.performed)")
-        #expect(world.plan.record.failedImages == [])
-        #expect(world.failing["configure r2"]?.times == 100 - world.plan.configuration.spaceAttempts)
+        #expect(world.stateMachine.record.failedImages == [])
+        #expect(world.failing["configure r2"]?.times == 100 - world.stateMachine.configuration.spaceAttempts)
     }
 
     @Test("An image that is too large for its slot is not written again")
-    func tooLarge() {
+    func oversizedImageIsNotRetried() {
         var world = CrashWorld(.good)
         world.failing["writeSlot"] = .init(failure: HostFailure(.noSpace, "too large"), times: 9)
         #expect(run(&world)?.phase == .failed)
@@ -205,7 +211,7 @@ struct HostStateMachineTests {
     }
 
     @Test("A download over a bad network is retried for as long as it takes")
-    func retries() {
+    func retriesDownloadForever() {
         var world = CrashWorld(.good)
         world.failing["downloadImage"] = .init(failure: HostFailure(.network, "reset by peer"), times: 100)
         #expect(run(&world, rounds: 7000)?.phase == .done)
@@ -213,7 +219,7 @@ struct HostStateMachineTests {
     }
 
     @Test("A host does not reboot by itself while etcd needs it, neither to update nor to roll back")
-    func quorum() {
+    func rebootWaitsForQuorum() {
         let failure = HostFailure(.unavailable, "etcd would lose its quorum without this host")
         for phase in [HostTaskStatus.Phase.prepared, .validating] {
             var task = CrashWorld.task()
@@ -225,11 +231,11 @@ struct HostStateMachineTests {
             world.boot()
             if phase == .validating { world.run { $0.status?.phase == phase } }
             let reboots = world.performed.filter { $0 == "reboot" }.count
-            world.failing["confirmEtcdQuorum"] = .init(failure: failure)
+            world.failing["confirmQuorum"] = .init(failure: failure)
             world.run(rounds: 400)
             #expect(world.performed.filter { $0 == "reboot" }.count == reboots)
             #expect(world.status?.message.contains("etcd would lose its quorum") ?? false, "\(world.reports.last)")
-            #expect(world.status?.reason == (phase == .prepared ? HostTaskStatus.waitingForEtcd : "Reverting"))
+            #expect(world.status?.reason == (phase == .prepared ? HostTaskStatus.waitingForDatastore : "Reverting"))
             world.failing = [:]
             world.run()
             #expect(world.status?.phase == (phase == .prepared ? .done : .reverted))
@@ -238,7 +244,7 @@ struct HostStateMachineTests {
     }
 
     @Test("A journal that cannot be written blocks the task, and is rewritten once possible")
-    func journalFails() {
+    func unwritableJournalBlocksTask() {
         var world = CrashWorld(.good)
         let failure = HostFailure(.noSpace, "disk full")
         world.failing = [
@@ -251,7 +257,7 @@ struct HostStateMachineTests {
     }
 
     @Test("A host that cannot write its journal still reports its slot and the recorded phase of its task")
-    func journalFailsFromStart() throws {
+    func reportsWithUnwritableJournal() throws {
         var world = CrashWorld(.good)
         world.boot()
         world.run { $0.booted == .b }
@@ -261,7 +267,7 @@ struct HostStateMachineTests {
         world.run(rounds: 10)
         let report = try #require(world.reports.dropFirst(before).last)
         #expect(report.booted == .b && report.task?.phase == .rebooting && report.task?.reason == "JournalNotWritable")
-        // If the journal is lost, only the plane still knows what the host runs.
+        // If the journal is lost, only the HostMachine's status still has what the host runs.
         var machine = HostMachine(namespace: "site", name: "edge-a")
         machine.running = CrashWorld.old
         report.write(into: &machine)
@@ -271,20 +277,18 @@ struct HostStateMachineTests {
         #expect(world.status?.phase == .done && world.reports.last?.running == CrashWorld.new)
     }
 
-    @Test("A host rolls back if its health is still unknown, or a required link still missing, at the limit")
-    func unknownHealth() {
+    @Test("A host rolls back if its health is still unknown at the limit")
+    func rollsBackOnUnknownHealth() {
         var world = CrashWorld(.neverKnown)
         let status = run(&world)
         #expect(status?.phase == .reverted && status?.cause == .cluster && status?.reason == "HealthUnknown")
-        var linked = CrashWorld(.good, task: CrashWorld.task(parameters: ["requireHubLink": "true"]))
-        #expect(run(&linked)?.phase == .reverted)
     }
 
-    @Test("A new system is not committed if the checks of its health stall")
+    @Test("A new system is not committed if its health checks stall")
     func stalledHealthChecks() {
         var world = CrashWorld(.good)
         world.boot()
-        world.run { $0.plan.record.current?.step == .validating && $0.plan.health.verdict == .healthy }
+        world.run { $0.stateMachine.record.current?.step == .validating && $0.stateMachine.health.verdict == .healthy }
         world.checksHealth = false
         world.run { $0.booted == .a }
         world.checksHealth = true
@@ -294,26 +298,26 @@ struct HostStateMachineTests {
     }
 
     @Test("There is no spare slot while the booted slot is on trial")
-    func spareSlot() {
+    func noSpareSlotDuringTrial() {
         #expect(SpareSlot(booted: .a, committed: .a)?.slot == .b)
         #expect(SpareSlot(booted: .b, committed: .b)?.slot == .a)
         #expect(SpareSlot(booted: .a, committed: .b) == nil)
         #expect(SpareSlot(booted: .b, committed: .a) == nil)
     }
 
-    @Test("A first trial without boot variables is still judged by its health")
+    @Test("A first trial without boot variables is still validated")
     func trialWithoutBootVariables() {
         let progress = TaskProgress(
             task: CrashWorld.task(), step: .rebooting, previous: CrashWorld.old, newSlot: .b, bootID: "1")
         let facts = HostFacts(
             booted: .b, bootID: "2", slots: HostSlots(b: SlotContent(version: "2", digest: CrashWorld.newDigest)),
             bootBlocks: BootBlocks(first: [], second: []), journal: HostJournal.encode([.progress(progress)]),
-            hasEtcdMember: false)
-        var plan = HostStateMachine()
-        _ = plan.handle(.started(facts), at: HostMoment(uptime: .seconds(20), now: Timestamp(seconds: 0)))
-        #expect(plan.committed == .a)
-        #expect(plan.record.current?.step == .configuring)
-        #expect(plan.record.finished == [])
+            hasDatastoreMember: false)
+        var stateMachine = HostStateMachine()
+        _ = stateMachine.handle(.started(facts), at: HostMoment(uptime: .seconds(20), now: Timestamp(seconds: 0)))
+        #expect(stateMachine.committed == .a)
+        #expect(stateMachine.record.current?.step == .configuring)
+        #expect(stateMachine.record.finished == [])
     }
 
     @Test("If the boot loader cannot write, an update fails after one reboot, and its image is not blamed")
@@ -323,11 +327,11 @@ struct HostStateMachineTests {
         let status = run(&world)
         #expect(status?.phase == .reverted && status?.reason == "BootLoaderCannotWrite", "\(world.performed)")
         #expect(world.performed.filter { $0 == "reboot" }.count == 1)
-        #expect(world.booted == .a && world.plan.record.failedImages == [])
+        #expect(world.booted == .a && world.stateMachine.record.failedImages == [])
     }
 
     @Test("Returning to the previous image needs no write, and a slot is closed before it is overwritten")
-    func secondUpdate() {
+    func reusesAndClosesSlots() {
         var world = CrashWorld(.good)
         #expect(run(&world)?.phase == .done)
         var back = CrashWorld.task(id: "back")
@@ -348,11 +352,11 @@ struct HostStateMachineTests {
         var world = CrashWorld(.panics)
         #expect(run(&world)?.phase == .reverted)
         world.spec.task = CrashWorld.task(id: "again")
-        #expect(run(&world)?.reason == "ImageFailedHere")
+        #expect(run(&world)?.reason == "ImageFailedBefore")
         world.behaviours[CrashWorld.newDigest] = .good
-        world.spec.task = CrashWorld.task(id: "requested", parameters: ["retryFailedImage": "true"])
+        world.spec.task = CrashWorld.task(id: "requested", parameters: TaskParameters { $0.retriesFailedImage = true })
         #expect(run(&world)?.phase == .done)
-        #expect(world.plan.record.failedImages == [])
+        #expect(world.stateMachine.record.failedImages == [])
     }
 
     @Test("An image still counts as failed if another task interrupts its retry before it is written")
@@ -360,39 +364,39 @@ struct HostStateMachineTests {
         var world = CrashWorld(.panics)
         #expect(run(&world)?.phase == .reverted)
         world.failing["downloadImage"] = .init(failure: HostFailure(.network, "no route to the registry"))
-        world.spec.task = CrashWorld.task(id: "requested", parameters: ["retryFailedImage": "true"])
+        world.spec.task = CrashWorld.task(id: "requested", parameters: TaskParameters { $0.retriesFailedImage = true })
         world.boot()
         world.run(rounds: 20)
-        #expect(world.plan.record.current?.step == .downloading)
+        #expect(world.stateMachine.record.current?.step == .downloading)
         var spec = world.spec
-        spec.task = CrashWorld.task(.moveEtcdLeader, id: "move")
+        spec.task = CrashWorld.task(.moveDatastoreLeader, id: "move")
         world.assign(spec)
         #expect(world.status?.phase == .done)
-        #expect(world.plan.record.failedImages == [CrashWorld.newDigest])
+        #expect(world.stateMachine.record.failedImages == [CrashWorld.newDigest])
     }
 
     @Test("An image still counts as failed if its retry is aborted before the host has started it")
     func abortedRetry() {
         var world = CrashWorld(.panics)
         #expect(run(&world)?.phase == .reverted)
-        world.spec.task = CrashWorld.task(id: "requested", parameters: ["retryFailedImage": "true"])
+        world.spec.task = CrashWorld.task(id: "requested", parameters: TaskParameters { $0.retriesFailedImage = true })
         world.spec.task?.gate = .prepare
         world.boot()
         world.run(rounds: 20)
         #expect(world.status?.phase == .prepared)
         let (downloads, requested) = (world.performed.count { $0 == "downloadImage" }, world.spec)
         world.assign(HostSpec(task: CrashWorld.task(id: "later")))
-        #expect(world.status?.reason == "ImageFailedHere")
+        #expect(world.status?.reason == "ImageFailedBefore")
         world.behaviours[CrashWorld.newDigest] = .good
         var again = requested
         again.task?.gate = .proceed
         world.assign(again)
-        #expect(world.status?.phase == .done && world.plan.record.failedImages == [])
+        #expect(world.status?.phase == .done && world.stateMachine.record.failedImages == [])
         #expect(world.performed.count { $0 == "downloadImage" } == downloads, "the slot has been written already")
     }
 
     @Test("A cluster failure extends the validation deadline to the limit, and a host failure does not")
-    func deadlines() {
+    func clusterFailureExtendsDeadline() {
         var host = CrashWorld(.neverHealthy)
         host.boot()
         host.run { $0.status?.reason == "Reverting" }
@@ -401,26 +405,38 @@ struct HostStateMachineTests {
         cluster.boot()
         cluster.run { $0.status?.reason == "Reverting" }
         #expect((.seconds(195)...(.seconds(215))).contains(cluster.uptime), "\(cluster.uptime)")
-        #expect(cluster.plan.record.failedImages == [])
+        #expect(cluster.stateMachine.record.failedImages == [])
     }
 
     @Test(
         "An invalid task is refused with the name of the field",
         arguments: [
-            (CrashWorld.task(.removeEtcdMember), "spec.task.parameters.member"),
-            (CrashWorld.task(.snapshotEtcd), "spec.task.parameters.snapshot"),
+            (CrashWorld.task(.removeDatastoreMember), "spec.task.parameters.member"),
+            (CrashWorld.task(.snapshotDatastore), "spec.task.parameters.snapshot"),
             (HostTask(id: "x", type: .repave, epoch: 1, leaseTransitions: 0), "spec.task.target"),
             (HostTask(id: "x", type: .reboot, epoch: 1, leaseTransitions: 0), "spec.task.target.revision"),
         ])
-    func invalid(_ task: HostTask, _ field: String) {
+    func refusesInvalidTask(_ task: HostTask, _ field: String) {
         var world = CrashWorld(.good, task: task)
         let status = run(&world)
         #expect(status?.phase == .refused && status?.reason == "InvalidTask")
         #expect(status?.message.contains(field) ?? false)
     }
 
+    @Test("Progress messages say what the host does, and repeat neither the phase nor its name")
+    func reportsActivity() {
+        var world = CrashWorld(.good, task: CrashWorld.task(.bootstrap))
+        world.journal = []
+        #expect(run(&world)?.phase == .done)
+        let messages = world.reports.compactMap { $0.task?.message }
+        #expect(messages.contains("installing Kubernetes") && messages.contains("healthy; verifying that it stays so"))
+        var unhealthy = CrashWorld(.neverHealthy)
+        #expect(run(&unhealthy)?.phase == .reverted)
+        #expect(unhealthy.reports.contains { $0.task?.message == "waiting for node service (exited)" })
+    }
+
     @Test("A report updates the HostMachine and keeps the fields that it does not know")
-    func report() throws {
+    func reportKeepsUnknownFields() throws {
         var world = CrashWorld(.good)
         _ = run(&world)
         var machine = HostMachine(json: ["status": ["addresses": []]])

@@ -5,9 +5,9 @@ import Testing
 
 @Suite("Joining a cluster")
 struct JoiningTests {
-    /// Returns a host without a cluster that has to initialise or join one.
+    /// Returns a host without a cluster that has to initialize or join one.
     private func joining(
-        _ id: String = "t1", as target: HostState = CrashWorld.old, parameters: [String: String] = [:]
+        _ id: String = "t1", as target: HostState = CrashWorld.old, parameters: TaskParameters = TaskParameters()
     ) -> CrashWorld {
         var task = CrashWorld.task(.bootstrap, id: id, parameters: parameters)
         task.target = target
@@ -24,7 +24,7 @@ struct JoiningTests {
     }
 
     @Test("A host without a cluster bootstraps with the image that the task names")
-    func bootstrap() {
+    func bootstrapsWithTargetImage() {
         for (target, performs) in [
             (CrashWorld.old, ["bootstrap"]),
             (CrashWorld.new, ["bootVariables", "reboot", "bootstrap", "commit", "bootVariables"]),
@@ -32,34 +32,34 @@ struct JoiningTests {
             var world = joining(as: target)
             #expect(run(&world)?.phase == .done, "\(world.performed)")
             #expect(Array(world.performed.suffix(performs.count)) == performs)
-            #expect(world.plan.record.running == target)
+            #expect(world.stateMachine.record.running == target)
         }
     }
 
-    @Test("A host that has lost its journal does not initialise its cluster again", arguments: [true, false])
-    func initialisesOnce(hasEtcdMember: Bool) {
+    @Test("A host that has lost its journal does not initialize its cluster again", arguments: [true, false])
+    func initializesOnce(hasDatastoreMember: Bool) {
         func machine(
-            _ number: Int, _ parameters: [String: String] = [:], reporting status: HostTaskStatus?
+            _ number: Int, _ parameters: TaskParameters = TaskParameters(), reporting status: HostTaskStatus?
         ) -> HostMachine {
             var machine = HostMachine(namespace: "site", name: "edge-a")
-            let mode = ["mode": HostConfig.Mode.initialize.rawValue]
-            machine.task = CrashWorld.task(
-                .bootstrap, id: "bootstrap-r1-\(number)", parameters: mode.merging(parameters) { $1 })
+            machine.task = CrashWorld.task(.bootstrap, id: "bootstrap-r1-\(number)", parameters: parameters)
+            machine.task?.parameters.mode = .initialize
             machine.task?.target = CrashWorld.old
             machine.taskStatus = status
             return machine
         }
         let done = HostTaskStatus(id: "bootstrap-r1-1", phase: .done)
         let updated = HostTaskStatus(id: "update-r1-1", phase: .done)
-        for known in [machine(1, reporting: done), machine(1, ["clusterHasBegun": "true"], reporting: updated)] {
+        let initialized = TaskParameters { $0.isClusterInitialized = true }
+        for known in [machine(1, reporting: done), machine(1, initialized, reporting: updated)] {
             var world = CrashWorld(.good)
-            (world.journal, world.hasEtcdMember, world.spec) = ([], hasEtcdMember, HostSpec(known))
+            (world.journal, world.hasDatastoreMember, world.spec) = ([], hasDatastoreMember, HostSpec(known))
             world.spec.reportedRunning = CrashWorld.old
             let status = run(&world)
-            #expect(status?.phase == (hasEtcdMember ? .done : .refused), "\(world.performed)")
+            #expect(status?.phase == (hasDatastoreMember ? .done : .refused), "\(world.performed)")
             #expect(!world.performed.contains("bootstrap"))
-            #expect((world.reports.last?.running?.kubernetesVersion.isEmpty ?? true) != hasEtcdMember)
-            if hasEtcdMember { continue }
+            #expect((world.reports.last?.running?.kubernetesVersion.isEmpty ?? true) != hasDatastoreMember)
+            if hasDatastoreMember { continue }
             // The next attempt has another name, and the agent may have restarted.
             world.spec = HostSpec(machine(2, reporting: status))
             #expect(run(&world)?.id == "bootstrap-r1-2")
@@ -68,7 +68,7 @@ struct JoiningTests {
     }
 
     @Test("A member with a damaged journal line neither joins again nor rolls back if it is unhealthy")
-    func damagedLine() {
+    func damagedJournalDoesNotRejoin() {
         var member = joining()
         #expect(run(&member)?.phase == .done)
         let lines = member.journal.split(separator: UInt8(ascii: "\n"))
@@ -84,21 +84,21 @@ struct JoiningTests {
         }
     }
 
-    @Test("An unhealthy host that is told to initialise an existing cluster again keeps its data")
-    func keepsData() {
-        for hasBegun in [true, false] {
-            var world = joining(parameters: ["mode": HostConfig.Mode.initialize.rawValue])
-            world.spec.clusterHasBegun = hasBegun
+    @Test("An unhealthy host that is asked to initialize an existing cluster keeps its data")
+    func existingMemberKeepsData() {
+        for hasStarted in [true, false] {
+            var world = joining(parameters: TaskParameters { $0.mode = .initialize })
+            world.spec.isClusterInitialized = hasStarted
             world.behaviours[CrashWorld.oldDigest] = .neverHealthy
-            #expect(run(&world)?.phase == (hasBegun ? .failed : .reverted), "\(world.performed)")
-            #expect(world.performed.contains("resetHost") != hasBegun)
+            #expect(run(&world)?.phase == (hasStarted ? .failed : .reverted), "\(world.performed)")
+            #expect(world.performed.contains("resetHost") != hasStarted)
         }
     }
 
     @Test(
         "A join does not wait for the pod network or system pods, which only members get",
         arguments: [CrashWorld.Behaviour.noPodNetwork, .systemPodFails])
-    func withoutPodNetwork(_ behaviour: CrashWorld.Behaviour) {
+    func joinsWithoutPodNetwork(_ behaviour: CrashWorld.Behaviour) {
         var world = joining()
         world.behaviours[CrashWorld.oldDigest] = behaviour
         #expect(run(&world)?.phase == .done, "\(world.performed)")
@@ -106,19 +106,19 @@ struct JoiningTests {
     }
 
     @Test("A failed join in a new slot is rolled back without blaming the image, and can be retried")
-    func failedJoin() {
+    func failedJoinDoesNotBlameImage() {
         var world = joining("bootstrap-r2-1", as: CrashWorld.new)
         world.failing["bootstrap"] = .init(failure: HostFailure(.commandFailed, "kubeadm ended with 127"))
         let status = run(&world)
         #expect(status?.phase == .reverted && status?.reason == "CommandFailed", "\(String(describing: status))")
-        #expect(world.plan.record.failedImages == [])
+        #expect(world.stateMachine.record.failedImages == [])
         world.failing = [:]
         world.assign(HostSpec(task: CrashWorld.task(.bootstrap, id: "bootstrap-r2-2")))
         #expect(run(&world)?.phase == .done)
     }
 
     @Test("A failed join is undone before the host returns to its old slot, however long etcd needs its member")
-    func undoesPatiently() {
+    func undoesJoinBeforeReturningToOldSlot() {
         var world = joining(as: CrashWorld.new)
         world.failing["bootstrap"] = .init(failure: HostFailure(.commandFailed, "kubeadm ended with 1"))
         world.failing["resetHost"] = .init(failure: HostFailure(.cancelled, "etcd needs this member"), times: 12)
@@ -126,8 +126,8 @@ struct JoiningTests {
         #expect(world.booted == .a && world.performed.contains("resetHost"))
     }
 
-    @Test("A host that cannot be reset after a failed join returns to its old slot all the same, and can join again")
-    func failedReset() {
+    @Test("A host that cannot be reset after a failed join returns to its old slot anyway, and can join again")
+    func returnsToOldSlotAfterFailedReset() {
         var world = joining("bootstrap-r2-1", as: CrashWorld.new)
         world.failing["bootstrap"] = .init(failure: HostFailure(.commandFailed, "kubeadm join ended with 1"))
         world.failing["resetHost"] = .init(failure: HostFailure(.commandFailed, "kubeadm reset ended with 1"), times: 5)
@@ -141,11 +141,11 @@ struct JoiningTests {
         #expect(world.violations == [])
     }
 
-    @Test("A joining host does not roll back while its cluster does not answer, since it may already vote in etcd")
-    func joinWithoutAnswer() {
+    @Test("A joining host does not roll back while its cluster is unreachable, since it may already vote in etcd")
+    func joinWaitsForUnreachableCluster() {
         for mode in [HostConfig.Mode.join, .initialize] {
-            var world = joining(parameters: ["mode": mode.rawValue])
-            world.failing["bootstrap"] = .init(failure: HostFailure(.unavailable, "the API server does not answer"))
+            var world = joining(parameters: TaskParameters { $0.mode = mode })
+            world.failing["bootstrap"] = .init(failure: HostFailure(.unavailable, "the API server is unreachable"))
             world.boot()
             world.run(rounds: 400)
             #expect(world.status?.phase == (mode == .join ? .applying : .reverted))
@@ -155,10 +155,10 @@ struct JoiningTests {
         }
     }
 
-    @Test("A joining host that is told to leave resets even if its cluster does not answer")
-    func leavesWithoutAnswer() {
-        var world = joining(parameters: ["mode": HostConfig.Mode.join.rawValue])
-        world.failing["bootstrap"] = .init(failure: HostFailure(.unavailable, "the API server does not answer"))
+    @Test("A joining host resets on request, even if its cluster is unreachable")
+    func resetsWithUnreachableCluster() {
+        var world = joining(parameters: TaskParameters { $0.mode = .join })
+        world.failing["bootstrap"] = .init(failure: HostFailure(.unavailable, "the API server is unreachable"))
         world.boot()
         world.run(rounds: 400)
         var reset = CrashWorld.task(.reset, id: "reset-1")
@@ -168,7 +168,7 @@ struct JoiningTests {
         #expect(world.status?.phase == .done && world.performed.last == "resetHost", "\(world.performed)")
     }
 
-    @Test("A host that is told to leave does not wait for its cluster to become healthy")
+    @Test("A host that is being reset does not wait for its cluster to become healthy")
     func leavesUnhealthyCluster() {
         for var world in [joining(as: CrashWorld.new), CrashWorld(.good)] {
             world.spec.task?.validateLimit = .seconds(86_400)
@@ -179,18 +179,18 @@ struct JoiningTests {
             reset.target = nil
             world.assign(HostSpec(task: reset))
             #expect(world.status?.id == "reset-1" && world.status?.phase == .done, "\(world.performed)")
-            #expect(world.plan.record.failedImages == [])
+            #expect(world.stateMachine.record.failedImages == [])
         }
     }
 
     @Test("A former control-plane host is upgraded as a worker, even if a late check has still seen its etcd member")
-    func formerMember() {
+    func upgradesFormerMemberAsWorker() {
         var reset = CrashWorld.task(.reset, id: "reset-1")
         reset.target = nil
         var world = CrashWorld(.good, task: reset)
         #expect(run(&world)?.phase == .done)
         world.run(rounds: 1) { _ in false }
-        world.hasEtcdMember = false
+        world.hasDatastoreMember = false
         var join = CrashWorld.task(.bootstrap, id: "bootstrap-r1-1")
         join.target = CrashWorld.old
         world.assign(HostSpec(task: join))
@@ -198,24 +198,24 @@ struct JoiningTests {
         upgrade.target?.kubernetesVersion = "1.34.1"
         world.assign(HostSpec(task: upgrade))
         #expect(world.status?.id == "update-r2-1" && world.status?.phase == .done, "\(world.performed)")
-        #expect(!world.performed.contains { $0.hasPrefix("snapshotEtcd") }, "a worker has none to save")
+        #expect(!world.performed.contains { $0.hasPrefix("snapshotDatastore") }, "a worker has none to save")
     }
 
-    @Test("A join that times out or fails is the cluster's failure if the cluster does not answer")
-    func failuresOfJoins() {
+    @Test("A join that times out or fails is the cluster's failure if the cluster is unreachable")
+    func attributesJoinFailures() {
         for kind in HostFailure.Kind.allCases {
             let failure = HostFailure(kind, "kubeadm ended with 1")
             let blamesCluster = kind == .timeout || kind == .commandFailed
-            #expect(failure.blamingCluster(unlessItAnswers: false).kind == (blamesCluster ? .unavailable : kind))
-            #expect(failure.blamingCluster(unlessItAnswers: true) == failure)
+            #expect(failure.attributed(isClusterAvailable: false).kind == (blamesCluster ? .unavailable : kind))
+            #expect(failure.attributed(isClusterAvailable: true) == failure)
         }
     }
 
-    @Test("A member of etcd asks before an upgrade restarts it and waits if refused, unless it is to leave")
+    @Test("An upgrade waits for etcd's quorum, unless the host is being reset")
     func confirmsQuorumBeforeUpgrade() {
         for leaves in [false, true] {
             var world = CrashWorld(.good, task: CrashWorld.task(.upgradeKubernetes))
-            world.failing["confirmEtcdQuorum"] = .init(failure: HostFailure(.unavailable, "etcd needs this member"))
+            world.failing["confirmQuorum"] = .init(failure: HostFailure(.unavailable, "etcd needs this member"))
             world.boot()
             world.run(rounds: 400)
             #expect(world.status?.phase == .applying)
@@ -235,28 +235,28 @@ struct JoiningTests {
     }
 
     @Test(
-        "The gate closes again for a host that waits until etcd can spare it, but not for one that has begun",
+        "The gate closes again for a host that waits for etcd's quorum, unless its upgrade has started",
         arguments: [false, true])
-    func returnsToGate(hasBegun: Bool) {
+    func returnsToGate(hasStarted: Bool) {
         let failure = HostFailure(.unavailable, "etcd needs this member")
         let upgrade = "upgrade to \(CrashWorld.new.kubernetesVersion)"
         var world = CrashWorld(.good, task: CrashWorld.task(.upgradeKubernetes))
-        if hasBegun {
+        if hasStarted {
             world.failing[upgrade] = .init(failure: failure, times: 1)
             world.boot()
             world.run(rounds: 200) { $0.failing[upgrade]?.times == 0 }
         }
-        world.failing["confirmEtcdQuorum"] = .init(failure: failure)
-        if !hasBegun { world.boot() }
-        world.run(rounds: 200) { $0.status?.reason == HostTaskStatus.waitingForEtcd }
-        #expect(world.status?.reason == HostTaskStatus.waitingForEtcd)
+        world.failing["confirmQuorum"] = .init(failure: failure)
+        if !hasStarted { world.boot() }
+        world.run(rounds: 200) { $0.status?.reason == HostTaskStatus.waitingForDatastore }
+        #expect(world.status?.reason == HostTaskStatus.waitingForDatastore)
         var spec = world.spec
         spec.task?.gate = .prepare
         world.assign(spec)
-        #expect(world.status?.phase == (hasBegun ? .applying : .prepared))
+        #expect(world.status?.phase == (hasStarted ? .applying : .prepared))
         world.failing = [:]
         world.run(rounds: 200)
-        #expect(world.status?.phase == (hasBegun ? .done : .prepared))
+        #expect(world.status?.phase == (hasStarted ? .done : .prepared))
         spec.task?.gate = .proceed
         world.assign(spec)
         #expect(world.status?.phase == .done)
@@ -267,31 +267,31 @@ struct JoiningTests {
         var task = CrashWorld.task()
         task.gate = .prepare
         var world = CrashWorld(.good, task: task)
-        world.failing["confirmEtcdQuorum"] = .init(failure: HostFailure(.unavailable, "etcd needs this member"))
+        world.failing["confirmQuorum"] = .init(failure: HostFailure(.unavailable, "etcd needs this member"))
         world.boot()
         world.run { $0.status?.phase == .prepared }
         task.gate = .proceed
         world.spec.task = task
         for _ in 0..<2 {
             world.boot()
-            world.run(rounds: 50) { $0.status?.reason == HostTaskStatus.waitingForEtcd }
+            world.run(rounds: 50) { $0.status?.reason == HostTaskStatus.waitingForDatastore }
         }
         task.gate = .prepare
         world.assign(HostSpec(task: task))
         #expect(world.status?.phase == .prepared && !world.performed.contains("reboot"))
     }
 
-    @Test("A member of etcd also asks before it undoes an upgrade, and a refusal is not a failure")
+    @Test("Undoing an upgrade also waits for etcd's quorum, and the wait is not a failure")
     func confirmsQuorumBeforeRollback() {
         let failure = HostFailure(.unavailable, "etcd needs this member")
         var world = CrashWorld(.good, task: CrashWorld.task(.upgradeKubernetes))
-        world.failing["confirmEtcdQuorum"] = .init(failure: failure, times: 10)
+        world.failing["confirmQuorum"] = .init(failure: failure, times: 10)
         world.failing["upgrade to \(CrashWorld.new.kubernetesVersion)"] = .init(failure: failure, times: 1)
         world.boot()
         world.run(rounds: 2000) { $0.status?.phase == .validating }
         #expect(world.performed.contains { $0.hasPrefix("upgrade") }, "\(world.performed)")
         world.behaviours[CrashWorld.oldDigest] = .neverHealthy
-        world.failing["confirmEtcdQuorum"] = .init(failure: failure)
+        world.failing["confirmQuorum"] = .init(failure: failure)
         world.run(rounds: 2000)
         #expect(!world.performed.contains { $0.hasPrefix("undo") })
         #expect(world.status?.message.contains(failure.message) ?? false, "\(world.reports.last)")

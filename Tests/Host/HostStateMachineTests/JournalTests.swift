@@ -6,7 +6,8 @@ import Testing
 struct JournalTests {
     private static let progress: TaskProgress = {
         var progress = TaskProgress(
-            task: CrashWorld.task(parameters: ["a": "b"]), step: .validating, previous: CrashWorld.old, newSlot: .b,
+            task: CrashWorld.task(parameters: TaskParameters { $0.member = "m" }), step: .validating,
+            previous: CrashWorld.old, newSlot: .b,
             bootID: "x")
         progress.clock = ValidationClock(bootID: "x", uptime: .milliseconds(1500))
         progress.since = Timestamp(seconds: 5)
@@ -14,14 +15,14 @@ struct JournalTests {
         progress.reason = "Why"
         progress.message = "because\nof this"
         progress.cannotBeUndone = ["one"]
-        progress.result = ["k": 1]
+        progress.result = SnapshotResult(json: ["k": 1])
         progress.boots = 2
         return progress
     }()
 
     private static let entries: [JournalEntry] = [
-        .seen(FencingToken(epoch: 3, leaseTransitions: 4)), .running(CrashWorld.old), .committed(.b),
-        .failedImage(digest: "x"), .failedImage(digest: "y"), .forgivenImage(digest: "x"),
+        .fencingToken(FencingToken(epoch: 3, leaseTransitions: 4)), .running(CrashWorld.old), .committed(.b),
+        .failedImage(digest: "x"), .failedImage(digest: "y"), .clearedImage(digest: "x"),
         .finished(HostTaskStatus(id: "t0", phase: .reverted, cause: .host)), .progress(progress),
     ]
 
@@ -32,29 +33,29 @@ struct JournalTests {
         #expect(replay.record.current == Self.progress)
         #expect(replay.record.failedImages == ["y"])
         #expect(replay.record.committed == .b)
-        #expect(replay.record.authority == FencingToken(epoch: 3, leaseTransitions: 4))
+        #expect(replay.record.fencingToken == FencingToken(epoch: 3, leaseTransitions: 4))
         #expect(replay.record.finished.map(\.id) == ["t0"])
         #expect(replay.record.running == CrashWorld.old)
     }
 
-    private static let left = JournalEntry.left(HostTaskStatus(id: "reset-1", phase: .done))
+    private static let left = JournalEntry.leftCluster(HostTaskStatus(id: "reset-1", phase: .done))
 
     @Test("A compacted journal has the same content", arguments: [[], [left]])
-    func compaction(more: [JournalEntry]) {
+    func compactionKeepsContent(more: [JournalEntry]) {
         let record = HostJournal.replay(HostJournal.encode(Self.entries + more)).record
         #expect(HostJournal.replay(HostJournal.encode(record.entries)).record == record)
     }
 
     @Test("A host that has left its cluster keeps its slots and failed images, but nothing from the cluster")
-    func leaving() {
+    func resetClearsClusterState() {
         let record = HostJournal.replay(HostJournal.encode(Self.entries + [Self.left])).record
-        #expect(record.current == nil && record.running == nil && record.authority == FencingToken())
+        #expect(record.current == nil && record.running == nil && record.fencingToken == FencingToken())
         #expect(record.finished.map(\.id) == ["reset-1"])
         #expect(record.failedImages == ["y"] && record.committed == .b)
     }
 
     @Test("A torn last line is dropped, wherever it tears")
-    func tornTail() {
+    func dropsTornLastLine() {
         let whole = HostJournal.encode(Array(Self.entries.dropLast()))
         let last = HostJournal.encode([Self.progress].map(JournalEntry.progress))
         for length in 1..<last.count {
@@ -64,16 +65,16 @@ struct JournalTests {
     }
 
     @Test("A damaged line is skipped and reported, and the others are kept")
-    func damagedLine() {
+    func skipsDamagedLine() {
         var bytes = HostJournal.encode(Self.entries)
         bytes[20] ^= 1
         let replay = HostJournal.replay(bytes)
         #expect(replay.damage == .lines(1))
-        #expect(replay.record.authority == FencingToken() && replay.record.current == Self.progress)
+        #expect(replay.record.fencingToken == FencingToken() && replay.record.current == Self.progress)
     }
 
     @Test("A long wait does not grow the journal without limit")
-    func longWait() {
+    func compactsDuringLongWait() {
         var world = CrashWorld(.clusterFails, task: CrashWorld.task(validateLimit: .seconds(1_000_000)))
         world.boot()
         // A checkpoint is due every third round.
@@ -89,7 +90,7 @@ struct JournalTests {
     @Test(
         "With any one line damaged, a host still knows what it runs, or that it has left its cluster",
         arguments: [(CrashWorld.task(), CrashWorld.new), (reset, nil)])
-    func anyDamagedLine(task: HostTask, running: HostState?) {
+    func runningStateSurvivesDamagedLine(task: HostTask, running: HostState?) {
         var world = CrashWorld(.good, task: task)
         world.boot()
         world.run()
@@ -100,12 +101,12 @@ struct JournalTests {
             rest[damaged] = [0]
             let record = HostJournal.replay(rest.flatMap { $0 + [UInt8(ascii: "\n")] }).record
             #expect(record.running == running, "without \(String(decoding: lines[damaged], as: UTF8.self))")
-            #expect(running != nil || record.authority == FencingToken())
+            #expect(running != nil || record.fencingToken == FencingToken())
         }
     }
 
     @Test("With any line break damaged, a host still knows that an image has failed on it")
-    func damagedFailure() {
+    func failedImageSurvivesDamagedLine() {
         var world = CrashWorld(.panics)
         #expect(run(&world)?.phase == .reverted)
         let lines = world.journal.split(separator: UInt8(ascii: "\n"))
@@ -121,7 +122,7 @@ struct JournalTests {
     }
 
     @Test("With any line break of a compacted journal damaged, a host still knows what it runs and has finished")
-    func damagedCompaction() {
+    func compactedJournalSurvivesDamagedLine() {
         let record = HostJournal.replay(HostJournal.encode(Array(Self.entries.dropLast()))).record
         for damaged in record.entries.indices.dropLast() {
             var rest = record.entries
@@ -134,18 +135,19 @@ struct JournalTests {
     }
 
     @Test("Garbage counts as an empty journal", arguments: ["", "\n\n", "x", "00000000 {}\n", "no\njournal\nat all\n"])
-    func garbage(_ text: String) {
+    func garbageIsEmptyJournal(_ text: String) {
         #expect(HostJournal.replay(Array(text.utf8)).record == HostRecord())
     }
 
-    @Test("An older authority does not replace a newer one, and the list of finished tasks is limited")
-    func bounds() {
+    @Test("An older fencing token does not replace a newer one, and the list of finished tasks is limited")
+    func keepsHighestTokenAndLimitsFinishedTasks() {
         var entries: [JournalEntry] = [
-            .seen(FencingToken(epoch: 2, leaseTransitions: 0)), .seen(FencingToken(epoch: 1, leaseTransitions: 9)),
+            .fencingToken(FencingToken(epoch: 2, leaseTransitions: 0)),
+            .fencingToken(FencingToken(epoch: 1, leaseTransitions: 9)),
         ]
         entries += (0..<40).map { .finished(HostTaskStatus(id: "t\($0)", phase: .done)) }
         let record = HostJournal.replay(HostJournal.encode(entries)).record
-        #expect(record.authority == FencingToken(epoch: 2, leaseTransitions: 0))
+        #expect(record.fencingToken == FencingToken(epoch: 2, leaseTransitions: 0))
         #expect(record.finished.count == HostRecord.finishedLimit && record.finished.last?.id == "t39")
     }
 }

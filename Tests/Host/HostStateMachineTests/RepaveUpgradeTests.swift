@@ -7,7 +7,7 @@ import Testing
 struct RepaveUpgradeTests {
     private static let upgrade = "upgrade to 1.34.1"
     private static let undo = "undo to 1.33.6"
-    private static let needed = HostFailure(.unavailable, "etcd needs this member")
+    private static let quorumAtRisk = HostFailure(.unavailable, "etcd needs this member")
 
     private func makeWorld(_ behaviour: CrashWorld.Behaviour = .good) -> CrashWorld {
         var task = CrashWorld.task(validateLimit: .seconds(90))
@@ -21,7 +21,7 @@ struct RepaveUpgradeTests {
     }
 
     @Test("The images are imported before the gate, and Kubernetes is upgraded before the reboot")
-    func order() {
+    func importsThenUpgradesThenReboots() {
         var world = makeWorld()
         world.spec.task?.gate = .prepare
         world.boot()
@@ -32,13 +32,13 @@ struct RepaveUpgradeTests {
         world.assign(spec)
         #expect(
             steps(of: world, from: "prepareSlot") == [
-                "prepareSlot", "snapshotEtcd before-r2", Self.upgrade, "reboot", "configure r2", "commit",
+                "prepareSlot", "snapshotDatastore before-r2", Self.upgrade, "reboot", "configure r2", "commit",
             ])
         #expect(world.status?.phase == .done && world.violations == [])
     }
 
     @Test("The images of a slot that has the system already are imported too")
-    func writtenSlot() {
+    func importsImagesOfWrittenSlot() {
         var world = makeWorld()
         world.slots.b = SlotContent(version: "2.0.0", digest: CrashWorld.newDigest)
         #expect(run(&world)?.phase == .done)
@@ -46,28 +46,28 @@ struct RepaveUpgradeTests {
     }
 
     @Test("A failed import fails the task before its gate, and does not count against the image")
-    func failedImport() {
+    func failedImportDoesNotBlameImage() {
         var world = makeWorld()
         world.failing["prepareSlot"] = .init(failure: HostFailure(.commandFailed, "cannot be imported"))
         let status = run(&world)
         #expect(status?.phase == .failed && status?.message == "cannot be imported")
-        #expect(!world.reports.contains { $0.task?.phase == .prepared } && world.plan.record.failedImages == [])
+        #expect(!world.reports.contains { $0.task?.phase == .prepared } && world.stateMachine.record.failedImages == [])
     }
 
     @Test("A failed upgrade is undone without a reboot, and does not count against an image that never started")
-    func failedUpgrade() {
+    func undoesUpgradeWithoutReboot() {
         var world = makeWorld()
         world.failing[Self.upgrade] = .init(failure: HostFailure(.commandFailed, "kubeadm ended with 1"))
         let status = run(&world)
         #expect(status?.phase == .reverted && status?.cause == .host)
         #expect(steps(of: world, from: Self.undo) == [Self.undo, "configure r1"])
-        #expect(world.boots == 1 && world.plan.record.failedImages == [])
+        #expect(world.boots == 1 && world.stateMachine.record.failedImages == [])
     }
 
     @Test(
         "After a failed trial, the old kubelet returns before the control plane does",
         arguments: [CrashWorld.Behaviour.panics, .neverHealthy, .clusterFails])
-    func failedTrial(_ behaviour: CrashWorld.Behaviour) {
+    func rollsBackKubeletBeforeControlPlane(_ behaviour: CrashWorld.Behaviour) {
         var world = makeWorld(behaviour)
         #expect(run(&world)?.phase == .reverted)
         #expect(steps(of: world, from: Self.upgrade).suffix(3) == ["reboot", Self.undo, "configure r1"])
@@ -77,9 +77,9 @@ struct RepaveUpgradeTests {
     @Test("The host waits for etcd before the upgrade, and can still return to its gate")
     func quorumBeforeUpgrade() {
         var world = makeWorld()
-        world.failing["confirmEtcdQuorum"] = .init(failure: Self.needed)
+        world.failing["confirmQuorum"] = .init(failure: Self.quorumAtRisk)
         world.boot()
-        world.run { $0.status?.reason == HostTaskStatus.waitingForEtcd }
+        world.run { $0.status?.reason == HostTaskStatus.waitingForDatastore }
         var spec = world.spec
         spec.task?.gate = .prepare
         world.assign(spec)
@@ -91,8 +91,8 @@ struct RepaveUpgradeTests {
         var world = makeWorld()
         world.boot()
         world.run { $0.performed.contains(Self.upgrade) }
-        world.failing["confirmEtcdQuorum"] = .init(failure: Self.needed)
-        world.run { $0.status?.reason == HostTaskStatus.waitingForEtcd }
+        world.failing["confirmQuorum"] = .init(failure: Self.quorumAtRisk)
+        world.run { $0.status?.reason == HostTaskStatus.waitingForDatastore }
         var spec = world.spec
         spec.task?.gate = .prepare
         world.assign(spec)
@@ -117,7 +117,7 @@ struct RepaveUpgradeTests {
     @Test(
         "After a power cut at any action, the control plane has the version of the booted system",
         arguments: [CrashWorld.Behaviour.good, .panics, .neverHealthy], CrashWorld.Cut.allCases)
-    func powerCuts(_ behaviour: CrashWorld.Behaviour, _ cut: CrashWorld.Cut) {
+    func versionsMatchAfterPowerCut(_ behaviour: CrashWorld.Behaviour, _ cut: CrashWorld.Cut) {
         var undisturbed = makeWorld(behaviour)
         _ = run(&undisturbed)
         for action in 1...undisturbed.actions {
@@ -130,15 +130,15 @@ struct RepaveUpgradeTests {
     }
 
     @Test("A reboot is not requested again while kubelet delays the shutdown")
-    func delayedShutdown() throws {
+    func requestsRebootOnceDuringShutdown() throws {
         let progress = TaskProgress(
             task: CrashWorld.task(.reboot), step: .rebooting, previous: CrashWorld.old, newSlot: nil, bootID: "1")
         let facts = HostFacts(
             booted: .a, bootID: "1", slots: HostSlots(), bootBlocks: .initial(committed: .a),
-            journal: HostJournal.encode([.progress(progress)]), hasEtcdMember: false)
-        var plan = HostStateMachine()
+            journal: HostJournal.encode([.progress(progress)]), hasDatastoreMember: false)
+        var stateMachine = HostStateMachine()
         func reboot(on event: HostEvent, at seconds: Int) -> HostAction? {
-            plan.handle(event, at: HostMoment(uptime: .seconds(seconds), now: Timestamp(seconds: 0)))
+            stateMachine.handle(event, at: HostMoment(uptime: .seconds(seconds), now: Timestamp(seconds: 0)))
                 .first { $0.operation == .reboot }
         }
         let first = try #require(reboot(on: .started(facts), at: 20))

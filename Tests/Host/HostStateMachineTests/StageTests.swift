@@ -5,7 +5,7 @@ import Testing
 @Suite("Steps from user data")
 struct StageTests {
     @Test("The keys of cloud-init run in the initramfs and boot stages")
-    func cloudInit() throws {
+    func mapsCloudInitKeysToStages() throws {
         let plan = try StagePlan.parse([
             "hostname": "edge-1",
             "users": [
@@ -31,7 +31,7 @@ struct StageTests {
     }
 
     @Test("The parts of a stage run in order, and the operations of a step in yip's order")
-    func order() throws {
+    func ordersSteps() throws {
         let plan = try StagePlan.parse([
             "stages": [
                 "boot.after": [["commands": ["third"]]],
@@ -59,7 +59,7 @@ struct StageTests {
     }
 
     @Test("Time servers are written to timesyncd.conf, and its service restarts")
-    func timeServers() throws {
+    func configuresTimeServers() throws {
         let plan = try StagePlan.parse(["stages": ["reconcile": [["timesyncd": ["NTP": "time.example.org"]]]]])
         let file = HostFile(path: "/etc/systemd/timesyncd.conf", text: "[Time]\nNTP=time.example.org\n", mode: 0o644)
         #expect(
@@ -67,7 +67,7 @@ struct StageTests {
     }
 
     @Test("Every stage has its steps", arguments: StageName.allCases)
-    func stages(_ stage: StageName) throws {
+    func parsesEveryStage(_ stage: StageName) throws {
         let plan = try StagePlan.parse(["stages": .object([stage.rawValue: [["commands": ["x"]]]])])
         #expect(plan.steps(for: stage).count == 1)
     }
@@ -90,7 +90,7 @@ struct StageTests {
             (["runcmd": [5]], "runcmd[0]"),
             (["packages": ["vim"]], "packages"),
         ] as [(JSONValue, String)])
-    func errors(_ document: JSONValue, _ field: String) {
+    func reportsInvalidFieldPath(_ document: JSONValue, _ field: String) {
         let error = #expect(throws: StatusError.self) { try StagePlan.parse(document) }
         #expect(error?.causes.map(\.field) == [field])
         #expect(error?.message.contains("secret") == false)

@@ -6,7 +6,7 @@ import Testing
 @Suite("Tasks that a host accepts, refuses or replaces")
 struct TaskAcceptanceTests {
     @Test("A prepared task waits until its gate opens")
-    func gate() {
+    func waitsForGate() {
         var task = CrashWorld.task()
         task.gate = .prepare
         var world = CrashWorld(.good, task: task)
@@ -21,13 +21,13 @@ struct TaskAcceptanceTests {
         #expect(world.performed.filter { $0.hasPrefix("writeSlot") }.count == 1)
     }
 
-    @Test("A task from an older authority is refused and cannot open a gate")
-    func authority() {
+    @Test("A task with an older fencing token is refused and cannot open a gate")
+    func refusesStaleFencingToken() {
         var world = CrashWorld(.good, task: CrashWorld.task(.reloadConfiguration, id: "t0"))
         world.spec.task?.epoch = 5
         #expect(run(&world)?.phase == .done)
         world.spec.task = CrashWorld.task(id: "old")
-        #expect(run(&world)?.reason == "StaleAuthority")
+        #expect(run(&world)?.reason == "StaleFencingToken")
         var prepared = CrashWorld.task(id: "new")
         (prepared.epoch, prepared.gate) = (5, .prepare)
         world.spec.task = prepared
@@ -41,7 +41,7 @@ struct TaskAcceptanceTests {
     }
 
     @Test("A host that has left its cluster accepts lower epochs and known task names from the next one")
-    func nextCluster() {
+    func acceptsLowerEpochAfterReset() {
         var first = CrashWorld.task(.bootstrap, id: "bootstrap-r2-1")
         first.epoch = 5
         var world = CrashWorld(.good, task: first)
@@ -49,17 +49,17 @@ struct TaskAcceptanceTests {
         #expect(run(&world)?.phase == .done)
         var reset = CrashWorld.task(.reset, id: "reset-1")
         (reset.target, reset.epoch) = (nil, 5)
-        // The host does not boot in between, and the plane still reports what ran before.
+        // The host does not boot in between, and the HostMachine's status still shows what ran before.
         world.assign(HostSpec(task: reset, reportedRunning: CrashWorld.new))
-        #expect(world.status?.phase == .done && world.plan.record.running == nil)
+        #expect(world.status?.phase == .done && world.stateMachine.record.running == nil)
         #expect(world.reports.last?.running?.kubernetesVersion.isEmpty ?? true)
         world.assign(HostSpec(task: CrashWorld.task(.bootstrap, id: "bootstrap-r2-1")))
         #expect(world.status?.phase == .done)
         #expect(world.performed.filter { $0 == "bootstrap" }.count == 2)
     }
 
-    @Test("A task that is too old to interrupt a reset does not begin after it either")
-    func formerSite() {
+    @Test("A task that is too old to interrupt a reset does not start after it either")
+    func dropsStaleTaskAfterReset() {
         var reset = CrashWorld.task(.reset, id: "reset-1")
         (reset.target, reset.epoch) = (nil, 3)
         var world = CrashWorld(.good, task: reset)
@@ -70,7 +70,7 @@ struct TaskAcceptanceTests {
     }
 
     @Test("A reset that fails is tried again for as long as it takes")
-    func failingReset() {
+    func retriesResetForever() {
         var reset = CrashWorld.task(.reset, id: "reset-1")
         reset.target = nil
         var world = CrashWorld(.good, task: reset)
@@ -81,25 +81,25 @@ struct TaskAcceptanceTests {
     }
 
     @Test(
-        "A host is not reset for a cluster that it does not serve, and goes on taking tasks of its own",
+        "A host is not reset for a cluster that it does not belong to, and still accepts its own cluster's tasks",
         arguments: [true, false])
-    func foreignReset(isForeign: Bool) {
+    func refusesResetForAnotherCluster(isForeign: Bool) {
         var reset = CrashWorld.task(.reset, id: "reset-1")
         (reset.target, reset.epoch) = (nil, 103)
         let own = ObjectName.cluster(ofRevision: CrashWorld.old.revision)
-        reset.parameters = ["cluster": isForeign ? "other" : own]
+        reset.parameters = TaskParameters { $0.cluster = isForeign ? "other" : own }
         var world = CrashWorld(.good, task: reset)
         world.boot()
         world.run()
         #expect(world.performed.contains("resetHost") != isForeign)
         guard isForeign else { return }
-        #expect(world.status?.phase == .refused && world.status?.reason == HostTaskStatus.servesAnotherCluster)
+        #expect(world.status?.phase == .refused && world.status?.reason == HostTaskStatus.belongsToAnotherCluster)
         world.assign(HostSpec(task: CrashWorld.task()))
         #expect(world.status?.phase == .done, "the epoch of the other cluster does not count")
     }
 
     @Test("A finished task is not repeated, and a new task replaces one that waits for its gate")
-    func identity() {
+    func neverRepeatsFinishedTask() {
         var task = CrashWorld.task(id: "first")
         task.gate = .prepare
         var world = CrashWorld(.good, task: task)
@@ -107,7 +107,7 @@ struct TaskAcceptanceTests {
         world.run(rounds: 20)
         world.spec.task = CrashWorld.task(.reloadConfiguration, id: "second")
         #expect(run(&world)?.id == "second")
-        #expect(world.plan.record.finished.first?.reason == "Superseded")
+        #expect(world.stateMachine.record.finished.first?.reason == "Superseded")
         let count = world.performed.count
         world.boot()
         world.run(rounds: 20)
@@ -115,13 +115,13 @@ struct TaskAcceptanceTests {
     }
 
     @Test("A prepared task that was replaced resumes without another download")
-    func resumption() {
+    func resumesWithoutDownload() {
         var task = CrashWorld.task(id: "update")
         task.gate = .prepare
         var world = CrashWorld(.good, task: task)
         world.boot()
         world.run(rounds: 20)
-        world.spec.task = CrashWorld.task(.moveEtcdLeader, id: "move")
+        world.spec.task = CrashWorld.task(.moveDatastoreLeader, id: "move")
         #expect(run(&world)?.phase == .done)
         world.spec.task = task
         world.boot()
@@ -133,7 +133,7 @@ struct TaskAcceptanceTests {
     }
 
     @Test("A task of an unknown type is refused unless it has already finished, and the next task still runs")
-    func unknownType() {
+    func refusesUnknownTaskType() {
         func unknownTask(_ id: String) -> HostSpec {
             var machine = HostMachine(namespace: "site", name: "edge-a")
             machine.spec = ["task": ["id": .string(id), "type": "Levitate", "gate": "Prepare"]]
@@ -151,26 +151,26 @@ struct TaskAcceptanceTests {
     }
 
     @Test("Replacing a task before its gate cancels its running action, and the new task waits for that")
-    func cancellation() throws {
-        var plan = HostStateMachine()
+    func cancelsActionOfReplacedTask() throws {
+        var stateMachine = HostStateMachine()
         func moment(_ seconds: Int) -> HostMoment { HostMoment(uptime: .seconds(seconds), now: Timestamp(seconds: 0)) }
         let facts = HostFacts(
             booted: .a, bootID: "1", slots: HostSlots(a: SlotContent(version: "1", digest: CrashWorld.oldDigest)),
-            bootBlocks: .initial(committed: .a), journal: nil, hasEtcdMember: false)
-        _ = plan.handle(.started(facts), at: moment(1))
-        var actions = plan.handle(.specChanged(HostSpec(task: CrashWorld.task(id: "one"))), at: moment(2))
-        let download = try #require(actions.first { $0.operation.word == "downloadImage" })
-        for action in actions where action.operation.word == "writeJournal" {
-            _ = plan.handle(.finished(action.id, HostResult()), at: moment(3))
+            bootBlocks: .initial(committed: .a), journal: nil, hasDatastoreMember: false)
+        _ = stateMachine.handle(.started(facts), at: moment(1))
+        var actions = stateMachine.handle(.specChanged(HostSpec(task: CrashWorld.task(id: "one"))), at: moment(2))
+        let download = try #require(actions.first { $0.operation.summary == "downloadImage" })
+        for action in actions where action.operation.summary == "writeJournal" {
+            _ = stateMachine.handle(.finished(action.id, HostResult()), at: moment(3))
         }
-        let half = plan.handle(.progressed(download.id, percent: 50), at: moment(4))
+        let half = stateMachine.handle(.progressed(download.id, percent: 50), at: moment(4))
         guard case .report(let report) = half.first?.operation else { throw HostFailure(.invalid, "no report") }
         #expect(report.task?.progress == 50 && report.task?.phase == .downloading)
 
-        actions = plan.handle(.specChanged(HostSpec(task: CrashWorld.task(.reset, id: "two"))), at: moment(5))
+        actions = stateMachine.handle(.specChanged(HostSpec(task: CrashWorld.task(.reset, id: "two"))), at: moment(5))
         #expect(actions.map(\.operation) == [.cancel(download.id)])
-        #expect(plan.handle(.tick, at: moment(6)).isEmpty, "the action is cancelled only once")
-        actions = plan.handle(.failed(download.id, HostFailure(.cancelled, "cancelled")), at: moment(7))
-        #expect(plan.status?.id == "two" && actions.contains { $0.operation == .resetHost })
+        #expect(stateMachine.handle(.tick, at: moment(6)).isEmpty, "the action is cancelled only once")
+        actions = stateMachine.handle(.failed(download.id, HostFailure(.cancelled, "cancelled")), at: moment(7))
+        #expect(stateMachine.status?.id == "two" && actions.contains { $0.operation == .resetHost })
     }
 }

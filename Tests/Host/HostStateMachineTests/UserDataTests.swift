@@ -5,7 +5,7 @@ import Testing
 @Suite("User data of a cluster")
 struct UserDataTests {
     @Test("The keys of cloud-init set up a new system, and stages run at every boot")
-    func halves() throws {
+    func separatesPerInstanceFromPerBoot() throws {
         let data = try UserData([
             "hostname": "edge-1", "runcmd": ["once"],
             "stages": ["boot": [["commands": ["always"]]], "reconcile": [["commands": ["now and again"]]]],
@@ -19,7 +19,7 @@ struct UserDataTests {
     }
 
     @Test("An empty document has no steps")
-    func empty() throws {
+    func emptyDocumentHasNoSteps() throws {
         let data = try UserData([:])
         #expect(StageName.allCases.allSatisfy { data.perInstance.steps(for: $0) == [] })
         #expect(StageName.allCases.allSatisfy { data.perBoot.steps(for: $0) == [] })
@@ -39,7 +39,7 @@ struct UserDataTests {
     ]
 
     @Test("An invalid field is reported with its path and without its value", arguments: wrong)
-    func problems(document: JSONValue, path: String) throws {
+    func errorsOmitValues(document: JSONValue, path: String) throws {
         let problems = UserData.problems(of: document)
         #expect(problems.map(\.field) == [path])
         #expect(problems.allSatisfy { !$0.description.lowercased().contains("secret") })

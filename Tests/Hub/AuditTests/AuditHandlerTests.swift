@@ -7,14 +7,14 @@ import Testing
 @Suite("Audited requests")
 struct AuditHandlerTests {
     /// Responds with a fixed status code.
-    private struct Answering: RequestHandler {
+    private struct FixedResponse: RequestHandler {
         var code = 200
 
         func handle(_ request: APIRequest) async -> APIResponse { .document(.init(status: code, body: [])) }
     }
 
     /// Responds as to a user who connects to a site.
-    private struct Connecting: RequestHandler {
+    private struct StreamResponse: RequestHandler {
         func handle(_ request: APIRequest) async -> APIResponse {
             .stream(contentType: "application/octet-stream") { _ in }
         }
@@ -24,22 +24,24 @@ struct AuditHandlerTests {
     private static let maps = "/api/v1/namespaces/default/configmaps"
 
     private func lines(_ requests: [APIRequest], code: Int = 200) async throws -> [JSONValue] {
-        try await lines(requests, from: Answering(code: code))
+        try await lines(requests, from: FixedResponse(code: code))
     }
 
     private func lines(_ requests: [APIRequest], from next: some RequestHandler) async throws -> [JSONValue] {
-        let world = World()
-        let log = try await world.open()
+        let fixture = AuditFixture()
+        let log = try await fixture.open()
         let handler = AuditHandler(
-            next, log: log, time: world.time, readOnlyPaths: ["/registration/heartbeat"],
+            next, log: log, time: fixture.time, readOnlyPaths: ["/registration/heartbeat"],
             hostGroup: "hosts")
         for request in requests { _ = await handler.handle(request) }
-        let path = try #require(world.logs.first)
-        return try world.lines(path).map { try JSONValue(parsing: Array($0.utf8)) }.filter { $0["event"] == "request" }
+        let path = try #require(fixture.logs.first)
+        return try fixture.lines(path).map { try JSONValue(parsing: Array($0.utf8)) }.filter {
+            $0["event"] == "request"
+        }
     }
 
     @Test(
-        "Changes and refusals are recorded, and reads are not",
+        "Changes and denied requests are recorded, and reads are not",
         arguments: [
             ("GET", maps, 200, 0), ("GET", maps + "/a", 404, 0), ("GET", maps, 403, 1), ("GET", "/api", 401, 1),
             ("POST", maps, 201, 1), ("POST", maps, 409, 1), ("PUT", maps + "/a", 200, 1),
@@ -50,18 +52,18 @@ struct AuditHandlerTests {
             ("POST", "/registration/v1alpha1/hosts", 200, 1), ("POST", "/registration/heartbeat", 200, 0),
             ("POST", "/registration/heartbeat", 403, 1),
         ])
-    func which(method: String, path: String, code: Int, count: Int) async throws {
+    func recordsChangesAndDenials(method: String, path: String, code: Int, count: Int) async throws {
         let request = APIRequest(method: method, path: path, user: Self.ada)
         #expect(try await lines([request], code: code).count == count)
     }
 
     @Test(
-        "A host's report about itself leaves no line, unless it fails",
+        "A host's update of its own status leaves no line, unless it fails",
         arguments: [
             ("h1", "h1/status", 200, 0), ("h1", "h1/status", 403, 1), ("h1", "h1/status", 409, 1),
             ("h1", "h2/status", 200, 1), ("h1", "h1", 200, 1),
         ])
-    func report(host: String, path: String, code: Int, count: Int) async throws {
+    func skipsOwnStatusUpdates(host: String, path: String, code: Int, count: Int) async throws {
         let request = APIRequest(
             method: "PATCH", path: "/apis/corbel.dev/v1alpha1/namespaces/a/edgehosts/" + path,
             user: UserInfo(name: EdgeHost.userName(namespace: "a", name: host), groups: ["hosts"]))
@@ -69,7 +71,7 @@ struct AuditHandlerTests {
     }
 
     @Test("A line has the users, the source, the object and the outcome of a request, and nothing of its body")
-    func content() async throws {
+    func recordsMetadataOnly() async throws {
         let secret = "c2VjcmV0"
         let request = APIRequest(
             method: "PATCH", path: "/apis/corbel.dev/v1alpha1/namespaces/a/edgehosts/h/status",
@@ -88,18 +90,18 @@ struct AuditHandlerTests {
         #expect(!line.encodedText.contains(secret))
     }
 
-    @Test("Refused anonymous requests are limited, and do not displace other records")
-    func flood() async throws {
-        let stranger = APIRequest(method: "POST", path: Self.maps, user: .anonymous)
+    @Test("Denied anonymous requests are limited, and do not displace other records")
+    func limitsAnonymousDenials() async throws {
+        let anonymous = APIRequest(method: "POST", path: Self.maps, user: .anonymous)
         let known = APIRequest(method: "POST", path: Self.maps, user: Self.ada)
-        let found = try await lines(Array(repeating: stranger, count: 1000) + [known], code: 403)
+        let found = try await lines(Array(repeating: anonymous, count: 1000) + [known], code: 403)
         #expect(found.count == 201 && found.last?["user", "name"] == "ada")
     }
 
     @Test("Other anonymous requests are limited too, and so are the failed ones of a user")
-    func otherFloods() async throws {
-        let stranger = APIRequest(method: "POST", path: "/registration/v1alpha1/hosts", user: .anonymous)
-        #expect(try await lines(Array(repeating: stranger, count: 1000), code: 400).count == 200)
+    func limitsFailedRequests() async throws {
+        let anonymous = APIRequest(method: "POST", path: "/registration/v1alpha1/hosts", user: .anonymous)
+        #expect(try await lines(Array(repeating: anonymous, count: 1000), code: 400).count == 200)
         let known = APIRequest(method: "POST", path: Self.maps, user: Self.ada)
         for code in [403, 404, 405, 503] {
             #expect(try await lines(Array(repeating: known, count: 500), code: code).count == 200, "\(code)")
@@ -108,14 +110,14 @@ struct AuditHandlerTests {
     }
 
     @Test("Connections to sites are recorded, up to a limit for each user")
-    func connections() async throws {
+    func limitsSiteConnections() async throws {
         let request = APIRequest(method: "POST", path: "/connections/v1alpha1/clusters/a/site", user: Self.ada)
-        let found = try await lines(Array(repeating: request, count: 500), from: Connecting())
+        let found = try await lines(Array(repeating: request, count: 500), from: StreamResponse())
         #expect(found.count == 200 && found.first?["path"] == "/connections/v1alpha1/clusters/a/site")
     }
 
     @Test("Each host is limited in the number and the length of its lines, whatever its requests")
-    func hostFlood() async throws {
+    func limitsEachHost() async throws {
         func requests(_ host: String, _ path: String, _ count: Int) -> [APIRequest] {
             let user = UserInfo(name: host, groups: ["hosts"])
             return Array(repeating: APIRequest(method: "POST", path: path, user: user), count: count)
@@ -127,21 +129,21 @@ struct AuditHandlerTests {
     }
 
     @Test("Changes are refused while the log cannot be written, and waiting lines are written afterwards")
-    func failing() async throws {
-        let world = World()
-        let files = FailingFiles(world.files)
-        let log = try await world.open(on: files)
-        let handler = AuditHandler(Answering(), log: log, time: world.time, hostGroup: "hosts")
+    func rejectsChangesWhileUnwritable() async throws {
+        let fixture = AuditFixture()
+        let files = FailingFiles(fixture.files)
+        let log = try await fixture.open(on: files)
+        let handler = AuditHandler(FixedResponse(), log: log, time: fixture.time, hostGroup: "hosts")
         let change = APIRequest(method: "POST", path: Self.maps, user: Self.ada)
         files.isFull = true
-        // The first change is carried out, since the failure is not known yet. Its line waits.
+        // The first change succeeds, since the failure is not known yet. Its line waits.
         #expect(await handler.handle(change).status == 200)
         #expect(await handler.handle(change).status == 503)
         #expect(await handler.handle(APIRequest(method: "GET", path: Self.maps, user: Self.ada)).status == 200)
         files.isFull = false
         #expect(await handler.handle(change).status == 200)
         await log.synchronize()
-        let report = try await world.verify()
+        let report = try await fixture.verify()
         #expect(report.isIntact && report.lines == 3)
     }
 }

@@ -16,7 +16,7 @@ final class FailingFiles: FileStore {
     /// Whether lines can be appended, and nothing else can be written.
     private let appendsOnly = Atomic<Bool>(false)
 
-    var takesLinesOnly: Bool {
+    var allowsOnlyAppends: Bool {
         get { appendsOnly.load(ordering: .relaxed) }
         set { appendsOnly.store(newValue, ordering: .relaxed) }
     }
@@ -31,24 +31,24 @@ final class FailingFiles: FileStore {
         try await base.synchronize(path)
     }
 
-    /// A call that waits: the signals for its beginning and its end.
+    /// Suspends the next call: sends `started`, and waits for `resume`.
     private final class Stall: Sendable {
-        private let next = Mutex<(begins: Signal, mayEnd: Signal)?>(nil)
+        private let next = Mutex<(started: Signal, resume: Signal)?>(nil)
 
-        func set(_ begins: Signal, until mayEnd: Signal) { next.withLock { $0 = (begins, mayEnd) } }
+        func set(_ started: Signal, until resume: Signal) { next.withLock { $0 = (started, resume) } }
 
-        func pass() async {
+        func waitIfSet() async {
             guard let stall = next.withLock({ $0.take() }) else { return }
-            stall.begins.send()
-            await stall.mayEnd.wait()
+            stall.started.send()
+            await stall.resume.wait()
         }
     }
 
     private let appending = Stall()
     private let writing = Stall()
 
-    func stallNextAppend(_ begins: Signal, until mayEnd: Signal) { appending.set(begins, until: mayEnd) }
-    func stallNextWrite(_ begins: Signal, until mayEnd: Signal) { writing.set(begins, until: mayEnd) }
+    func stallNextAppend(_ started: Signal, until resume: Signal) { appending.set(started, until: resume) }
+    func stallNextWrite(_ started: Signal, until resume: Signal) { writing.set(started, until: resume) }
 
     private func requireRoom() throws {
         if isFull { throw EffectError(.noSpace, "the disk is full") }
@@ -67,8 +67,8 @@ final class FailingFiles: FileStore {
 
     func writeDurably(_ path: String, _ bytes: [UInt8], mode: UInt16) async throws {
         try requireRoom()
-        if takesLinesOnly { throw EffectError(.noSpace, "the disk is full") }
-        await writing.pass()
+        if allowsOnlyAppends { throw EffectError(.noSpace, "the disk is full") }
+        await writing.waitIfSet()
         try await base.writeDurably(path, bytes, mode: mode)
     }
 
@@ -76,7 +76,7 @@ final class FailingFiles: FileStore {
 
     func append(_ path: String, _ bytes: [UInt8], mode: UInt16) async throws {
         try requireRoom()
-        await appending.pass()
+        await appending.waitIfSet()
         try await base.append(path, bytes, mode: mode)
     }
 

@@ -12,8 +12,8 @@ struct ConsoleHandlerTests {
     private static let update = "/console/updates/default/site-1-2-abc"
     private static let approve = update + "/approve"
 
-    @Test("A user who is not signed in is asked to, and then gets the requested page")
-    func signingIn() async throws {
+    @Test("A user who is not signed in is redirected to the sign-in page, and then to the requested page")
+    func signsInAndRedirects() async throws {
         let console = try await TestConsole()
         let refused = await console.get("/console/hosts", as: .anonymous)
         #expect(refused.status == 303 && refused.fields["location"] == "/console/session?to=/console/hosts")
@@ -33,8 +33,8 @@ struct ConsoleHandlerTests {
         #expect(SessionCookie.token(in: [String(cookie.prefix { $0 != ";" })], path: "/api/v1/secrets") == nil)
     }
 
-    @Test("The sign-in page names a user who is already signed in, so that no link replaces the session unasked")
-    func signedInAlready() async throws {
+    @Test("The sign-in page names a user who is already signed in, so that a link cannot replace the session")
+    func namesSignedInUser() async throws {
         let console = try await TestConsole()
         #expect(await console.get("/console/session").text.contains("data-user=\"ada\""))
         #expect(!(await console.get("/console/session", as: .anonymous).text.contains("data-user")))
@@ -43,7 +43,7 @@ struct ConsoleHandlerTests {
     @Test(
         "A sign-in leads only to pages of the console",
         arguments: ["https://evil.example/", "//evil.example/console/", "/console/\r\nset-cookie: a=b", "/api/v1", ""])
-    func destinations(_ requested: String) async throws {
+    func preventsOpenRedirects(_ requested: String) async throws {
         #expect(ConsolePath.destination(requested) == "/console/")
         guard !requested.isEmpty else { return }
         let location = await (try TestConsole()).get(requested, as: .anonymous).fields["location"] ?? ""
@@ -51,10 +51,10 @@ struct ConsoleHandlerTests {
     }
 
     @Test("A path with empty parts is invalid", arguments: ["//updates", "/updates//a/b", "/hosts/a/b/"])
-    func paths(_ path: String) { #expect(ConsolePath.parts(of: "/console" + path) == nil) }
+    func rejectsEmptyPathComponents(_ path: String) { #expect(ConsolePath.parts(of: "/console" + path) == nil) }
 
     @Test("An approval covers exactly what was shown, and records the user")
-    func approval() async throws {
+    func approvesOnlyShownPlan() async throws {
         let console = try await TestConsole()
         try await console.put(Samples.update())
         let form = await console.get(Self.update).hiddenFields
@@ -65,16 +65,16 @@ struct ConsoleHandlerTests {
         #expect(late.status == 409 && late.text.contains("no longer the one that was shown"))
         #expect(!ClusterUpdate(json: try await console.client.get(key).json).isApproved)
 
-        let answer = await console.post(Self.approve, await console.get(Self.update).hiddenFields)
-        #expect(answer.status == 303 && answer.fields["location"] == Self.update)
+        let response = await console.post(Self.approve, await console.get(Self.update).hiddenFields)
+        #expect(response.status == 303 && response.fields["location"] == Self.update)
         let approved = ClusterUpdate(json: try await console.client.get(key).json)
         #expect(approved.isApproved && approved.json["spec", "approval", "by"] == "ada")
     }
 
     @Test("Downtime needs an approval of its own")
-    func downtime() async throws {
+    func requiresDowntimeApproval() async throws {
         let console = try await TestConsole()
-        try await console.put(Samples.update(downtime: "the API is away for two minutes"))
+        try await console.put(Samples.update(downtime: "the API is unavailable for two minutes"))
         var form = await console.get(Self.update).hiddenFields
         #expect(await console.post(Self.approve, form).status == 409)
         form["downtime"] = "yes"
@@ -82,12 +82,12 @@ struct ConsoleHandlerTests {
     }
 
     @Test("An urgent update need not wait for its maintenance window")
-    func urgency() async throws {
+    func approvesOutsideWindows() async throws {
         let console = try await TestConsole()
         var update = Samples.update()
         update.json["spec", "approval"] = ["approved": true, "revision": .string(update.toRevision)]
         update.set(
-            Condition("Approved", .isTrue, reason: ClusterUpdate.outsideWindow, message: "it opens on Monday"),
+            Condition(.approved, .isTrue, reason: .outsideWindow, message: "it opens on Monday"),
             now: Timestamp(seconds: 0))
         try await console.put(update)
         let page = await console.get(Self.update)
@@ -96,12 +96,12 @@ struct ConsoleHandlerTests {
         form["outsideWindows"] = "yes"
         #expect(await console.post(Self.approve, form).status == 303)
         let stored = try await console.client.find(ClusterUpdate.self, namespace: "default", name: update.name)
-        #expect(stored?.mayIgnoreWindows == true)
-        #expect(await !console.get(Self.update).text.contains("Begin now"))
+        #expect(stored?.approval.ignoresWindows == true)
+        #expect(await !console.get(Self.update).text.contains("Start now"))
     }
 
     @Test("An update can be paused, and an unknown action is not found")
-    func steering() async throws {
+    func pausesUpdate() async throws {
         let console = try await TestConsole()
         try await console.put(Samples.update())
         #expect(await console.post(Self.update + "/pause", [:]).status == 303)
@@ -115,7 +115,7 @@ struct ConsoleHandlerTests {
     }
 
     @Test("A button that is pressed after the session has ended leads back to its page, and does nothing")
-    func endedSession() async throws {
+    func ignoresActionAfterSessionEnds() async throws {
         let console = try await TestConsole()
         try await console.put(Samples.update())
         let reply = await console.post(Self.update + "/abort", [:], as: .anonymous)
@@ -125,8 +125,8 @@ struct ConsoleHandlerTests {
                 == false)
     }
 
-    @Test("Requests from pages of other sites are rejected")
-    func crossOrigin() async throws {
+    @Test("Cross-origin requests are rejected")
+    func rejectsCrossOriginRequests() async throws {
         let console = try await TestConsole()
         try await console.put(Samples.update())
         #expect(await console.post(Self.update + "/abort", [:], isCrossOrigin: true).status == 403)
@@ -136,7 +136,7 @@ struct ConsoleHandlerTests {
     }
 
     @Test("A cluster's pages read the updates of no other cluster")
-    func updatesOfOthers() async throws {
+    func readsOnlyOwnUpdates() async throws {
         let console = try await TestConsole()
         try await console.put(Samples.cluster("site"))
         try await console.put(Samples.host("site-a", of: "site"))
@@ -150,7 +150,7 @@ struct ConsoleHandlerTests {
     }
 
     @Test("A host is approved with the key that was shown")
-    func hostApproval() async throws {
+    func approvesHostWithShownKey() async throws {
         let console = try await TestConsole()
         try await console.put(Samples.host("new", isApproved: false))
         let form = await console.get("/console/hosts/default/new").hiddenFields
@@ -162,7 +162,7 @@ struct ConsoleHandlerTests {
     }
 
     @Test("Users see and do only what their roles allow")
-    func roles() async throws {
+    func enforcesRoles() async throws {
         let console = try await TestConsole(authorizer: ProjectViewers())
         try await console.put(Samples.cluster("site"))
         try await console.put(Samples.update())
@@ -177,8 +177,8 @@ struct ConsoleHandlerTests {
         #expect(await console.post(Self.update + "/resume", [:]).status == 303)
     }
 
-    @Test("Every page has the headers that keep other sites and later users out, and its assets exist")
-    func headers() async throws {
+    @Test("Every page has the security headers, and its assets exist")
+    func setsSecurityHeaders() async throws {
         let console = try await TestConsole()
         for path in ["/console/", "/console/session", "/console/none", "/console/assets/console.js"] {
             let reply = await console.get(path)
@@ -189,8 +189,8 @@ struct ConsoleHandlerTests {
         #expect(await console.get("/console/assets/none").status == 404)
     }
 
-    @Test("However many pages are requested, only a few are created at a time", .timeLimit(.minutes(1)))
-    func crowd() async throws {
+    @Test("However many pages are requested, only a few are rendered at a time", .timeLimit(.minutes(1)))
+    func limitsConcurrentRendering() async throws {
         let lists = SlowLists()
         let console = try await TestConsole(authorizer: lists)
         await withTaskGroup(of: Int.self) { group in
@@ -205,7 +205,7 @@ struct ConsoleHandlerTests {
     }
 
     @Test("A browser at the root address is redirected to the console, and a program is not")
-    func redirect() async throws {
+    func redirectsBrowsersFromRoot() async throws {
         let console = try await TestConsole()
         let handler = ConsoleRedirectHandler(console.api)
         let browser = APIRequest(method: "GET", path: "/", accept: "text/html,*/*", user: TestConsole.admin)

@@ -40,7 +40,7 @@ enum Samples {
         update.labels = [WellKnown.clusterName: cluster]
         update.fromRevision = "\(cluster)-1-1-abc"
         update.toRevision = "\(cluster)-1-2-abc"
-        update.plan = [
+        update.plan.json = [
             "impact": "Repave",
             "hosts": [
                 ["name": "a", "pool": "cp", "role": "control-plane", "impact": "Repave"],
@@ -58,18 +58,18 @@ enum Samples {
                 ]
             ],
         ]
-        update.plan["downtime"] = downtime.map { .string($0) }
-        update.forecast = [
+        update.plan.json["downtime"] = downtime.map { .string($0) }
+        update.json["spec", "forecast"] = [
             "toRevision": .string(update.toRevision), "safe": true, "ending": "Completes",
             "totalSeconds": span(300), "durations": "Defaults",
             "hosts": [
-                ["name": "a", "beginsSeconds": span(10), "endsSeconds": span(140), "downSeconds": span(60)],
-                ["name": "b", "beginsSeconds": span(150), "endsSeconds": span(290), "downSeconds": span(60)],
+                ["name": "a", "startSeconds": span(10), "endSeconds": span(140), "downSeconds": span(60)],
+                ["name": "b", "startSeconds": span(150), "endSeconds": span(290), "downSeconds": span(60)],
             ],
-            "mishaps": [
+            "faultScenarios": [
                 [
-                    "text": "a does not come back", "ending": "HaltsSafely", "clusterAnswers": true,
-                    "goesOn": "a is back",
+                    "text": "a does not come back", "ending": "HaltsSafely", "apiAvailable": true,
+                    "unblockedBy": "a is back",
                 ]
             ],
         ]

@@ -15,7 +15,7 @@ final class ConcurrentRequests: Authorizer {
 
     /// - Parameters:
     ///   - verb: The verb of the requests that count.
-    ///   - expected: How many requests each of them waits for, if only for a moment.
+    ///   - expected: The number of concurrent requests that each request briefly waits for.
     init(_ verb: String, waitingFor expected: Int) {
         self.verb = verb
         self.expected = expected

@@ -11,12 +11,12 @@ import Testing
 /// Two clusters in the namespace `default`, whose hosts send allowed and forbidden requests.
 @Suite("Host permissions", .timeLimit(.minutes(1)))
 struct HostAuthorizerTests {
-    let hub: Hub
+    let hub: InMemoryHub
     let controlPlane: UserInfo
     let worker: UserInfo
 
     init() async throws {
-        hub = try await Hub()
+        hub = try await InMemoryHub()
         controlPlane = try await hub.approvedHost("cp1", cluster: "c1")
         worker = try await hub.approvedHost("w1", cluster: "c1")
         _ = try await hub.approvedHost("x1", cluster: "c2")
@@ -125,11 +125,11 @@ struct HostAuthorizerTests {
     @Test(
         "A worker can read its own objects and report their status",
         arguments: allowedRequests)
-    func allowed(request: String) async {
+    func allowsOwnObjects(request: String) async {
         #expect(await status(request, worker) == 200)
     }
 
-    private static let refusedRequests: [String] = [
+    private static let forbiddenRequests: [String] = [
         "GET CORBEL/edgehosts/cp1",
         "PATCH CORBEL/edgehosts/cp1/status",
         "PATCH CORBEL/edgehosts/w1",
@@ -165,17 +165,17 @@ struct HostAuthorizerTests {
     ]
 
     @Test(
-        "Other requests of a worker are refused",
-        arguments: refusedRequests)
-    func refused(request: String) async {
+        "Other requests of a worker are forbidden",
+        arguments: forbiddenRequests)
+    func forbidsOtherRequests(request: String) async {
         #expect(await status(request, worker) == 403)
     }
 
-    @Test("A host can read and write its machine at the hub only while the hub runs the cluster")
-    func machinesAtSite() async throws {
-        for (plane, expected) in [("Hub", 200), ("Site", 403), ("Hub", 200)] {
+    @Test("A host can read and write its machine at the hub only while the hub owns the cluster")
+    func hidesMachinesAfterPivot() async throws {
+        for (owner, expected) in [("Hub", 200), ("Site", 403), ("Hub", 200)] {
             let key = EdgeCluster.key(namespace: "default", name: "c1")
-            let patch: JSONValue = ["status": ["plane": .string(plane)]]
+            let patch: JSONValue = ["status": ["owner": .string(owner)]]
             _ = try await hub.client.patch(
                 key, .merge, patch, subresource: .status, WriteOptions(fieldManager: "test"))
             #expect(await status("PATCH MACHINES/m-w1/status", worker) == expected)
@@ -186,7 +186,7 @@ struct HostAuthorizerTests {
     }
 
     @Test("A host gets no machines from a restored backup until the state of its site is known")
-    func machinesOfABackup() async throws {
+    func hidesRestoredMachines() async throws {
         let key = EdgeCluster.key(namespace: "default", name: "c1")
         for (mark, expected) in [(.string("now"), 403), (.null, 200)] as [(JSONValue, Int)] {
             let patch: JSONValue = ["metadata": ["annotations": ["restored": mark]]]
@@ -196,20 +196,20 @@ struct HostAuthorizerTests {
         }
     }
 
-    @Test("A host that its site has handed back can report its reset to the hub")
-    func handedBack() async throws {
+    @Test("A host with a pending reset can report it to the hub")
+    func allowsReportingPendingReset() async throws {
         let key = EdgeCluster.key(namespace: "default", name: "c1")
-        let patch: JSONValue = ["status": ["plane": "Site"]]
+        let patch: JSONValue = ["status": ["owner": "Site"]]
         _ = try await hub.client.patch(key, .merge, patch, subresource: .status, WriteOptions(fieldManager: "test"))
-        var order = HostMachine(namespace: "default", name: "c1-w1-reset")
-        order.json["spec"] = ["clusterName": "c1", "hostName": "w1", "role": "worker"]
-        try await store(Unstructured(order))
+        var reset = HostMachine(namespace: "default", name: "c1-w1-reset")
+        reset.json["spec"] = ["clusterName": "c1", "hostName": "w1", "role": "worker"]
+        try await store(Unstructured(reset))
         #expect(await status("PATCH MACHINES/c1-w1-reset/status", worker) == 200)
         #expect(await status("PATCH MACHINES/m-w1/status", worker) == 403)
     }
 
     @Test("A host cannot read the bootstrap Secret of another cluster, even if its own would have the same name")
-    func namesakeSecret() async throws {
+    func forbidsSecretOfOtherCluster() async throws {
         let host = try await hub.approvedHost("a", cluster: "c1-1")
         try await storeBootstrapSecret(of: "1-a", in: "c1")
         #expect(await status("GET SECRETS/c1-1-a-bootstrap", host) == 403)
@@ -218,7 +218,7 @@ struct HostAuthorizerTests {
     }
 
     @Test("A control-plane host has access to its own cluster only")
-    func controlPlaneHost() async {
+    func confinesControlPlaneHost() async {
         #expect(await status("PATCH", Self.corbel + "/edgeclusters/c1/status", controlPlane) == 200)
         #expect(await status("PATCH", Self.corbel + "/clusterupdates/c1-u1/status", controlPlane) == 200)
         #expect(await status("PATCH", Self.corbel + "/edgeclusters/c1", controlPlane) == 403)
@@ -232,8 +232,8 @@ struct HostAuthorizerTests {
         #expect(await status("GET SECRETS/c2-passwords", controlPlane) == 403)
     }
 
-    @Test("A host that users have named for that can report to a restored hub, but gets no Secrets of the cluster")
-    func confirmedHost() async throws {
+    @Test("A host that users have confirmed can report to a restored hub, but gets no Secrets of the cluster")
+    func allowsConfirmedHostToReport() async throws {
         let key = EdgeCluster.key(namespace: "default", name: "c1")
         let path = Self.corbel + "/edgeclusters/c1/status"
         for (annotations, expected) in [
@@ -248,7 +248,7 @@ struct HostAuthorizerTests {
     }
 
     @Test("A control-plane host that no pool names any more keeps its access until it has left")
-    func leavingHost() async throws {
+    func keepsAccessWhileLeaving() async throws {
         let key = EdgeCluster.key(namespace: "default", name: "c1")
         let pools: JSONValue = [["name": "masters", "role": "control-plane", "hosts": ["cp2"]]]
         _ = try await hub.client.patch(
@@ -263,7 +263,7 @@ struct HostAuthorizerTests {
     }
 
     @Test(
-        "A control-plane host can answer certificate requests of its site",
+        "A control-plane host can sign certificate requests of its site",
         arguments: [
             ("GET REQUESTS", 200), ("GET REQUESTS/c1-1", 200), ("PATCH REQUESTS/c1-1/status", 200),
             ("PATCH REQUESTS/c1-1", 403), ("PATCH REQUESTS/c1-1/approval", 403), ("DELETE REQUESTS/c1-1", 403),
@@ -271,7 +271,7 @@ struct HostAuthorizerTests {
             ("GET REQUESTS/c2-1", 403), ("PATCH REQUESTS/c2-1/status", 403), ("GET REQUESTS/other-1", 403),
             ("GET REQUESTS/plain", 403), ("PATCH REQUESTS/plain/status", 403), ("GET REQUESTS/none", 403),
         ])
-    func requests(request: String, expected: Int) async throws {
+    func allowsSigningSiteRequests(request: String, expected: Int) async throws {
         try await storeRequests()
         #expect(await status(request, controlPlane) == expected)
         #expect(await status(request, worker) == 403)
@@ -288,27 +288,27 @@ struct HostAuthorizerTests {
     }
 
     @Test("Lists of requests contain only those of the host's site")
-    func requestLists() async throws {
+    func filtersSigningRequests() async throws {
         try await storeRequests()
         let client = hub.server.client(as: controlPlane)
         #expect(try await client.list(CertificateSigningRequest.self).map(\.name) == ["c1-1"])
     }
 
     @Test("An update or a revision that no longer exists is reported as not found to the hosts of its cluster")
-    func goneByName() async {
+    func reportsMissingObjects() async {
         #expect(await status("GET CORBEL/clusterrevisions/c1-r0", worker) == 404)
         #expect(await status("GET CORBEL/clusterupdates/c1-u0", controlPlane) == 404)
         #expect(await status("GET CORBEL/clusterupdates/c2-u1", controlPlane) == 403)
     }
 
     @Test("Lists contain only what belongs to the host")
-    func lists() async throws {
+    func filtersLists() async throws {
         let client = hub.server.client(as: worker)
         #expect(try await client.list(HostMachine.self, namespace: "default").map(\.name) == ["m-w1"])
     }
 
     @Test("Pages of a list reveal nothing about hidden objects")
-    func pages() async throws {
+    func paginationHidesOtherObjects() async throws {
         let client = hub.server.client(as: worker)
         var options = ListOptions(namespace: "default")
         options.limit = 1
@@ -318,7 +318,7 @@ struct HostAuthorizerTests {
     }
 
     @Test("A watch reports an object as added when it becomes the host's, and as deleted when it no longer is")
-    func watches() async throws {
+    func filtersWatches() async throws {
         let client = hub.server.client(as: worker)
         let list = try await client.list(HostMachine.groupKind, ListOptions(namespace: "default"))
         var options = ListOptions(namespace: "default")
@@ -342,8 +342,8 @@ struct HostAuthorizerTests {
         #expect(HostMachine(deleted).hostName == "w1")
     }
 
-    @Test("A host sees no more of its cluster once it has left, even in a watch that began before")
-    func formerCluster() async throws {
+    @Test("A host sees no more of its cluster once it has left, even in a watch that started earlier")
+    func hidesFormerCluster() async throws {
         let cluster = try await hub.client.get(EdgeCluster.key(namespace: "default", name: "c1"))
         #expect(await hub.authorizer.maySee(cluster, user: worker) == true)
         try await hub.change("w1") { $0.consumerCluster = nil }
@@ -351,13 +351,13 @@ struct HostAuthorizerTests {
     }
 
     @Test("A host that is revoked or no longer approved has no access", arguments: ["revoked", "approved"])
-    func revoked(field: String) async throws {
+    func forbidsInactiveHost(field: String) async throws {
         try await hub.change("w1") { $0.json["spec", field] = .bool(field == "revoked") }
         #expect(await status("GET", Self.corbel + "/edgehosts/w1", worker) == 403)
     }
 
     @Test("Names that only resemble that of a host have no access")
-    func pretenders() async throws {
+    func forbidsLookalikeNames() async throws {
         let names = ["corbel:host:default:w1:x", "corbel:host:default", "corbel:host::w1", "w1"]
         for name in names {
             let user = UserInfo(name: name, groups: worker.groups)

@@ -9,20 +9,20 @@ import Testing
 
 @Suite("Users' requests to a host, at the hub")
 struct HostRequestTests {
-    let hub: Hub
+    let hub: InMemoryHub
     let user: UserInfo
 
     init() async throws {
-        hub = try await Hub()
+        hub = try await InMemoryHub()
         user = try await hub.approvedHost("h")
     }
 
-    private func ask(_ request: HostRequest) async throws {
+    private func submit(_ request: HostRequest) async throws {
         _ = try await hub.client.amend(try await hub.host("h").key, by: "test") { _ in request.patch }
     }
 
-    private func askForLogs(id: String = "logs", for time: Duration = .seconds(600)) async throws {
-        try await ask(.logs(of: .seconds(3600), id: id, expires: hub.clock.now + time))
+    private func requestLogs(id: String = "logs", for time: Duration = .seconds(600)) async throws {
+        try await submit(.logs(of: .seconds(3600), id: id, expires: hub.clock.now + time))
     }
 
     /// Returns the requests that the host receives with a heartbeat, by kind.
@@ -30,40 +30,40 @@ struct HostRequestTests {
 
     /// Cleans up as the hub does regularly.
     private func clean() async throws {
-        try await HostRequestCleaner(client: hub.client, time: hub.clock, logger: Logger(label: "test")).pass()
+        try await HostRequestCleaner(client: hub.client, time: hub.clock, logger: Logger(label: "test")).removeExpired()
     }
 
-    private func answer(_ text: String, to id: String, as user: UserInfo) async -> Int {
-        await hub.post("answer", ["id": .string(id), "text": .string(text)], as: user).status
+    private func respond(_ text: String, to id: String, as user: UserInfo) async -> Int {
+        await hub.post("response", ["id": .string(id), "text": .string(text)], as: user).status
     }
 
     private func logs() async throws -> Secret? {
         try await hub.client.find(try await hub.host("h").logsKey).map(Secret.init(_:))
     }
 
-    @Test("The host receives each request until it has answered")
-    func untilAnswered() async throws {
+    @Test("The host receives each request until it has responded")
+    func deliversUntilResponse() async throws {
         #expect(await received() == nil)
-        try await ask(.restart(endingBoot: "boot-1", id: "restart", expires: hub.clock.now + .seconds(600)))
-        try await askForLogs()
+        try await submit(.restart(endingBoot: "boot-1", id: "restart", expires: hub.clock.now + .seconds(600)))
+        try await requestLogs()
         for _ in 0..<2 {
             let requests = await received()
             #expect(requests?["restart", "bootID"] == "boot-1" && requests?["logs", "sinceSeconds"] == 3600)
         }
-        #expect(await answer("it is busy", to: "restart", as: user) == 200)
-        let rest = await received()
-        #expect(rest?["restart"] == nil && rest?["logs"] != nil)
-        #expect(await answer("a line", to: "logs", as: user) == 200)
+        #expect(await respond("it is busy", to: "restart", as: user) == 200)
+        let remaining = await received()
+        #expect(remaining?["restart"] == nil && remaining?["logs"] != nil)
+        #expect(await respond("a line", to: "logs", as: user) == 200)
         #expect(await received() == nil)
         let host = try await hub.host("h")
-        #expect(host.request(.restart)?.answer == "it is busy" && host.request(.logs)?.answer == "")
+        #expect(host.request(.restart)?.response == "it is busy" && host.request(.logs)?.response == "")
     }
 
     @Test("Only the newest logs of a host are kept, in a Secret, and no longer than the request")
-    func keepsNewest() async throws {
+    func keepsOnlyNewestLogs() async throws {
         for text in ["old", "new"] {
-            try await askForLogs(id: text)
-            #expect(await answer(text, to: text, as: user) == 200)
+            try await requestLogs(id: text)
+            #expect(await respond(text, to: text, as: user) == 200)
         }
         let secret = try #require(try await logs())
         #expect(secret.json["data"] == ["logs": .string(Base64.encode(Array("new".utf8)))])
@@ -78,34 +78,34 @@ struct HostRequestTests {
     }
 
     @Test("A host that returns after the request has expired does not receive it")
-    func expired() async throws {
-        try await ask(.restart(endingBoot: "boot-1", id: "restart", expires: hub.clock.now + .seconds(600)))
+    func dropsExpiredRequest() async throws {
+        try await submit(.restart(endingBoot: "boot-1", id: "restart", expires: hub.clock.now + .seconds(600)))
         hub.clock.pass(.seconds(600))
-        #expect(await answer("late", to: "restart", as: user) == 409)
+        #expect(await respond("late", to: "restart", as: user) == 409)
         #expect(await received() == nil)
     }
 
-    @Test("The hub stores only what a user has asked this host for, and cuts what is too long")
-    func unasked() async throws {
+    @Test("The hub stores only what a user has requested from this host, and truncates long responses")
+    func rejectsUnrequestedResponses() async throws {
         let other = try await hub.approvedHost("other")
-        try await askForLogs()
-        #expect(await answer("x", to: "another", as: user) == 409)
-        #expect(await answer("x", to: "logs", as: other) == 409)
-        #expect(await answer("x", to: "logs", as: .anonymous) == 401)
+        try await requestLogs()
+        #expect(await respond("x", to: "another", as: user) == 409)
+        #expect(await respond("x", to: "logs", as: other) == 409)
+        #expect(await respond("x", to: "logs", as: .anonymous) == 401)
         #expect(try await logs() == nil)
-        #expect(await answer(String(repeating: "x", count: 1_000_001), to: "logs", as: user) == 200)
+        #expect(await respond(String(repeating: "x", count: 1_000_001), to: "logs", as: user) == 200)
         let stored = try #require(try await logs()?.json["data", "logs"]?.stringValue.flatMap(Base64.decode))
         #expect(stored.count == 1_000_000)
-        #expect(await answer("x", to: "logs", as: user) == 409)
+        #expect(await respond("x", to: "logs", as: user) == 409)
     }
 
-    @Test("A Secret of a user that has the name of a host's logs stays as it is")
-    func foreignSecret() async throws {
+    @Test("A user's Secret with the name of a host's logs is not changed")
+    func preservesForeignSecret() async throws {
         var secret = Secret(namespace: "default", name: try await hub.host("h").logsKey.name)
         secret.json["data"] = ["logs": "eA=="]
         let created = try await hub.client.create(secret, by: "test")
-        try await askForLogs()
-        #expect(await answer("x", to: "logs", as: user) == 422)
+        try await requestLogs()
+        #expect(await respond("x", to: "logs", as: user) == 422)
         hub.clock.pass(.seconds(600))
         try await clean()
         #expect(try await logs()?.resourceVersion == created.resourceVersion)

@@ -22,8 +22,8 @@ struct HostWriteTests {
             definition: Kind.definition)
     }
 
-    @Test("What a host reports about itself must be short, and about its site may be as long as any object")
-    func sizes() throws {
+    @Test("A host's own status is limited in size, and its site's status is not")
+    func limitsStatusSize() throws {
         let admission = HostWriteAdmission(budget: HostWriteBudget(time: time))
         _ = try admission.admit(write(EdgeHost.self, 7000))
         _ = try admission.admit(write(HostMachine.self, 60_000))
@@ -38,7 +38,7 @@ struct HostWriteTests {
     @Test(
         "A host cannot change what identifies it, or what its revocation needs",
         arguments: ["registrationToken", "certificateExpires", "publicKeyDigest"])
-    func protectedFields(field: String) throws {
+    func protectsIdentityFields(field: String) throws {
         let admission = HostWriteAdmission(budget: HostWriteBudget(time: time))
         var request = write(EdgeHost.self, 1)
         request.object.json["status", field] = "other"
@@ -48,39 +48,39 @@ struct HostWriteTests {
         #expect(try admission.admit(request).json["status", field] == "other")
     }
 
-    @Test("A host that writes too much has to wait, and others do not")
-    func rate() throws {
+    @Test("A host that writes too much is throttled, and others are not")
+    func throttlesEachHost() throws {
         let admission = HostWriteAdmission(budget: HostWriteBudget(time: time))
         let flood = write(EdgeCluster.self, 1 << 20)
-        var refusal: StatusError?
+        var rejection: StatusError?
         var count = 0
-        while refusal == nil, count < 100 {
+        while rejection == nil, count < 100 {
             do {
                 _ = try admission.admit(flood)
                 count += 1
             } catch let error as StatusError {
-                refusal = error
+                rejection = error
             }
         }
-        #expect(count == 15 && refusal?.reason == .tooManyRequests)
+        #expect(count == 15 && rejection?.reason == .tooManyRequests)
         let other = HostIdentity(namespace: "a", name: "i").user(uid: "u")
         _ = try admission.admit(write(EdgeCluster.self, 1 << 20, by: other))
-        time.pass(try #require(refusal?.retryAfter) + .milliseconds(1))
+        time.pass(try #require(rejection?.retryAfter) + .milliseconds(1))
         _ = try admission.admit(flood)
         #expect(throws: StatusError.self) { _ = try admission.admit(flood) }
     }
 
     @Test("Repeated registrations count towards the write limit of a host")
-    func registrations() async throws {
-        let hub = try await Hub()
+    func countsRegistrations() async throws {
+        let hub = try await InMemoryHub()
         var host = EdgeHost(namespace: "default", name: "h1")
         host.json["spec", "consumerRef"] = ["name": .string(String(repeating: "x", count: 1 << 20))]
         _ = try await hub.client.create(host, by: "test")
         let (key, token) = (PrivateKey(), try await hub.token())
         var statuses: Set<Int> = []
         for round in 0..<20 {
-            let news: JSONValue = ["address": .string("192.0.2.\(round)")]
-            statuses.insert(try await hub.register("h1", key, token: token, news).status)
+            let changes: JSONValue = ["address": .string("192.0.2.\(round)")]
+            statuses.insert(try await hub.register("h1", key, token: token, changes).status)
         }
         #expect(statuses == [201, 429])
     }
@@ -95,7 +95,7 @@ struct HostWriteTests {
     }
 
     @Test("The hosts of a registration token share one limit until a cluster claims them")
-    func newHosts() throws {
+    func sharesLimitPerToken() throws {
         let budget = HostWriteBudget(time: time)
         for number in 1...15 { try budget.spend(on: largeHost("h\(number)", token: "t")) }
         #expect(throws: StatusError.self) { try budget.spend(on: largeHost("h16", token: "t")) }
@@ -103,12 +103,12 @@ struct HostWriteTests {
         try budget.spend(on: largeHost("h16", token: "u"))
     }
 
-    @Test("A registration that has to wait creates nothing, and does not use up the token")
-    func waitingRegistration() async throws {
-        var hub = try await Hub()
+    @Test("A throttled registration creates nothing, and does not use up the token")
+    func throttledRegistrationHasNoEffect() async throws {
+        var hub = try await InMemoryHub()
         let budget = HostWriteBudget(time: hub.clock)
         hub.handler = RegistrationHandler(
-            client: hub.client, authority: hub.authority, time: hub.clock, random: hub.random,
+            client: hub.client, ca: hub.ca, time: hub.clock, random: hub.random,
             monitor: hub.monitor, budget: budget, revisionKey: try hub.signer.verifier.pem,
             connections: hub.connections)
         let token = try await hub.token(in: "default", ["maxUses": 1])

@@ -14,15 +14,15 @@ import Testing
 /// The agent's side of registration, against the hub's.
 @Suite("A host's link to its hub", .timeLimit(.minutes(1)))
 struct HubLinkTests {
-    var hub: Hub
+    var hub: InMemoryHub
     let hostClock = ManualClock()
 
-    init() async throws { hub = try await Hub() }
+    init() async throws { hub = try await InMemoryHub() }
 
     @Test(
         "A host reconnects after either clock has jumped, however far, even if its token has expired",
         arguments: [-40, -1, 1, 40], [true, false])
-    func clockJumps(days: Int, isAtHub: Bool) async throws {
+    func reconnectsAfterClockJump(days: Int, isAtHub: Bool) async throws {
         try await linked { heartbeat in
             let clock = isAtHub ? hub.clock : hostClock
             let jump = Duration.seconds(days * 86_400)
@@ -37,7 +37,7 @@ struct HubLinkTests {
     }
 
     @Test("A host stays reachable while the hub issues no new certificate")
-    func renewalFails() async throws {
+    func staysReachableIfRenewalFails() async throws {
         try await linked(refusing: ["renew"]) { heartbeat in
             // In the last third of the certificate's thirty days.
             hostClock.jump(by: .seconds(25 * 86_400))
@@ -47,7 +47,7 @@ struct HubLinkTests {
     }
 
     @Test("A revoked host cannot reconnect")
-    func revoked() async throws {
+    func revokedHostCannotReconnect() async throws {
         try await linked { heartbeat in
             try await hub.change("h1", in: "other") { $0.json["spec", "revoked"] = true }
             hub.clock.jump(by: .seconds(40 * 86_400))
@@ -57,7 +57,7 @@ struct HubLinkTests {
     }
 
     @Test("A host registers again if the hub has lost its EdgeHost, and is reachable again once approved")
-    func forgotten() async throws {
+    func registersAgainAfterDeletion() async throws {
         try await linked { heartbeat in
             try await hub.client.delete(EdgeHost.key(namespace: "other", name: "h1"))
             for _ in 0..<3 { try await heartbeat() }
@@ -71,7 +71,7 @@ struct HubLinkTests {
         }
     }
 
-    @Test("A host that registered with an older hub learns the key of revisions when it renews its certificate")
+    @Test("A host that registered with an older hub learns the revision key when it renews its certificate")
     func learnsRevisionKey() async throws {
         try await ScratchDirectory.with { directory in
             let store = HostIdentityStore(directory: directory, files: LinuxFiles())
@@ -86,7 +86,7 @@ struct HubLinkTests {
         }
     }
 
-    @Test("A host never replaces the key of revisions that it knows, and still gets its certificates")
+    @Test("A host never replaces the revision key that it knows, and still gets its certificates")
     func keepsRevisionKey() async throws {
         try await ScratchDirectory.with { directory in
             let store = HostIdentityStore(directory: directory, files: LinuxFiles())
@@ -106,8 +106,8 @@ struct HubLinkTests {
         }
     }
 
-    @Test("A host whose key of revisions is damaged accepts no revisions, and still gets its certificates")
-    func damagedRevisionKey() async throws {
+    @Test("A host whose revision key is damaged accepts no revisions, and still gets its certificates")
+    func survivesDamagedRevisionKey() async throws {
         try await ScratchDirectory.with { directory in
             let store = HostIdentityStore(directory: directory, files: LinuxFiles())
             try await linked(in: directory, refusing: []) { heartbeat in
@@ -131,7 +131,7 @@ struct HubLinkTests {
             ("registration.json", ""), ("registration.json", #"{"namespace": "oth"#), ("host.pem", ""),
             ("host.pem", "-----BEGIN CERTIFICATE-----\nMIIB"),
         ])
-    func damagedIdentity(file: String, content: String) async throws {
+    func recoversDamagedIdentity(file: String, content: String) async throws {
         try await ScratchDirectory.with { directory in
             try await linked(in: directory, refusing: []) { _ in }
             let store = HostIdentityStore(directory: directory, files: LinuxFiles())
@@ -148,22 +148,22 @@ struct HubLinkTests {
         }
     }
 
-    @Test("A host registers with a hub whose key of revisions is of an unknown kind")
-    mutating func unknownKindOfRevisionKey() async throws {
+    @Test("A host registers with a hub whose revision key is of an unknown kind")
+    mutating func acceptsUnknownRevisionKeyType() async throws {
         hub.handler = RegistrationHandler(
-            client: hub.client, authority: hub.authority, time: hub.clock, random: hub.random,
+            client: hub.client, ca: hub.ca, time: hub.clock, random: hub.random,
             monitor: hub.monitor, budget: HostWriteBudget(time: hub.clock), revisionKey: PEM(text: "new"),
             connections: hub.connections)
         try await linked { _ in }
     }
 
-    @Test("A host receives a user's request with its heartbeat, and the user gets the answer")
-    func request() async throws {
+    @Test("A host receives a user's request with its heartbeat, and the user gets the response")
+    func deliversRequestAndResponse() async throws {
         try await ScratchDirectory.with { directory in
             try await linked(in: directory, refusing: []) { _ in }
             let key = try await hub.host("h1", in: "other").key
-            let asked = HostRequest.logs(of: .seconds(60), id: "1", expires: hub.clock.now + .seconds(600))
-            _ = try await hub.client.amend(key, by: "test") { _ in asked.patch }
+            let request = HostRequest.logs(of: .seconds(60), id: "1", expires: hub.clock.now + .seconds(600))
+            _ = try await hub.client.amend(key, by: "test") { _ in request.patch }
             let link = try link(in: directory)
             _ = try await link.register()
             // Cancelled at the end of the test.
@@ -171,8 +171,8 @@ struct HubLinkTests {
             await hostClock.waitForSleeper()
             let received = await link.requests?["logs"]
             #expect(received?["id"] == "1" && received?["sinceSeconds"] == 60)
-            try await link.answer("a line", to: "1")
-            #expect(try await hub.host("h1", in: "other").request(.logs)?.answer == "")
+            try await link.respond(with: "a line", to: "1")
+            #expect(try await hub.host("h1", in: "other").request(.logs)?.response == "")
         }
     }
 
@@ -197,7 +197,7 @@ struct HubLinkTests {
         let files = LinuxFiles()
         let token = try await hub.token(in: "other")
         try await files.writeDurably(directory + "/token", Array(token.utf8), mode: 0o600)
-        try await files.writeDurably(directory + "/ca.pem", hub.authority.certificate.bytes, mode: 0o600)
+        try await files.writeDurably(directory + "/ca.pem", hub.ca.certificate.bytes, mode: 0o600)
         let link = try link(in: directory, refusing: paths)
         _ = try await link.register()
         #expect(try await !files.exists(directory + "/token"), "a stolen host has no token")
@@ -214,7 +214,7 @@ struct HubLinkTests {
 
     private func link(in directory: String, refusing paths: Set<String> = []) throws -> HubLink {
         HubLink(
-            try configuration(directory), files: LinuxFiles(), time: hostClock, realTime: hostClock,
+            try configuration(directory), files: LinuxFiles(), time: hostClock,
             httpClient: { [hub] in HandlerHTTPClient(hub: hub, identity: $0, refuses: paths) },
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
     }
@@ -222,7 +222,7 @@ struct HubLinkTests {
     private func configuration(_ directory: String) throws -> AgentConfiguration {
         try AgentConfiguration(json: [
             "name": "h1", "address": "192.0.2.1", "dataDirectory": .string(directory),
-            "hub": ["url": "https://hub", "authorityFile": .string(directory + "/ca.pem")],
+            "hub": ["url": "https://hub", "caFile": .string(directory + "/ca.pem")],
             "tokenFile": .string(directory + "/token"),
         ])
     }
@@ -230,15 +230,15 @@ struct HubLinkTests {
 
 /// Passes calls to a hub's handler, and checks certificates by the hub's clock, as its transport does.
 private struct HandlerHTTPClient: HTTPClient {
-    let hub: Hub
+    let hub: InMemoryHub
     let identity: ClientIdentity
     let refuses: Set<String>
 
     func send(_ call: HTTPRequest, limit: Int) async throws -> HTTPResponse {
         let path = String(call.url.dropFirst("https://hub/registration/v1alpha1/".count))
         if refuses.contains(path) { throw StatusError(.serviceUnavailable, "not today") }
-        let answer = await hub.post(path, bytes: call.body, as: try user(), method: call.method)
-        return HTTPResponse(status: answer.status, body: answer.json.encoded)
+        let response = await hub.post(path, bytes: call.body, as: try user(), method: call.method)
+        return HTTPResponse(status: response.status, body: response.json.encoded)
     }
 
     func open(_ call: HTTPRequest) async throws -> HTTPStream {
@@ -249,7 +249,7 @@ private struct HandlerHTTPClient: HTTPClient {
         if identity.certificate.isEmpty { return .anonymous }
         let info = try CertificateInfo(pem: PEM(bytes: identity.certificate))
         if let rejection = info.rejection(
-            by: hub.authority.info, for: .clientAuthentication, at: hub.clock.now)
+            by: hub.ca.info, for: .clientAuthentication, at: hub.clock.now)
         {
             throw StatusError(.unauthorized, "\(rejection)")
         }

@@ -4,8 +4,8 @@ import CorbelAPI
 import HostRegistration
 import PKI
 import ResourceClient
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 /// Allows everything, and counts the attempts to use a token.
@@ -26,32 +26,32 @@ private final class TokenUses: Authorizer {
 
 @Suite("Registration")
 struct RegistrationTests {
-    let hub: Hub
+    let hub: InMemoryHub
     let key = PrivateKey()
 
-    init() async throws { hub = try await Hub() }
+    init() async throws { hub = try await InMemoryHub() }
 
     /// Returns the hub with a registration whose reads and writes an authorizer sees.
-    private func observedHub(by authorizer: any Authorizer) throws -> Hub {
+    private func observedHub(by authorizer: any Authorizer) throws -> InMemoryHub {
         var observed = hub
         observed.handler = RegistrationHandler(
-            client: hub.client(observedBy: authorizer), authority: hub.authority, time: hub.clock,
+            client: hub.client(observedBy: authorizer), ca: hub.ca, time: hub.clock,
             random: hub.random, monitor: hub.monitor, budget: HostWriteBudget(time: hub.clock),
             revisionKey: try hub.signer.verifier.pem, connections: hub.connections)
         return observed
     }
 
     @Test("A valid token registers an approved host in its namespace, with a certificate for only that name")
-    func validToken() async throws {
+    func registersWithValidToken() async throws {
         let token = try await hub.token(in: "other", ["hostLabels": ["site": "a"]])
-        let answer = try await hub.register(
+        let response = try await hub.register(
             "h1", key, token: token, ["address": "10.0.0.1", "inventory": ["cpus": 4]])
-        #expect(answer.status == 201)
-        let certificate = try answer.certificate()
+        #expect(response.status == 201)
+        let certificate = try response.certificate()
         #expect(certificate.subject.commonName == "corbel:host:other:h1")
         #expect(!certificate.subject.organizations.contains("system:masters"))
         #expect(
-            certificate.rejection(by: hub.authority.info, for: .clientAuthentication, at: hub.clock.now) == nil)
+            certificate.rejection(by: hub.ca.info, for: .clientAuthentication, at: hub.clock.now) == nil)
         #expect(certificate.publicKeyDigest == (try key.publicKeyDigest))
         let host = try await hub.host("h1", in: "other")
         #expect(host.isApproved && host.labels == ["site": "a"] && host.address == "10.0.0.1")
@@ -62,7 +62,7 @@ struct RegistrationTests {
     }
 
     @Test("Hosts register in the project of their token, even if another project has a copy of it")
-    func copiedToken() async throws {
+    func ignoresCopiedToken() async throws {
         let text = try await hub.token(in: "other")
         let original = try #require(try await hub.client.list(RegistrationToken.self).first)
         hub.clock.pass(.seconds(1))
@@ -74,7 +74,7 @@ struct RegistrationTests {
     }
 
     @Test("A token that is wrong, expired, revoked or used up is refused, with the reason if its holder may know it")
-    func refusedTokens() async throws {
+    func rejectsInvalidTokens() async throws {
         let good = try await hub.token()
         let flipped = String(good.dropLast()) + (good.hasSuffix("a") ? "b" : "a")
         let expired = try await hub.token(in: "default", ["expires": .string(hub.clock.now.rfc3339)])
@@ -86,18 +86,19 @@ struct RegistrationTests {
             (expired, "expired"), (revoked, "revoked"), (single, "may register only 1"),
         ]
         for (token, part) in cases {
-            let answer = try await hub.register("h1", key, token: token)
-            #expect(answer.status == 401, "\(part)")
-            #expect(answer.message.contains(part), "\(answer.message)")
-            // Whoever stands at the machine can at least ask for this.
-            let namesRemedy = answer.message.contains("for an EdgeHost with this host's name in the namespace default")
-            #expect(namesRemedy == (part != "is unknown"), "\(answer.message)")
+            let response = try await hub.register("h1", key, token: token)
+            #expect(response.status == 401, "\(part)")
+            #expect(response.message.contains(part), "\(response.message)")
+            // The message names a remedy that needs no new token.
+            let namesRemedy = response.message.contains(
+                "for an EdgeHost with this host's name in the namespace default")
+            #expect(namesRemedy == (part != "is unknown"), "\(response.message)")
         }
         #expect(try await hub.client.list(EdgeHost.self).map(\.name) == ["first"])
     }
 
     @Test("Repeating a registration with the same key does not use up the token; another key is a conflict")
-    func again() async throws {
+    func repeatedRegistrationIsIdempotent() async throws {
         let token = try await hub.token(in: "default", ["maxUses": 1])
         let first = try await hub.register("h1", key, token: token)
         let again = try await hub.register("h1", key, token: token)
@@ -113,7 +114,7 @@ struct RegistrationTests {
     }
 
     @Test("An EdgeHost names the token that its host registered with, whether or not it existed before")
-    func namesToken() async throws {
+    func recordsToken() async throws {
         let token = try await hub.token()
         _ = try await hub.client.create(EdgeHost(namespace: "default", name: "h1"), by: "test")
         for name in ["h1", "h2"] {
@@ -122,8 +123,8 @@ struct RegistrationTests {
         }
     }
 
-    @Test("A token whose uses a user has set to the greatest number still registers hosts")
-    func greatestUses() async throws {
+    @Test("A token whose uses a user has set to the maximum integer still registers hosts")
+    func survivesMaximumUses() async throws {
         let text = try await hub.token()
         let key = RegistrationToken.key(namespace: "default", name: String(text.prefix { $0 != "." }))
         _ = try await hub.client.patch(
@@ -132,7 +133,7 @@ struct RegistrationTests {
     }
 
     @Test("Concurrent registrations never exceed the limit of a token")
-    func concurrentUses() async throws {
+    func enforcesMaxUsesConcurrently() async throws {
         let token = try await hub.token(in: "default", ["maxUses": 3])
         let statuses = try await withThrowingTaskGroup(of: Int.self) { group in
             for index in 0..<12 {
@@ -145,15 +146,15 @@ struct RegistrationTests {
     }
 
     @Test("However many hosts register at the same time, none has to try again because of another")
-    func simultaneousUses() async throws {
+    func serializesTokenUpdates() async throws {
         let uses = TokenUses()
         let counted = try observedHub(by: uses)
         let token = try await hub.token()
         try await withThrowingTaskGroup(of: Void.self) { group in
             for index in 0..<40 {
                 group.addTask {
-                    let answer = try await counted.register("h-\(index)", PrivateKey(), token: token)
-                    #expect(answer.status == 201)
+                    let response = try await counted.register("h-\(index)", PrivateKey(), token: token)
+                    #expect(response.status == 201)
                 }
             }
             try await group.waitForAll()
@@ -163,14 +164,14 @@ struct RegistrationTests {
     }
 
     @Test("However many clients present unknown tokens, only a few of them cause reads at a time")
-    func unknownTokens() async throws {
+    func limitsConcurrentSearches() async throws {
         let reads = ConcurrentRequests("get", waitingFor: 5)
         let observed = try observedHub(by: reads)
         try await withThrowingTaskGroup(of: Void.self) { group in
             for index in 0..<40 {
                 group.addTask {
-                    let answer = try await observed.register("h-\(index)", PrivateKey(), token: "unknown")
-                    #expect(answer.status == 401)
+                    let response = try await observed.register("h-\(index)", PrivateKey(), token: "unknown")
+                    #expect(response.status == 401)
                 }
             }
             try await group.waitForAll()
@@ -179,7 +180,7 @@ struct RegistrationTests {
     }
 
     @Test("A host whose approval was withdrawn stays unapproved, whatever token it presents")
-    func disapproved() async throws {
+    func keepsWithdrawnApproval() async throws {
         let token = try await hub.token()
         _ = try await hub.register("h1", key, token: token)
         try await hub.change("h1") { $0.isApproved = false }
@@ -188,7 +189,7 @@ struct RegistrationTests {
     }
 
     @Test("A token that does not approve leaves the approval to a user")
-    func tokenWithoutApproval() async throws {
+    func leavesApprovalToUser() async throws {
         let token = try await hub.token(in: "default", ["approves": false])
         #expect(try await hub.register("h1", key, token: token).status == 202)
         #expect(try await hub.host("h1").state == .unapproved)
@@ -197,15 +198,15 @@ struct RegistrationTests {
     @Test(
         "A host that waits for approval gets its certificate even if its token is no longer valid",
         arguments: [["revoked": true], ["expires": "2000-01-01T00:00:00Z"]] as [JSONValue])
-    func invalidToken(change: JSONValue) async throws {
+    func pendingHostOutlivesToken(change: JSONValue) async throws {
         let text = try await hub.token(in: "other", ["approves": false])
         #expect(try await hub.register("h1", key, token: text).status == 202)
-        _ = try await hub.client.create(EdgeHost(namespace: "other", name: "announced"), by: "test")
+        _ = try await hub.client.create(EdgeHost(namespace: "other", name: "precreated"), by: "test")
         _ = try await hub.client.patch(
             RegistrationToken.key(namespace: "other", name: String(text.prefix { $0 != "." })), .merge,
             ["spec": change], subresource: nil, WriteOptions(fieldManager: "test"))
         #expect(try await hub.register("h1", key, token: text).status == 202)
-        #expect(try await hub.register("announced", PrivateKey(), token: text).status == 202)
+        #expect(try await hub.register("precreated", PrivateKey(), token: text).status == 202)
         #expect(try await hub.register("stranger", PrivateKey(), token: text).status == 401)
         #expect(try await hub.register("h1", PrivateKey(), token: text).status == 409)
         try await hub.change("h1", in: "other") { $0.isApproved = true }
@@ -213,7 +214,7 @@ struct RegistrationTests {
     }
 
     @Test("A host that waits for approval gets its certificate even if its token was deleted, for its key alone")
-    func deletedToken() async throws {
+    func pendingHostOutlivesDeletedToken() async throws {
         let text = try await hub.token(in: "other", ["approves": false])
         #expect(try await hub.register("h1", key, token: text).status == 202)
         try await hub.client.delete(
@@ -229,33 +230,33 @@ struct RegistrationTests {
     }
 
     @Test("A host that has lost its certificate gets another one for its key, in the namespace of its former token")
-    func lostCertificate() async throws {
+    func reissuesLostCertificate() async throws {
         #expect(try await hub.register("h1", key, token: try await hub.token(in: "other")).status == 201)
-        // Its configuration names no namespace, so it asks in `default`, where another host may have its name.
+        // Its configuration names no namespace, so it registers in `default`, where another host may have its name.
         let first = try await hub.register("h1", key, token: nil)
         #expect(try await hub.register("h1", PrivateKey(), token: try await hub.token()).status == 201)
         let second = try await hub.register("h1", key, token: nil)
-        for answer in [first, second] {
-            #expect(try answer.certificate().subject.commonName == "corbel:host:other:h1")
+        for response in [first, second] {
+            #expect(try response.certificate().subject.commonName == "corbel:host:other:h1")
         }
     }
 
     @Test("An invalid token cannot claim an EdgeHost that was approved before its key was known")
-    func invalidTokenWithoutKey() async throws {
+    func invalidTokenCannotClaimApprovedHost() async throws {
         let text = try await hub.token(in: "default", ["revoked": true])
         var host = EdgeHost(namespace: "default", name: "h1")
         host.isApproved = true
         _ = try await hub.client.create(host, by: "test")
-        let answer = try await hub.register("h1", key, token: text)
-        #expect(answer.status == 401)
-        #expect(answer.message.contains("set spec.signingRequestDigest to \(try key.publicKeyDigest)"))
+        let response = try await hub.register("h1", key, token: text)
+        #expect(response.status == 401)
+        #expect(response.message.contains("set spec.signingRequestDigest to \(try key.publicKeyDigest)"))
     }
 
     @Test("Registration without a token: an EdgeHost in advance, a key to compare, approval, then a certificate")
-    func manualApproval() async throws {
-        let unannounced = try await hub.register("h1", key, token: nil)
-        #expect(unannounced.status == 401)
-        #expect(unannounced.message.contains("default/h1"))
+    func registersPrecreatedHost() async throws {
+        let unknown = try await hub.register("h1", key, token: nil)
+        #expect(unknown.status == 401)
+        #expect(unknown.message.contains("default/h1"))
         _ = try await hub.client.create(EdgeHost(namespace: "default", name: "h1"), by: "test")
         let waiting = try await hub.register("h1", key, token: nil)
         #expect(waiting.status == 202)
@@ -266,28 +267,28 @@ struct RegistrationTests {
     }
 
     @Test("An EdgeHost that was approved before its key was known cannot be claimed without a token")
-    func approvedWithoutKey() async throws {
+    func requiresTokenIfKeyIsUnknown() async throws {
         var host = EdgeHost(namespace: "default", name: "h1")
         host.isApproved = true
         _ = try await hub.client.create(host, by: "test")
-        let answer = try await hub.register("h1", key, token: nil)
-        #expect(answer.status == 401)
-        #expect(answer.message.contains("spec.signingRequestDigest"))
+        let response = try await hub.register("h1", key, token: nil)
+        #expect(response.status == 401)
+        #expect(response.message.contains("spec.signingRequestDigest"))
         try await hub.change("h1") { $0.json["spec", "signingRequestDigest"] = .string(try key.publicKeyDigest) }
         #expect(try await hub.register("h1", PrivateKey(), token: nil).status == 409)
         #expect(try await hub.register("h1", key, token: nil).status == 201)
     }
 
     @Test("Only the approved key gets a certificate, whoever registered first; after a renewal, only the new key")
-    func approvedKey() async throws {
-        let stranger = PrivateKey()
+    func certifiesOnlyApprovedKey() async throws {
+        let otherKey = PrivateKey()
         _ = try await hub.client.create(EdgeHost(namespace: "default", name: "h1"), by: "test")
-        #expect(try await hub.register("h1", stranger, token: nil).status == 202)
+        #expect(try await hub.register("h1", otherKey, token: nil).status == 202)
         try await hub.change("h1") {
             $0.isApproved = true
             $0.json["spec", "signingRequestDigest"] = .string(try key.publicKeyDigest)
         }
-        #expect(try await hub.register("h1", stranger, token: nil).status == 409)
+        #expect(try await hub.register("h1", otherKey, token: nil).status == 409)
         let user = try await hub.register("h1", key, token: nil).user()
         let newKey = PrivateKey()
         let body: JSONValue = ["signingRequest": .string(try hub.request(newKey))]
@@ -297,18 +298,18 @@ struct RegistrationTests {
     }
 
     @Test("A host learns the key that signs revisions when it registers and with each renewal")
-    func revisionKey() async throws {
+    func returnsRevisionKey() async throws {
         let first = try await hub.register("h1", key, token: try await hub.token())
         let body: JSONValue = ["signingRequest": .string(try hub.request(key))]
         let second = await hub.post("renew", body, as: try first.user())
-        for answer in [first, second] {
-            let text = try #require(answer.json["revisionKey"]?.stringValue)
+        for response in [first, second] {
+            let text = try #require(response.json["revisionKey"]?.stringValue)
             #expect(try SignatureVerifier(pem: PEM(text: text)) == hub.signer.verifier)
         }
     }
 
     @Test("The EdgeHost records when the certificate of its host expires")
-    func certificateExpiry() async throws {
+    func recordsCertificateExpiry() async throws {
         func end() async throws -> Timestamp? { try await hub.host("h1").certificateExpiry }
         _ = try await hub.client.create(EdgeHost(namespace: "default", name: "h1"), by: "test")
         _ = try await hub.register("h1", key, token: nil)
@@ -324,21 +325,21 @@ struct RegistrationTests {
     }
 
     @Test("A certificate is renewed with the old one, also for a new key, and again if the response was lost")
-    func renewal() async throws {
+    func renewsCertificate() async throws {
         let first = try await hub.register("h1", key, token: try await hub.token())
         let user = try first.user()
         let newKey = PrivateKey()
         for _ in 0..<2 {
-            let answer = await hub.post("renew", ["signingRequest": .string(try hub.request(newKey))], as: user)
-            #expect(answer.status == 201)
-            #expect(try answer.certificate().publicKeyDigest == newKey.publicKeyDigest)
-            #expect(try answer.user() == user)
+            let response = await hub.post("renew", ["signingRequest": .string(try hub.request(newKey))], as: user)
+            #expect(response.status == 201)
+            #expect(try response.certificate().publicKeyDigest == newKey.publicKeyDigest)
+            #expect(try response.user() == user)
         }
         #expect(await hub.post("renew", ["signingRequest": .string(try hub.request(newKey))]).status == 401)
     }
 
     @Test("A revoked host is refused", arguments: ["hosts", "renew", "heartbeat"])
-    func revoked(path: String) async throws {
+    func rejectsRevokedHost(path: String) async throws {
         let token = try await hub.token()
         let user = try await hub.register("h1", key, token: token).user()
         try await hub.change("h1") { $0.json["spec", "revoked"] = true }
@@ -349,7 +350,7 @@ struct RegistrationTests {
     }
 
     @Test("The certificate of a deleted host is not valid for another host of the same name")
-    func namesake() async throws {
+    func bindsCertificateToUID() async throws {
         let old = try await hub.register("h1", key, token: try await hub.token()).user()
         #expect(await hub.post("heartbeat", [:], as: old).status == 200)
         try await hub.client.delete(EdgeHost.key(namespace: "default", name: "h1"), .init())
@@ -361,20 +362,20 @@ struct RegistrationTests {
     }
 
     @Test("A host whose EdgeHost was deleted can register with its own certificate, and awaits approval again")
-    func forgotten() async throws {
+    func recreatesDeletedHost() async throws {
         let first = try await hub.register("h1", key, token: try await hub.token())
         let certificate = try #require(first.json["certificate"])
         try await hub.client.delete(EdgeHost.key(namespace: "default", name: "h1"), .init())
         #expect(await hub.post("heartbeat", [:], as: try first.user()).status == 401)
-        let shown: JSONValue = ["certificate": certificate]
-        #expect(try await hub.register("h1", PrivateKey(), token: nil, shown).status == 401)
-        #expect(try await hub.register("h2", key, token: nil, shown).status == 401)
+        let withCertificate: JSONValue = ["certificate": certificate]
+        #expect(try await hub.register("h1", PrivateKey(), token: nil, withCertificate).status == 401)
+        #expect(try await hub.register("h2", key, token: nil, withCertificate).status == 401)
         #expect(
             try await hub.register("h1", key, token: nil, ["certificate": certificate, "namespace": "other"]).status
                 == 401)
         #expect(try await hub.register("h1", key, token: nil).status == 401)
         #expect(try await hub.client.list(EdgeHost.self).isEmpty)
-        #expect(try await hub.register("h1", key, token: nil, shown).status == 202)
+        #expect(try await hub.register("h1", key, token: nil, withCertificate).status == 202)
         var host = try await hub.host("h1")
         #expect(host.state == .unapproved)
         #expect(host.json["status", "publicKeyDigest"] == .string(try key.publicKeyDigest))
@@ -383,7 +384,8 @@ struct RegistrationTests {
         #expect(try await hub.register("h1", key, token: nil).status == 201)
         hub.clock.jump(by: .seconds(40 * 86_400))
         try await hub.client.delete(host.key, .init())
-        #expect(try await hub.register("h1", key, token: nil, shown).status == 401, "the certificate has expired")
+        #expect(
+            try await hub.register("h1", key, token: nil, withCertificate).status == 401, "the certificate has expired")
     }
 
     @Test(
@@ -396,16 +398,16 @@ struct RegistrationTests {
             (#"{"name":"a:b","signingRequest":"REQUEST"}"#, 400, "a:b"),
             (#"{"name":"h1","namespace":"a/b","signingRequest":"REQUEST"}"#, 401, ""),
         ])
-    func malformed(body: String, status: Int, part: String) async throws {
+    func rejectsMalformedBodies(body: String, status: Int, part: String) async throws {
         let request = JSONValue.string(try hub.request(key)).encodedText
         let text = body.replacing("\"REQUEST\"", with: request)
-        let answer = await hub.post("hosts", bytes: Array(text.utf8))
-        #expect(answer.status == status, "\(answer.json)")
-        #expect(answer.message.contains(part), "\(answer.message)")
+        let response = await hub.post("hosts", bytes: Array(text.utf8))
+        #expect(response.status == status, "\(response.json)")
+        #expect(response.message.contains(part), "\(response.message)")
     }
 
     @Test("Bodies that are too long, other methods and other paths are refused")
-    func limits() async throws {
+    func rejectsUnsupportedRequests() async throws {
         let long = Array(repeating: UInt8(ascii: " "), count: (64 << 10) + 1)
         #expect(await hub.post("hosts", bytes: long).status == 413)
         #expect(await hub.post("hosts", bytes: [], method: "GET").status == 405)

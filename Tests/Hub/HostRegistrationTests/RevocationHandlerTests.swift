@@ -6,20 +6,20 @@ import Testing
 
 @Suite("Revoked hosts")
 struct RevocationHandlerTests {
-    private struct Everything: RequestHandler {
+    private struct AcceptingHandler: RequestHandler {
         func handle(_ request: APIRequest) async -> APIResponse { .document(.init(body: [])) }
     }
 
     @Test("A revoked host is refused on every path, and everyone else is let through")
-    func revoked() async throws {
-        let hub = try await Hub()
-        let handler = RevocationHandler(Everything(), client: hub.client)
+    func rejectsOnlyRevokedHosts() async throws {
+        let hub = try await InMemoryHub()
+        let handler = RevocationHandler(AcceptingHandler(), client: hub.client)
         func status(_ path: String, _ user: UserInfo) async -> Int {
-            guard case .document(let answer) = await handler.handle(APIRequest(method: "GET", path: path, user: user))
+            guard case .document(let response) = await handler.handle(APIRequest(method: "GET", path: path, user: user))
             else {
                 return 0
             }
-            return answer.status
+            return response.status
         }
         let (stolen, other) = (try await hub.approvedHost("h1"), try await hub.approvedHost("h2"))
         let paths = ["/images/v1/sha256:0", "/registration/v1alpha1/nowhere", "/api", "/livez"]
@@ -30,8 +30,8 @@ struct RevocationHandlerTests {
             #expect(await status(path, other) == 200)
             #expect(await status(path, .anonymous) == 200)
             // A host that a restored hub does not know has to be able to register again.
-            let forgotten = HostIdentity(namespace: "default", name: "h3").user(uid: "u")
-            #expect(await status(path, forgotten) == 200)
+            let unknown = HostIdentity(namespace: "default", name: "h3").user(uid: "u")
+            #expect(await status(path, unknown) == 200)
         }
     }
 }

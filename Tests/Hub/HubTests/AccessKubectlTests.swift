@@ -1,8 +1,8 @@
 import Audit
-import Hub
 import CorbelAPI
 import Effects
 import EffectsLinux
+import Hub
 import PKI
 import Testing
 
@@ -22,7 +22,7 @@ struct AccessKubectlTests {
     }
 
     @Test("kubectl creates roles and bindings, checks permissions, and is refused everything else")
-    func roles() async throws {
+    func rolesGrantOnlyTheirRules() async throws {
         try await RunningHub.with { hub in
             try await hub.kubectl("create role reader --verb=get,list --resource=configmaps --resource-name=one")
             try await hub.kubectl("create rolebinding ada --role=reader --user=ada")
@@ -47,7 +47,7 @@ struct AccessKubectlTests {
     }
 
     @Test("kubectl aggregates roles, and grants admin, edit and view")
-    func clusterRoles() async throws {
+    func aggregatesClusterRoles() async throws {
         try await RunningHub.with { hub in
             try await hub.kubectl("create rolebinding viewers --clusterrole=view --group=viewers")
             let viewer = "\(Self.ada) --as-group=viewers"
@@ -75,7 +75,7 @@ struct AccessKubectlTests {
     }
 
     @Test("A ClusterRole for the path of system images lets users download them")
-    func images() async throws {
+    func clusterRoleGrantsImageDownloads() async throws {
         try await RunningHub.with { hub in
             let path = "/images/v1/sha256:" + String(repeating: "0", count: 64)
             let header = ["-H", "Impersonate-User: ada"]
@@ -91,20 +91,20 @@ struct AccessKubectlTests {
     private static let manifest = """
         apiVersion: rbac.authorization.k8s.io/v1
         kind: Role
-        metadata: {name: made, namespace: default}
+        metadata: {name: creation, namespace: default}
         rules:
         - {verbs: [get], apiGroups: [""], resources: [configmaps]}
         ---
         apiVersion: rbac.authorization.k8s.io/v1
         kind: RoleBinding
-        metadata: {name: made, namespace: default}
-        roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: made}
+        metadata: {name: creation, namespace: default}
+        roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: creation}
         subjects:
         - {apiGroup: rbac.authorization.k8s.io, kind: User, name: ada}
         """
 
     @Test("kubectl reconciles roles, and users cannot grant more than they have")
-    func reconcile() async throws {
+    func preventsPrivilegeEscalation() async throws {
         try await RunningHub.with { hub in
             try await hub.write("roles.yaml", Self.manifest)
             #expect(try await hub.kubectl("auth reconcile -f roles.yaml").contains("reconciled"))
@@ -127,12 +127,12 @@ struct AccessKubectlTests {
     }
 
     @Test("A token from the data directory authenticates the administrator, and the audit log names its ID")
-    func tokensAndAudit() async throws {
+    func adminTokenIsAudited() async throws {
         try await RunningHub.with { hub in
             let data = hub.directory + "/data"
-            let maker = UserToken(
+            let issuer = UserTokenIssuer(
                 dataDirectory: data, files: LinuxFiles(), time: SystemClock(), random: SystemRandom())
-            let token = try await maker.make(for: .administrator, validity: .seconds(60)).text
+            let token = try await issuer.issue(for: .administrator, validity: .seconds(60)).text
             let header = ["-H", "Authorization: Bearer \(token)"]
             let path = "/api/v1/namespaces/default/configmaps"
             #expect(try await hub.curl(path, header, isAnonymous: true).head.hasPrefix("200"))
@@ -148,10 +148,10 @@ struct AccessKubectlTests {
             let audit = try await hub.audit()
             #expect(!audit.contains(token) && !audit.contains("hidden-word") && !audit.contains("aGlkZGVuLXdvcmQ"))
             let lines = try audit.split(separator: "\n").map { try JSONValue(parsing: Array($0.utf8)) }
-            let made = lines.first { $0["object", "name"]?.stringValue?.hasPrefix("by-token-") ?? false }
-            #expect(made?["user", "name"] == "corbel:admin" && made?["code"] == 201)
-            #expect(made?["user", "credential"]?.stringValue?.hasPrefix("JTI=") == true)
-            #expect(made?["source"] == "127.0.0.1")
+            let creation = lines.first { $0["object", "name"]?.stringValue?.hasPrefix("by-token-") ?? false }
+            #expect(creation?["user", "name"] == "corbel:admin" && creation?["code"] == 201)
+            #expect(creation?["user", "credential"]?.stringValue?.hasPrefix("JTI=") == true)
+            #expect(creation?["source"] == "127.0.0.1")
             #expect(lines.contains { $0["code"] == 401 && $0["user", "name"] == "system:anonymous" })
             #expect(lines.contains { $0["impersonated", "name"] == "ada" && $0["code"] == 403 })
             #expect(lines.contains { $0["object", "resource"] == "secrets" && $0["object", "name"] == "s" })
@@ -161,12 +161,12 @@ struct AccessKubectlTests {
     }
 
     @Test("A token for another user has the permissions that roles grant to the user and its groups")
-    func userToken() async throws {
+    func userTokenFollowsRBAC() async throws {
         try await RunningHub.with { hub in
-            let maker = UserToken(
+            let issuer = UserTokenIssuer(
                 dataDirectory: hub.directory + "/data", files: LinuxFiles(), time: SystemClock(),
                 random: SystemRandom())
-            let token = try await maker.make(
+            let token = try await issuer.issue(
                 for: .init(user: "eve", groups: ["team"]), validity: .seconds(60)
             ).text
             let header = ["-H", "Authorization: Bearer \(token)"]
@@ -185,13 +185,13 @@ struct AccessKubectlTests {
             ("", []), ("system:admin", []), ("corbel:admin", []), ("corbel:host:default:a", []),
             ("eve", ["system:masters"]), ("eve", ["team", "corbel:hosts"]), ("eve", [""]),
         ] as [(String, [String])])
-    func reservedNames(user: String, groups: [String]) {
-        let error = #expect(throws: StatusError.self) { try UserToken.Bearer(user: user, groups: groups) }
+    func issuesNoTokenForReservedNames(user: String, groups: [String]) {
+        let error = #expect(throws: StatusError.self) { try UserTokenIssuer.Bearer(user: user, groups: groups) }
         #expect(error?.reason == .invalid && error?.message.contains("system: or corbel:") == true)
     }
 
     @Test("kubectl approves a client certificate, which grants access only while its user has a binding")
-    func clientCertificate() async throws {
+    func clientCertificateNeedsBinding() async throws {
         try await RunningHub.with { hub in
             let key = PrivateKey()
             let request = try SigningRequest(CertificateSubject(commonName: "argocd"), key: key).pem
@@ -211,23 +211,23 @@ struct AccessKubectlTests {
             try await hub.write("argocd.crt", String(decoding: try #require(Base64.decode(issued)), as: UTF8.self))
             try await hub.write("argocd.key", try key.pem.text)
             let identity = ["--cert", "\(hub.directory)/argocd.crt", "--key", "\(hub.directory)/argocd.key"]
-            func isAnswered(_ status: String) async throws -> Bool {
+            func eventuallyResponds(_ status: String) async throws -> Bool {
                 for _ in 0..<100 {
-                    let answer = try await hub.curl("/api/v1/namespaces", identity, isAnonymous: true)
-                    if answer.head.hasPrefix(status) { return true }
+                    let response = try await hub.curl("/api/v1/namespaces", identity, isAnonymous: true)
+                    if response.head.hasPrefix(status) { return true }
                 }
                 return false
             }
-            #expect(try await isAnswered("403"))
+            #expect(try await eventuallyResponds("403"))
             try await hub.kubectl("create clusterrolebinding argocd --clusterrole=edit --user=argocd")
-            #expect(try await isAnswered("200"))
+            #expect(try await eventuallyResponds("200"))
             try await hub.kubectl("delete clusterrolebinding argocd")
-            #expect(try await isAnswered("403"))
+            #expect(try await eventuallyResponds("403"))
         }
     }
 
     @Test("Health checks show details on request, and metrics require permission")
-    func healthAndMetrics() async throws {
+    func servesHealthAndProtectsMetrics() async throws {
         try await RunningHub.with { hub in
             let ready = try await hub.curl("/readyz?verbose", isAnonymous: true)
             #expect(ready.body == "[+]ping ok\n[+]store ok\n[+]audit ok\nreadyz check passed\n")

@@ -39,7 +39,7 @@ struct ApprovalAdmissionTests {
     @Test(
         "An approval without the right revision is refused, and the error names it",
         arguments: [["approved": true], ["approved": true, "revision": "shop-1-1-a"]] as [JSONValue])
-    func revision(approval: JSONValue) async throws {
+    func rejectsWrongRevision(approval: JSONValue) async throws {
         let error = await #expect(throws: StatusError.self) { _ = try await approve(approval, as: ada) }
         #expect(error?.causes.map(\.field) == ["spec.approval.revision"])
         #expect(error?.message.contains("must be shop-1-2-b") == true, "\(error?.message ?? "")")
@@ -47,7 +47,7 @@ struct ApprovalAdmissionTests {
     }
 
     @Test("An approval of an update that causes downtime must accept the downtime")
-    func downtime() async throws {
+    func requiresDowntimeApproval() async throws {
         let plan: JSONValue = ["spec": ["plan": ["downtime": "the only host restarts"]]]
         _ = try await hub.patch(key, .merge, plan, subresource: nil, WriteOptions(fieldManager: "test"))
         var approval: JSONValue = ["approved": true, "revision": .string(key.name)]
@@ -56,18 +56,18 @@ struct ApprovalAdmissionTests {
         #expect(error?.message.contains("the only host restarts") == true, "\(error?.message ?? "")")
         var unplanned: JSONValue = ["spec": ["approval": approval]]
         unplanned["spec", "plan"] = ["downtime": .null]
-        let unseen = await #expect(throws: StatusError.self) {
+        let planError = await #expect(throws: StatusError.self) {
             _ = try await ada.patch(key, .merge, unplanned, subresource: nil, WriteOptions(fieldManager: "test"))
         }
-        #expect(unseen?.causes.map(\.field) == ["spec.plan"])
+        #expect(planError?.causes.map(\.field) == ["spec.plan"])
         approval["downtime"] = true
         #expect(try await approve(approval, as: ada)?["by"] == "ada")
     }
 
     @Test(
-        "An approval cannot be withdrawn before the update has ended, since its site may have begun",
+        "An approval cannot be withdrawn before the update has finished, since its site may have started",
         arguments: [["approved": false], ["approved": .null], .null] as [JSONValue])
-    func withdrawal(patch: JSONValue) async throws {
+    func rejectsWithdrawal(patch: JSONValue) async throws {
         _ = try await approve(["approved": true, "revision": .string(key.name)], as: ada)
         let error = await #expect(throws: StatusError.self) { _ = try await approve(patch, as: ada) }
         #expect(error?.causes.map(\.field) == ["spec.approval.approved"])
@@ -79,7 +79,7 @@ struct ApprovalAdmissionTests {
     }
 
     @Test("The server records who approved and when, whatever users write")
-    func author() async throws {
+    func recordsApproverAndTime() async throws {
         let given: JSONValue = [
             "approved": true, "revision": .string(key.name), "by": "grace", "time": "2020-01-01T00:00:00Z",
         ]
@@ -90,47 +90,11 @@ struct ApprovalAdmissionTests {
     }
 
     @Test("Only the hub can create updates, since an approved one without a plan would bypass the downtime check")
-    func creation() async throws {
+    func onlyHubCreatesUpdates() async throws {
         var update = Self.update("shop-1-3-c")
         update.json["spec", "approval"] = ["approved": true, "revision": "shop-1-3-c", "by": "a pipeline"]
         let error = await #expect(throws: StatusError.self) { _ = try await ada.create(update, by: "test") }
         #expect(error?.reason == .forbidden && error?.message.contains("approvedRevision") == true)
         _ = try await hub.create(update, by: "test")
-    }
-}
-
-@Suite("Approval within an EdgeCluster")
-struct IntentApprovalAdmissionTests {
-    /// Lets everyone write clusters, and only ada approve updates.
-    private struct Rights: Authorizer {
-        func allows(_ attributes: RequestAttributes) async -> Bool {
-            guard attributes.resource == ClusterUpdate.definition.groupResource else { return true }
-            return attributes.user.name == "ada" && attributes.verb == "patch" && attributes.namespace == "berlin"
-        }
-
-        func maySee(_ object: Unstructured, user: UserInfo) async -> Bool { true }
-    }
-
-    @Test("An approval requires permission on updates; other changes, and withdrawing an approval, do not")
-    func rights() async throws {
-        let server = APIServer.inMemory(authorizer: Rights(), plugins: [IntentApprovalAdmission(authorizer: Rights())])
-        let ada = server.client(as: UserInfo(name: "ada", groups: []))
-        let grace = server.client(as: UserInfo(name: "grace", groups: []))
-        _ = try await ada.create(Namespace(name: "berlin"), by: "test")
-        var cluster = EdgeCluster.sample(in: "berlin")
-        cluster = try await grace.create(cluster, by: "test")
-        for field in ["approvedRevision", "approvedDowntime"] {
-            cluster.json["spec", "update", field] = .string("sha256:" + String(repeating: "0", count: 64))
-            let error = await #expect(throws: StatusError.self) { _ = try await grace.update(cluster, by: "test") }
-            #expect(error?.reason == .forbidden && error?.message.contains("clusterupdates") == true)
-            cluster = try await ada.update(cluster, by: "test")
-        }
-        cluster.json["spec", "paused"] = true
-        cluster = try await grace.update(cluster, by: "test")
-        cluster.json["spec", "update"] = nil
-        cluster = try await grace.update(cluster, by: "test")
-        cluster.json["spec", "update"] = ["approvedRevision": "shop-1-2-b"]
-        let error = await #expect(throws: StatusError.self) { _ = try await ada.update(cluster, by: "test") }
-        #expect(error?.message.contains("a digest from `corbel plan -o json`") == true)
     }
 }

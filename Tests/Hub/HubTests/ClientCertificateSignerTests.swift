@@ -14,17 +14,17 @@ struct ClientCertificateSignerTests {
     private static let year = Duration.seconds(365 * 86_400)
 
     private let clock = ManualClock()
-    private let authority: CertificateAuthority
+    private let ca: CertificateAuthority
     private let client: any ResourceClient
     private let signer: ClientCertificateSigner
 
     init() throws {
         let random = CountedRandom()
-        authority = try .selfSigned(commonName: "hub", now: ManualClock.start, random: random)
+        ca = try .selfSigned(commonName: "hub", now: ManualClock.start, random: random)
         let server = APIServer.inMemory(clock: clock, random: random)
         client = server.client(as: HubServer.systemUser)
         signer = ClientCertificateSigner(
-            authority: authority, client: client, time: clock, random: random,
+            ca: ca, client: client, time: clock, random: random,
             logger: quiet)
     }
 
@@ -41,13 +41,13 @@ struct ClientCertificateSignerTests {
 
     private func approve(_ request: CertificateSigningRequest) async throws {
         var approved = request
-        approved.set(Condition(CertificateSigningRequest.approved, .isTrue, reason: "Test"), now: clock.now)
+        approved.set(Condition(.approved, .isTrue, reason: "Test"), now: clock.now)
         _ = try await client.update(
             Unstructured(approved), subresource: .approval, WriteOptions(fieldManager: "test"))
     }
 
     /// Returns a request once the signer has finished with it.
-    private func answer(to name: String) async throws -> CertificateSigningRequest {
+    private func finishedRequest(_ name: String) async throws -> CertificateSigningRequest {
         while true {
             try Task.checkCancellation()
             let request = try #require(try await client.find(CertificateSigningRequest.self, name: name))
@@ -57,7 +57,7 @@ struct ClientCertificateSignerTests {
     }
 
     @Test("Approved requests are signed, whether they precede the signer or not, and others are left alone")
-    func signs() async throws {
+    func signsApprovedRequests() async throws {
         let robot = CertificateSubject(commonName: "argocd", organizations: ["robots"])
         try await approve(try await client.create(try request("early", robot), by: "test"))
         let waiting = try await client.create(try request("waiting", robot), by: "test")
@@ -66,13 +66,14 @@ struct ClientCertificateSignerTests {
         try await approve(foreign)
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await signer.run() }
-            let early = try CertificateInfo(pem: PEM(bytes: try #require(try await answer(to: "early").certificate)))
+            let early = try CertificateInfo(
+                pem: PEM(bytes: try #require(try await finishedRequest("early").certificate)))
             #expect(early.subject == robot)
             #expect(early.validity.notAfter == clock.now + Self.year)
-            #expect(early.rejection(by: authority.info, for: .clientAuthentication, at: clock.now) == nil)
-            #expect(early.rejection(by: authority.info, for: .serverAuthentication, at: clock.now) != nil)
+            #expect(early.rejection(by: ca.info, for: .clientAuthentication, at: clock.now) == nil)
+            #expect(early.rejection(by: ca.info, for: .serverAuthentication, at: clock.now) != nil)
             try await approve(try await client.create(try request("late", robot), by: "test"))
-            #expect(try await answer(to: "late").certificate != nil)
+            #expect(try await finishedRequest("late").certificate != nil)
             for request in [waiting, foreign] {
                 #expect(try await client.find(CertificateSigningRequest.self, name: request.name)?.isFinished == false)
             }
@@ -81,20 +82,20 @@ struct ClientCertificateSignerTests {
     }
 
     @Test("A request that can never be signed fails with the reason, before it is approved")
-    func refuses() async throws {
+    func failsInvalidRequestBeforeApproval() async throws {
         let masters = CertificateSubject(commonName: "eve", organizations: ["system:masters"])
         _ = try await client.create(try request("eve", masters), by: "test")
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await signer.run() }
-            let refused = try await answer(to: "eve")
+            let refused = try await finishedRequest("eve")
             #expect(refused.certificate == nil)
-            #expect(refused.condition("Failed")?.message.contains("system:masters") == true)
+            #expect(refused.condition(.failed)?.message.contains("system:masters") == true)
             group.cancelAll()
         }
     }
 
-    @Test("A request that is too large to be answered does not block others")
-    func oversized() async throws {
+    @Test("A request that is too large for its status does not block others")
+    func oversizedRequestDoesNotBlockOthers() async throws {
         let robot = CertificateSubject(commonName: "argocd")
         let masters = CertificateSubject(commonName: "eve", organizations: ["system:masters"])
         let labels = (0..<15_500).map { ("l\($0)", String(repeating: "x", count: 63)) }
@@ -111,7 +112,7 @@ struct ClientCertificateSignerTests {
         try await approve(try await client.create(try request("c", robot), by: "test"))
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await signer.run() }
-            let last = try await answer(to: "c")
+            let last = try await finishedRequest("c")
             let full = try await client.find(CertificateSigningRequest.self, name: "b")
             #expect(last.certificate != nil && full?.isFinished == false)
             group.cancelAll()
@@ -127,12 +128,12 @@ struct ClientCertificateSignerTests {
             ("eve", ["robots", "system:masters"], false),
             ("eve", ["corbel:hosts"], false), ("eve", [""], false), ("eve", ["system:monitoring:more"], false),
         ] as [(String, [String], Bool)])
-    func names(user: String, groups: [String], isAllowed: Bool) throws {
+    func rejectsReservedNames(user: String, groups: [String], isAllowed: Bool) throws {
         let subject = CertificateSubject(commonName: user, organizations: groups)
         let csr = try request("r", CertificateSubject(commonName: "any"))
         let validity = try? ClientCertificatePolicy.validity(of: csr, for: subject)
         #expect((validity != nil) == isAllowed)
-        #expect(((try? UserToken.Bearer(user: user, groups: groups)) != nil) == isAllowed)
+        #expect(((try? UserTokenIssuer.Bearer(user: user, groups: groups)) != nil) == isAllowed)
     }
 
     @Test(
@@ -143,7 +144,7 @@ struct ClientCertificateSignerTests {
             (["client auth", "server auth"], nil, nil),
             (["digital signature"], nil, nil),
         ] as [([String], Duration?, Duration?)])
-    func terms(usages: [String], expiration: Duration?, validity: Duration?) throws {
+    func limitsUsagesAndValidity(usages: [String], expiration: Duration?, validity: Duration?) throws {
         let subject = CertificateSubject(commonName: "argocd")
         let csr = try request("r", subject) {
             $0.usages = usages

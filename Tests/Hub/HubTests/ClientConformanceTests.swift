@@ -2,8 +2,8 @@ import ClientConformance
 import CorbelAPI
 import Effects
 import KubeClient
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @Suite("HTTP client", .timeLimit(.minutes(3)))
@@ -11,7 +11,7 @@ struct ClientConformanceTests {
     @Test(
         "The client conforms with known kinds and with discovered ones",
         arguments: [ResourceRegistry.hub, ResourceRegistry([])])
-    func conforms(registry: ResourceRegistry) async throws {
+    func passesConformanceChecks(registry: ResourceRegistry) async throws {
         try await RunningHub.with { hub in
             try await hub.withClient(using: registry) { client in
                 for check in ClientCheck.all {
@@ -26,7 +26,7 @@ struct ClientConformanceTests {
     }
 
     @Test("A kind that the server does not serve is not found")
-    func isNotServed() async throws {
+    func unservedKindIsNotFound() async throws {
         try await RunningHub.with { hub in
             try await hub.withClient(using: ResourceRegistry([])) { client in
                 for kind in [GroupKind("", "Robot"), GroupKind("example.com", "Robot")] {
@@ -40,7 +40,7 @@ struct ClientConformanceTests {
     }
 
     @Test("A kind is found again after another version has replaced the one that the server served")
-    func replacesVersion() async throws {
+    func rediscoversReplacedVersion() async throws {
         let served = Mutex("v1alpha1")
         let server = "https://site.example"
         let httpClient = ScriptedHTTPClient { call in
@@ -56,7 +56,8 @@ struct ClientConformanceTests {
             }
             return HTTPResponse(status: 200, body: document.encoded)
         }
-        let client = KubeClient(server: server, httpClient: httpClient, registry: ResourceRegistry([]), asksForKinds: true)
+        let client = KubeClient(
+            server: server, httpClient: httpClient, registry: ResourceRegistry([]), discoversKinds: true)
         let volume = ObjectKey(GroupKind("example.com", "Volume"), namespace: "default", name: "data")
         _ = try await client.get(volume)
         served.withLock { $0 = "v1alpha2" }

@@ -9,7 +9,7 @@ import Testing
 @Suite("Labels of updates and revisions")
 struct ClusterLabelAdmissionTests {
     @Test("An update has the label of its cluster, whatever a client writes")
-    func label() async throws {
+    func setsClusterLabel() async throws {
         let client = APIServer.inMemory(plugins: [ClusterLabelAdmission()]).client(as: HubServer.systemUser)
         _ = try await client.create(Namespace(name: "default"), by: "test")
         var update = ClusterUpdate(namespace: "default", name: "shop-1-2-b")

@@ -18,7 +18,7 @@ struct DataDirectoryTests {
     }
 
     @Test("A directory of a newer version is refused and left unchanged")
-    func newerVersion() async throws {
+    func rejectsNewerLayout() async throws {
         try await ScratchDirectory.with { directory in
             try await files.writeDurably(directory + "/VERSION", Array("99\n".utf8), mode: 0o600)
             let before = try await files.list(directory)
@@ -34,8 +34,8 @@ struct DataDirectoryTests {
         }
     }
 
-    @Test("The authority, the certificates and the administrator's credentials survive a restart")
-    func restart() async throws {
+    @Test("The CA, the certificates and the administrator's credentials survive a restart")
+    func credentialsSurviveRestart() async throws {
         try await ScratchDirectory.with { directory in
             var seen: [[UInt8]] = []
             for _ in 0..<2 {

@@ -19,7 +19,7 @@ struct EventCleanerTests {
         client = server.client(as: HubServer.systemUser)
         cleaner = EventCleaner(
             client: client, time: clock, logger: quiet, pageSize: 2,
-            roundLimit: 3)
+            passLimit: 3)
         _ = try await client.create(Namespace(name: "default"), by: "test")
     }
 
@@ -35,7 +35,7 @@ struct EventCleanerTests {
     private func names() async throws -> [String] { try await client.list(Event.self).map(\.name).sorted() }
 
     @Test("Events are deleted an hour after their last write")
-    func hour() async throws {
+    func deletesAnHourAfterLastWrite() async throws {
         for name in ["once", "again"] { try await add(name) }
         clock.pass(.seconds(1800))
         var again = try #require(try await client.find(Event.self, namespace: "default", name: "again"))
@@ -52,8 +52,8 @@ struct EventCleanerTests {
         #expect(try await names() == [])
     }
 
-    @Test("Events are deleted page by page, up to a limit per round")
-    func rounds() async throws {
+    @Test("Events are deleted page by page, up to a limit per pass")
+    func limitsDeletionsPerPass() async throws {
         for name in ["a", "b", "c", "d"] { try await add(name) }
         clock.pass(.seconds(3601))
         for name in ["0", "e"] { try await add(name) }

@@ -23,26 +23,26 @@ struct FleetMetricsTests {
     }
 
     private func lines(_ objects: Unstructured...) -> [String] {
-        var census = FleetCensus()
-        for object in objects { census.take(object) }
-        return lines(census.gauges(with: []))
+        var collector = FleetCollector()
+        for object in objects { collector.upsert(object) }
+        return lines(collector.gauges(with: []))
     }
 
     private func host(_ name: String, _ spec: JSONValue, _ reachable: Condition.Status?) -> Unstructured {
         var host = EdgeHost(namespace: "shops", name: name)
         host.spec = spec
-        if let reachable { host.set(Condition("Reachable", reachable, reason: "Test"), now: Self.now) }
+        if let reachable { host.set(Condition(.reachable, reachable, reason: "Test"), now: Self.now) }
         return Unstructured(host)
     }
 
     @Test("Hosts are counted, and those that are unexpectedly unreachable are listed by name")
-    func hosts() {
+    func reportsHosts() {
         let inUse: JSONValue = ["approved": true, "consumerRef": ["name": "shop-1"]]
         let found = lines(
             host("a", inUse, .isTrue), host("b", inUse, .isTrue), host("c", inUse, .isFalse),
             host("free", ["approved": true], .isFalse), host("new", [:], nil), host("started", inUse, .unknown),
             host("stolen", ["approved": true, "revoked": true], .isFalse),
-            host("opened", ["approved": true, "maintenance": true], .isFalse))
+            host("serviced", ["approved": true, "maintenance": true], .isFalse))
         #expect(
             found == [
                 "corbel_hosts shops InUse False 1", "corbel_hosts shops InUse True 2",
@@ -61,26 +61,26 @@ struct FleetMetricsTests {
     }
 
     @Test("Clusters are counted; red and unreachable ones are listed, and so are expiring certificates")
-    func clusters() {
-        let silent: JSONValue = ["level": "Unknown", "reasons": [["reason": "SiteUnreachable"]]]
+    func reportsClusters() {
+        let unreachable: JSONValue = ["level": "Unknown", "reasons": [["reason": "SiteUnreachable"]]]
         let found = lines(
-            cluster("new", [:]), cluster("well", ["phase": "Running", "health": ["level": "Green"]]),
+            cluster("new", [:]), cluster("green", ["phase": "Running", "health": ["level": "Green"]]),
             cluster(
-                "ill",
+                "red",
                 [
                     "phase": "Running", "health": ["level": "Red", "reasons": [["reason": "NodeNotReady"]]],
                     "certificates": ["host": "a", "name": "apiserver", "expires": .string(Self.now.rfc3339)],
                 ]),
-            cluster("silent", ["phase": "Updating", "health": silent]),
+            cluster("unreachable", ["phase": "Updating", "health": unreachable]),
             // A host can report any text.
             cluster("odd", ["phase": "Flying\"", "health": ["level": "Pink"]]))
         #expect(
             found == [
                 "corbel_clusters shops Pending Unknown 2", "corbel_clusters shops Running Green 1",
                 "corbel_clusters shops Running Red 1", "corbel_clusters shops Updating Unknown 1",
-                "corbel_cluster_unhealthy shops ill Red 1",
-                "corbel_cluster_unhealthy shops silent SiteUnreachable 1",
-                "corbel_certificate_expiry_timestamp_seconds shops ill kubernetes \(Self.seconds)",
+                "corbel_cluster_unhealthy shops red Red 1",
+                "corbel_cluster_unhealthy shops unreachable SiteUnreachable 1",
+                "corbel_certificate_expiry_timestamp_seconds shops red kubernetes \(Self.seconds)",
             ])
     }
 
@@ -94,16 +94,17 @@ struct FleetMetricsTests {
     }
 
     @Test("Unfinished updates are counted, and those that wait for a user are listed with their creation time")
-    func updates() {
+    func reportsUpdates() {
         let found = lines(
-            update("asks", nil), update("begins", "PendingApproval", approved: true), update("goes", "Progressing"),
+            update("pending", nil), update("approved", "PendingApproval", approved: true),
+            update("running", "Progressing"),
             update("stuck", "Halted", approved: true), update("done", "Completed"), update("old", "Superseded"),
-            update("given-up", "Aborted"))
+            update("aborted", "Aborted"))
         #expect(
             found == [
                 "corbel_updates shops Halted 1", "corbel_updates shops PendingApproval 2",
                 "corbel_updates shops Progressing 1",
-                "corbel_update_created_timestamp_seconds shops shop-1 asks PendingApproval \(Self.seconds)",
+                "corbel_update_created_timestamp_seconds shops shop-1 pending PendingApproval \(Self.seconds)",
                 "corbel_update_created_timestamp_seconds shops shop-1 stuck Halted \(Self.seconds)",
             ])
     }
@@ -122,11 +123,11 @@ struct FleetMetricsTests {
     }
 
     @Test("The metrics follow changes in the fleet")
-    func follows() async throws {
+    func tracksChanges() async throws {
         let (metrics, client) = metrics(MemoryFiles())
         _ = try await client.create(Namespace(name: "shops"), by: "test")
         _ = try await client.create(EdgeHost(namespace: "shops", name: "a"), by: "test")
-        func waits(for count: Int?) async throws {
+        func waitForHosts(_ count: Int?) async throws {
             let line = count.map { "corbel_hosts shops Unapproved Unknown \($0)" }
             while lines(await metrics.gauges()).first(where: { $0.hasPrefix("corbel_hosts") }) != line {
                 try Task.checkCancellation()
@@ -135,22 +136,22 @@ struct FleetMetricsTests {
         }
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await metrics.run() }
-            try await waits(for: 1)
+            try await waitForHosts(1)
             _ = try await client.create(EdgeHost(namespace: "shops", name: "b"), by: "test")
-            try await waits(for: 2)
+            try await waitForHosts(2)
             for name in ["a", "b"] { try await client.delete(EdgeHost.key(namespace: "shops", name: name)) }
-            try await waits(for: nil)
+            try await waitForHosts(nil)
             group.cancelAll()
         }
     }
 
     @Test("The expiry of the hub's certificates, its last backup and its free space are read from its disk")
-    func files() async throws {
-        let authority = try CertificateAuthority.selfSigned(
+    func reportsHubFiles() async throws {
+        let ca = try CertificateAuthority.selfSigned(
             commonName: "hub", now: Self.now, validity: .seconds(1000), random: CountedRandom())
         let files = MemoryFiles(
-            ["/data/pki/ca.pem": authority.certificate.text, "/data/pki/hosts.pem": "rubbish"], freeBytes: 5000)
-        let end = "corbel_certificate_expiry_timestamp_seconds   authority \(Self.seconds + 1000)"
+            ["/data/pki/ca.pem": ca.certificate.text, "/data/pki/hosts.pem": "rubbish"], freeBytes: 5000)
+        let end = "corbel_certificate_expiry_timestamp_seconds   ca \(Self.seconds + 1000)"
         let backup = "corbel_backup_last_success_timestamp_seconds"
         let free = "corbel_disk_free_bytes 5000"
         #expect(lines(await metrics(files).0.gauges()) == [end, "\(backup) 0", free])

@@ -3,8 +3,8 @@ import Audit
 import CorbelAPI
 import Logging
 import ResourceStore
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Hub
@@ -16,39 +16,39 @@ struct HealthHandlerTests {
             AuditDirectory(path: "/audit"), files: files, time: ManualClock(), version: "0", logger: quiet)
     }
 
-    private func answer(of health: HealthHandler, to path: String) async throws -> APIResponse.Document {
-        let answer = await health.handle(APIRequest(method: "GET", path: path, user: .anonymous))
-        guard case .document(let document) = answer else { throw StatusError(.internalError, "no document") }
+    private func response(of health: HealthHandler, to path: String) async throws -> APIResponse.Document {
+        let result = await health.handle(APIRequest(method: "GET", path: path, user: .anonymous))
+        guard case .document(let document) = result else { throw StatusError(.internalError, "no document") }
         return document
     }
 
     @Test("A hub whose watches receive nothing is live, but not ready")
-    func deafStore() async throws {
-        let health = HealthHandler(store: DeafStore(), audit: try await audit(), logger: quiet)
-        #expect(try await answer(of: health, to: "/livez").status == 200)
-        #expect(try await answer(of: health, to: "/readyz").status == 503)
+    func stalledWatchesFailReadiness() async throws {
+        let health = HealthHandler(store: StalledStore(), audit: try await audit(), logger: quiet)
+        #expect(try await response(of: health, to: "/livez").status == 200)
+        #expect(try await response(of: health, to: "/readyz").status == 503)
     }
 
     @Test("A hub that refuses changes because its disk is full is not ready, and says why")
-    func fullDisk() async throws {
+    func fullDiskFailsReadiness() async throws {
         let files = MemoryFiles()
         files.isFull = true
         let health = HealthHandler(store: MemoryStore(), audit: try await audit(in: files), logger: quiet)
-        let full = try await answer(of: health, to: "/readyz")
+        let full = try await response(of: health, to: "/readyz")
         let text = String(decoding: full.body, as: UTF8.self)
         #expect(full.status == 503 && text.contains("[-]audit failed: the hub's disk is full"), "\(text)")
         files.isFull = false
-        #expect(try await answer(of: health, to: "/readyz").status == 200)
+        #expect(try await response(of: health, to: "/readyz").status == 200)
     }
 
-    @Test("The log reports an outage of the store once, however often clients ask, and then its end")
-    func logsOnce() async throws {
-        let store = DeafStore()
+    @Test("The log reports an outage of the store once, however often clients probe it, and then its end")
+    func logsOutageOnce() async throws {
+        let store = StalledStore()
         let log = RecordedLog()
         let health = HealthHandler(
             store: store, audit: try await audit(), logger: Logger(label: "test") { _ in log })
-        for isDeaf in [true, true, true, false, false, true] {
-            store.isDeaf.withLock { $0 = isDeaf }
+        for isStalled in [true, true, true, false, false, true] {
+            store.isStalled.withLock { $0 = isStalled }
             _ = await health.handle(APIRequest(method: "GET", path: "/readyz", user: .anonymous))
         }
         #expect(log.levels == [.warning, .notice, .warning])
@@ -75,9 +75,9 @@ private struct RecordedLog: LogHandler {
     func log(event: LogEvent) { lines.levels.withLock { $0.append(event.level) } }
 }
 
-/// A store whose reads and writes work, but whose watches receive nothing while it is deaf.
-private final class DeafStore: ResourceStore {
-    let isDeaf = Mutex(true)
+/// A store whose reads and writes work, but whose watches receive nothing while `isStalled` is set.
+private final class StalledStore: ResourceStore {
+    let isStalled = Mutex(true)
     private let store = MemoryStore()
 
     func get(_ key: StoreKey) async throws -> StoreEntry? { try await store.get(key) }
@@ -106,6 +106,6 @@ private final class DeafStore: ResourceStore {
     }
 
     func checkReadiness() async throws {
-        if isDeaf.withLock({ $0 }) { throw StatusError(.serviceUnavailable, "watches receive nothing") }
+        if isStalled.withLock({ $0 }) { throw StatusError(.serviceUnavailable, "watches receive nothing") }
     }
 }

@@ -8,13 +8,13 @@ import Testing
 
 @Suite("Names in the hub's certificate")
 struct HubNamesTests {
-    @Test("A renewal keeps the names of an earlier start, unless new ones are given. The hub knows which are lost")
-    func names() async throws {
+    @Test("A renewal keeps the names of an earlier start, unless new ones are given, and reports dropped names")
+    func keepsOrDropsNames() async throws {
         let time = ManualClock()
         let directory = DataDirectory(path: "/data", files: MemoryFiles(), random: CountedRandom(), time: time)
         try await directory.prepare()
-        let authority = try await directory.authority()
-        var shown: Set<String> = []
+        let ca = try await directory.ca()
+        var fingerprints: Set<String> = []
         let rows: [(given: [String], names: [String], dropped: [String])] = [
             (["hub.example", "192.0.2.1"], ["hub.example", "localhost", "127.0.0.1", "192.0.2.1"], []),
             ([], ["hub.example", "localhost", "127.0.0.1", "192.0.2.1"], []),
@@ -23,23 +23,23 @@ struct HubNamesTests {
         ]
         for (given, names, dropped) in rows {
             let identity = HubIdentity(
-                directory: directory, authority: authority, ownNames: ["localhost", "127.0.0.1", "0.0.0.0"],
+                directory: directory, ca: ca, ownNames: ["localhost", "127.0.0.1", "0.0.0.0"],
                 alternativeNames: given)
             #expect(try await identity.droppedNames() == dropped)
             let certificate = try CertificateInfo(pem: try await identity.serving().certificate)
             #expect(certificate.dnsNames + certificate.addresses == names)
-            #expect(shown.insert(certificate.fingerprint).inserted, "each start issues a new certificate")
+            #expect(fingerprints.insert(certificate.fingerprint).inserted, "each start issues a new certificate")
             time.jump(by: .seconds(250 * 86_400))
         }
     }
 
-    @Test("A certificate beside another one's key is issued again")
-    func interruptedRenewal() async throws {
+    @Test("A certificate that does not match its key is issued again")
+    func reissuesAfterKeyMismatch() async throws {
         let files = MemoryFiles()
         let directory = DataDirectory(path: "/data", files: files, random: CountedRandom(), time: ManualClock())
         try await directory.prepare()
         let identity = HubIdentity(
-            directory: directory, authority: try await directory.authority(), ownNames: ["localhost"],
+            directory: directory, ca: try await directory.ca(), ownNames: ["localhost"],
             alternativeNames: [])
         let before = try await identity.serving()
         #expect(try await identity.serving().certificate == before.certificate)
@@ -50,12 +50,12 @@ struct HubNamesTests {
     }
 
     @Test("On a full disk, a certificate that is due for renewal stays in use for as long as it is valid")
-    func fullDisk() async throws {
+    func postponesRenewalOnFullDisk() async throws {
         let (files, time) = (MemoryFiles(), ManualClock())
         let directory = DataDirectory(path: "/data", files: files, random: CountedRandom(), time: time)
         try await directory.prepare()
         let identity = HubIdentity(
-            directory: directory, authority: try await directory.authority(), ownNames: ["localhost"],
+            directory: directory, ca: try await directory.ca(), ownNames: ["localhost"],
             alternativeNames: [])
         let first = try await identity.serving().certificate
         try await identity.writeKubeconfig(server: "https://localhost")

@@ -1,24 +1,24 @@
-import Hub
 import CorbelAPI
 import Effects
 import EffectsLinux
+import Hub
 import TestSupport
 import Testing
 
 @Suite("Hub identity", .timeLimit(.minutes(3)))
 struct IdentityTests {
     @Test("The certificates of the server and the administrator are renewed in time, without a restart")
-    func renews() async throws {
-        let time = LongTime(behind: .seconds(250 * 86_400))
+    func renewsWithoutRestart() async throws {
+        let time = ShiftedClock(behind: .seconds(250 * 86_400))
         try await RunningHub.with(time: time) { hub in
             let first = try await certificate(of: hub)
             let kubeconfig = try await LinuxFiles().read(hub.kubeconfig, limit: 1 << 16)
-            #expect(await time.waitsForSleepers())
+            #expect(await time.waitForSleepers())
             time.pass(.seconds(3600))
-            #expect(await time.waitsForSleepers())
+            #expect(await time.waitForSleepers())
             #expect(try await certificate(of: hub) == first, "the certificate is valid for long enough")
             time.pass(.seconds(249 * 86_400))
-            #expect(await time.waitsForSleepers())
+            #expect(await time.waitForSleepers())
             #expect(try await certificate(of: hub) != first)
             #expect(try await LinuxFiles().read(hub.kubeconfig, limit: 1 << 16) != kubeconfig)
             #expect(try await hub.kubectl("get namespaces -o name").contains("namespace/default"))
@@ -26,7 +26,7 @@ struct IdentityTests {
     }
 
     @Test("The kubeconfig of a hub that listens on all addresses uses the first name that clients can use")
-    func name() async throws {
+    func kubeconfigUsesFirstExternalName() async throws {
         for (names, host) in [([], "127.0.0.1"), (["*.example.com", "localhost", "192.0.2.1"], "localhost")] {
             try await ScratchDirectory.with { directory in
                 try await RunningHub.serve(
@@ -48,7 +48,7 @@ struct IdentityTests {
 }
 
 /// The system's time, shifted into the past. Sleeps of an hour or more end only when the test lets time pass.
-private struct LongTime: TimeSource {
+private struct ShiftedClock: TimeSource {
     private let clock = SystemClock()
     private let hours = ManualClock()
     private let behind: Duration
@@ -68,7 +68,6 @@ private struct LongTime: TimeSource {
 
     func pass(_ duration: Duration) { hours.pass(duration) }
 
-    /// Waits until both long sleepers sleep again: the renewal of certificates and the cleaner of signing
-    /// requests.
-    func waitsForSleepers() async -> Bool { await hours.waitForSleepers(2) }
+    /// Waits until `HubIdentity.renew` and `SigningRequestCleaner` are sleeping again.
+    func waitForSleepers() async -> Bool { await hours.waitForSleepers(2) }
 }

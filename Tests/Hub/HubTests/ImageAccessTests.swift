@@ -31,7 +31,7 @@ struct ImageAccessTests {
     }
 
     @Test("A user needs access to the path of an image to download it, but not to learn its length")
-    func users() async {
+    func userNeedsPermissionToDownload() async {
         let ada = UserInfo(name: "ada", groups: [UserInfo.authenticatedGroup])
         #expect(await status("GET", 1, HubServer.systemUser) == 200)
         #expect(await status("GET", 1, ada) == 403)
@@ -54,7 +54,9 @@ struct ImageAccessTests {
     private func createUpdate(to target: String, from start: String, till own: String) async throws {
         var update = ClusterUpdate(namespace: "default", name: target)
         (update.clusterName, update.fromRevision, update.toRevision) = ("shop", start, target)
-        update.plan = ["hosts": [["name": "till", "role": "control-plane", "impact": "Reboot", "from": .string(own)]]]
+        update.plan.json = [
+            "hosts": [["name": "till", "role": "control-plane", "impact": "Reboot", "from": .string(own)]]
+        ]
         _ = try await client.create(update, by: "test")
     }
 
@@ -83,7 +85,7 @@ struct ImageAccessTests {
     }
 
     @Test("A host gets the images that its cluster runs and may be updated to, and not those of other clusters")
-    func hosts() async throws {
+    func hostGetsOnlyOwnClustersImages() async throws {
         let till = try await createShop()
         #expect(await images(of: till) == [1, 2, 3, 4, 5])
         let key = EdgeCluster.key(namespace: "default", name: "shop")
@@ -97,7 +99,7 @@ struct ImageAccessTests {
     }
 
     @Test("A host gets the images that its cluster has run, and those that aborted updates have left on other hosts")
-    func history() async throws {
+    func hostGetsImagesOfPastRevisions() async throws {
         let till = try await createShop()
         // The cluster no longer lists the update to its latest revision, because it was aborted.
         try await createUpdate(to: "r2", from: "r1", till: "r6")
@@ -107,8 +109,8 @@ struct ImageAccessTests {
         #expect(await images(of: till) == [1, 2, 3, 4, 5, 6, 8])
     }
 
-    @Test("A host that is joining gets the image of its task, even if the intent has changed")
-    func joining() async throws {
+    @Test("A host that is joining gets the image of its task, even if the spec has changed")
+    func joiningHostGetsImageOfTask() async throws {
         let till = try await createShop()
         var machine = HostMachine(namespace: "default", name: "shop-till")
         (machine.clusterName, machine.hostName, machine.role) = ("shop", "till", .controlPlane)
@@ -121,7 +123,7 @@ struct ImageAccessTests {
     }
 
     @Test("A host without a cluster, or with the certificate of a predecessor, gets no image")
-    func strangers() async throws {
+    func unclaimedOrStaleHostGetsNoImage() async throws {
         _ = try await createShop()
         #expect(await images(of: HostIdentity(namespace: "default", name: "till").user(uid: "another")).isEmpty)
         var spare = EdgeHost(namespace: "default", name: "spare")

@@ -3,16 +3,16 @@ import CorbelAPI
 import Effects
 import HostRegistration
 import ResourceClient
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Hub
 
 @Suite("Bandwidth of system images")
 struct ImageRegistryTests {
-    /// A clock that stands still, and records how long its users want to sleep.
-    private final class StillClock: TimeSource {
+    /// A clock that never advances, and records the requested sleeps.
+    private final class FrozenClock: TimeSource {
         let sleeps = Mutex<[Duration]>([])
         let now = ManualClock.start
         let uptime = Duration.seconds(1000)
@@ -22,7 +22,7 @@ struct ImageRegistryTests {
 
     private static let digest = "sha256:" + String(repeating: "0", count: 64)
 
-    /// Sends the first piece of an image to each host, and returns the waits before.
+    /// Sends the first chunk of an image to each host, and returns the rate limiter's waits.
     private func waits(total: Double?, perSite: Double?, hosts: [String]) async throws -> [Duration] {
         let client = APIServer.inMemory().client(as: HubServer.systemUser)
         _ = try await client.create(Namespace(name: "default"), by: "test")
@@ -39,7 +39,7 @@ struct ImageRegistryTests {
             host.consumerCluster = cluster
             uids[name] = try await client.create(host, by: "test").uid
         }
-        let time = StillClock()
+        let time = FrozenClock()
         let image = String(repeating: "a", count: 1 << 20)
         let registry = ImageRegistry(
             directory: "/images", files: MemoryFiles(["/images/" + Self.digest.dropFirst("sha256:".count): image]),
@@ -58,21 +58,21 @@ struct ImageRegistryTests {
     }
 
     @Test("The hosts of a site share its limit, and do not hold up other sites")
-    func perSite() async throws {
+    func hostsShareSiteLimit() async throws {
         let waits = try await waits(total: nil, perSite: 1, hosts: ["till-1", "till-2", "till-3"])
         try #require(waits.count == 3)
         #expect(waits[0] < waits[1] && waits[0] == waits[2])
     }
 
     @Test("All sites share the limit of the hub")
-    func total() async throws {
+    func sitesShareHubLimit() async throws {
         let waits = try await waits(total: 1, perSite: 100, hosts: ["till-1", "till-3"])
         try #require(waits.count == 2)
         #expect(waits[0] < waits[1])
     }
 
     @Test("Without a limit, nothing waits")
-    func unlimited() async throws {
+    func noLimitMeansNoWait() async throws {
         #expect(try await waits(total: nil, perSite: nil, hosts: ["till-1", "till-2"]).isEmpty)
     }
 }

@@ -1,7 +1,7 @@
-import Hub
 import CorbelAPI
 import Effects
 import EffectsLinux
+import Hub
 import Testing
 
 /// Stock kubectl against a hub over TLS.
@@ -17,7 +17,7 @@ struct KubectlTests {
         """
 
     @Test("kubectl finds the resources and explains them")
-    func discovery() async throws {
+    func discoversAndExplainsResources() async throws {
         try await RunningHub.with { hub in
             let resources = try await hub.kubectl("api-resources")
             for part in ["edgehosts", "eh", "corbel.dev/v1alpha1", "machines", "cluster.x-k8s.io/v1beta2", "leases"] {
@@ -32,7 +32,7 @@ struct KubectlTests {
     }
 
     @Test("kubectl creates built-in kinds, which it sends as protobuf")
-    func create() async throws {
+    func createsBuiltInKinds() async throws {
         try await RunningHub.with { hub in
             try await hub.kubectl("create namespace edge")
             try await hub.kubectl("-n edge create configmap cm --from-literal=k=v")
@@ -46,7 +46,7 @@ struct KubectlTests {
     }
 
     @Test("kubectl applies on the client and the server side, shows differences, edits, patches and deletes")
-    func apply() async throws {
+    func appliesEditsAndDeletes() async throws {
         try await RunningHub.with { hub in
             try await hub.write("host.yaml", Self.host)
             try await hub.kubectl("diff -f host.yaml", expecting: 1)
@@ -82,7 +82,7 @@ struct KubectlTests {
         """
 
     @Test("kubectl names unknown and invalid fields")
-    func validation() async throws {
+    func reportsInvalidFields() async throws {
         try await RunningHub.with { hub in
             let unknown = Self.host + "\n  colour: red\n"
             let first = try await hub.kubectl("apply -f -", input: unknown, expecting: 1)
@@ -94,7 +94,7 @@ struct KubectlTests {
     }
 
     @Test("kubectl prints useful columns, watches changes and waits for a condition")
-    func watch() async throws {
+    func watchesAndWaits() async throws {
         try await RunningHub.with { hub in
             try await hub.kubectl("apply -f -", input: Self.host)
             let table = try await hub.kubectl("get edgehosts")
@@ -109,7 +109,7 @@ struct KubectlTests {
             let seen = try await firstResult(of: [
                 { @Sendable in try await hub.kubectl("get eh -w --request-timeout=15s") },
                 { @Sendable () async throws -> String in
-                    // Nothing says when the watch begins, so the changes go on until it has ended.
+                    // kubectl does not signal when its watch starts, so keep changing the object until it exits.
                     var number = 0
                     while true {
                         try await hub.kubectl("label eh h1 --overwrite number=\(number)")
@@ -123,7 +123,7 @@ struct KubectlTests {
     }
 
     @Test("kubectl describes an object with its events")
-    func describe() async throws {
+    func describesWithEvents() async throws {
         try await RunningHub.with { hub in
             try await hub.kubectl("apply -f -", input: Self.host)
             let uid = try await hub.kubectl("get eh h1 -o jsonpath={.metadata.uid}")

@@ -28,7 +28,7 @@ struct OIDCConfigurationTests {
             ("sub", "", "https://id.example.com#u1"), ("sub", "-", "u1"), ("sub", "oidc:", "oidc:u1"),
             ("email", "", "ada@example.com"), ("email", "oidc:", "oidc:ada@example.com"),
         ])
-    func names(claim: String, prefix: String, name: String) throws {
+    func mapsUserNames(claim: String, prefix: String, name: String) throws {
         let found = try user(claim: claim, prefix: prefix)
         #expect(found.name == name && found.groups == [UserInfo.authenticatedGroup])
         #expect(found.extra == ["authentication.kubernetes.io/credential-id": ["JTI=t1"]])
@@ -43,7 +43,7 @@ struct OIDCConfigurationTests {
                 ["oidc:team", "oidc:system:masters", "oidc:corbel:hosts", "oidc:system:authenticated"]
             ),
         ] as [(String, String, [String])])
-    func groups(claim: String, prefix: String, groups: [String]) throws {
+    func mapsGroups(claim: String, prefix: String, groups: [String]) throws {
         let configuration = try OIDCConfiguration(
             issuerURL: Self.issuer, clientID: "corbel", groupsClaim: claim, groupsPrefix: prefix)
         #expect(try configuration.user(Self.claims).groups == groups + [UserInfo.authenticatedGroup])
@@ -56,7 +56,7 @@ struct OIDCConfigurationTests {
             ("sub", "sys", "sub", "tem:admin"), ("sub", "", "sub", nil), ("sub", "", "sub", ""), ("sub", "", "sub", 7),
             ("email", "", "email_verified", false), ("email", "", "email_verified", "true"),
         ] as [(String, String, String, JSONValue?)])
-    func refused(claim: String, prefix: String, field: String, value: JSONValue?) {
+    func rejectsInvalidUsers(claim: String, prefix: String, field: String, value: JSONValue?) {
         let error = #expect(throws: StatusError.self) {
             try user(claim: claim, prefix: prefix, changing: field, to: value)
         }
@@ -64,7 +64,7 @@ struct OIDCConfigurationTests {
     }
 
     @Test("Tokens need all required claims, with their values")
-    func requiredClaims() throws {
+    func enforcesRequiredClaims() throws {
         for (required, isAccepted) in [
             (["role=lead"], true), (["role=lead", "jti=t1"], true), (["role=lead", "jti=t2"], false),
             (["role=lea"], false), (["groups=team"], false), (["hd=example.com"], false),
@@ -84,13 +84,13 @@ struct OIDCConfigurationTests {
             ("https:///console/session/oidc/callback", false), ("https://a@b/console/session/oidc/callback", false),
             ("https://hub/console/session/oidc/callback?", false),
         ])
-    func redirectURL(_ url: String, isValid: Bool) {
+    func validatesRedirectURL(_ url: String, isValid: Bool) {
         let configuration = try? OIDCConfiguration(issuerURL: Self.issuer, clientID: "corbel", redirectURL: url)
         #expect((configuration != nil) == isValid)
     }
 
     @Test("An email address counts as verified if the provider does not say otherwise")
-    func unstatedVerification() throws {
+    func acceptsEmailWithoutVerifiedClaim() throws {
         #expect(try user(claim: "email", changing: "email_verified").name == "ada@example.com")
         #expect(try user(changing: "email_verified", to: false).name == "https://id.example.com#u1")
     }

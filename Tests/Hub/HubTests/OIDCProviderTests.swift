@@ -1,7 +1,7 @@
 import CorbelAPI
 import Effects
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Hub
@@ -13,7 +13,7 @@ struct OIDCProviderTests {
 
     /// The documents of a provider.
     private final class Documents: Sendable {
-        /// The IDs of the keys; `nil` while the provider does not answer.
+        /// The IDs of the keys; `nil` while the provider is unavailable.
         let keyIDs: Mutex<[String]?>
         private let metadata: JSONValue
 
@@ -27,8 +27,8 @@ struct OIDCProviderTests {
             self.metadata = metadata
         }
 
-        func answer(_ request: HTTPRequest) throws -> HTTPResponse {
-            guard let keyIDs = keyIDs.withLock({ $0 }) else { throw StatusError(.serviceUnavailable, "no answer") }
+        func respond(_ request: HTTPRequest) throws -> HTTPResponse {
+            guard let keyIDs = keyIDs.withLock({ $0 }) else { throw StatusError(.serviceUnavailable, "unavailable") }
             switch request.url {
             case OIDCProviderTests.issuer + "/.well-known/openid-configuration":
                 return HTTPResponse(status: 200, body: metadata.encoded)
@@ -52,7 +52,7 @@ struct OIDCProviderTests {
         _ documents: Documents, _ body: (OIDCProvider, ManualClock, ScriptedHTTPClient) async throws -> Void
     ) async throws {
         let clock = ManualClock()
-        let httpClient = ScriptedHTTPClient { try documents.answer($0) }
+        let httpClient = ScriptedHTTPClient { try documents.respond($0) }
         let provider = OIDCProvider(
             try OIDCConfiguration(issuerURL: Self.issuer, clientID: "corbel"), httpClient: httpClient, time: clock,
             logger: quiet)
@@ -63,8 +63,8 @@ struct OIDCProviderTests {
         }
     }
 
-    /// Returns a provider that never completes an answer.
-    private func silentProvider(_ clock: ManualClock) throws -> OIDCProvider {
+    /// Returns a provider that never completes a response.
+    private func unresponsiveProvider(_ clock: ManualClock) throws -> OIDCProvider {
         let httpClient = ScriptedHTTPClient { _ in
             try await clock.sleep(for: .seconds(86_400))
             return HTTPResponse(status: 200)
@@ -86,7 +86,7 @@ struct OIDCProviderTests {
     }
 
     @Test("Keys are fetched again for a token that names an unknown one, but at most every ten seconds")
-    func rotation() async throws {
+    func refetchesForUnknownKey() async throws {
         let documents = Documents(["one"])
         try await with(documents) { provider, clock, httpClient async throws in
             #expect(try await knows("one", provider))
@@ -102,7 +102,7 @@ struct OIDCProviderTests {
     }
 
     @Test("Keys that the provider has withdrawn are forgotten within an hour")
-    func withdrawal() async throws {
+    func dropsWithdrawnKeys() async throws {
         let documents = Documents(["one", "two"])
         try await with(documents) { provider, clock, _ async throws in
             #expect(try await knows("one", provider))
@@ -114,8 +114,8 @@ struct OIDCProviderTests {
         }
     }
 
-    @Test("While the provider does not answer, tokens are refused, except with keys that are known")
-    func outage() async throws {
+    @Test("While the provider is unavailable, tokens are refused, except with keys that are known")
+    func usesCachedKeysDuringOutage() async throws {
         let documents = Documents(nil)
         try await with(documents) { provider, clock, _ in
             let token = try token("one")
@@ -131,10 +131,10 @@ struct OIDCProviderTests {
         }
     }
 
-    @Test("A provider that never completes its answer delays a request by ten seconds at most")
-    func silence() async throws {
+    @Test("A provider that never completes its response delays a request by ten seconds at most")
+    func unresponsiveProviderTimesOut() async throws {
         let clock = ManualClock()
-        let provider = try silentProvider(clock)
+        let provider = try unresponsiveProvider(clock)
         let token = try token("one")
         await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await provider.run() }
@@ -146,10 +146,10 @@ struct OIDCProviderTests {
         }
     }
 
-    @Test("A limited number of requests wait for the keys, and others are answered at once")
-    func waitingLimit() async throws {
+    @Test("A limited number of requests wait for the keys, and others return at once")
+    func limitsWaitingRequests() async throws {
         let clock = ManualClock()
-        let provider = try silentProvider(clock)
+        let provider = try unresponsiveProvider(clock)
         let token = try token("one")
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await provider.run() }
@@ -169,7 +169,7 @@ struct OIDCProviderTests {
             ["issuer": "https://id.example.com/realm", "jwks_uri": "http://keys.example.com/"],
             ["issuer": "https://id.example.com/realm"], [],
         ] as [JSONValue])
-    func wrongMetadata(metadata: JSONValue) async throws {
+    func ignoresInvalidMetadata(metadata: JSONValue) async throws {
         try await with(Documents(["one"], metadata: metadata)) { provider, _, _ async throws in
             #expect(try await !knows("one", provider))
         }

@@ -14,14 +14,14 @@ struct OIDCSignInTests {
     private static let callback = "https://hub.example.com/console/session/oidc/callback"
 
     /// A provider that accepts every code, and puts it into the token as the nonce.
-    private struct Provider: Sendable {
+    private struct FakeProvider: Sendable {
         let key = P256.Signing.PrivateKey()
         var isDown = false
-        /// What the token endpoint answers instead of a token.
+        /// What the token endpoint returns instead of a token.
         var failure: HTTPResponse?
 
-        func answer(_ request: HTTPRequest) throws -> HTTPResponse {
-            if isDown { throw StatusError(.serviceUnavailable, "no answer") }
+        func respond(_ request: HTTPRequest) throws -> HTTPResponse {
+            if isDown { throw StatusError(.serviceUnavailable, "unavailable") }
             switch request.url {
             case OIDCSignInTests.issuer + "/keys":
                 let point = Array(key.publicKey.rawRepresentation)
@@ -65,13 +65,13 @@ struct OIDCSignInTests {
 
     /// Runs `body` while the keys of the provider are kept up to date.
     private func with(
-        _ provider: Provider = Provider(), clientSecret: String = "",
+        _ provider: FakeProvider = FakeProvider(), clientSecret: String = "",
         _ body: (OIDCSignIn, ScriptedHTTPClient) async throws -> Void
     ) async throws {
         var configuration = try OIDCConfiguration(
             issuerURL: Self.issuer, clientID: "corbel", redirectURL: Self.callback, extraScopes: ["email"])
         configuration.clientSecret = clientSecret
-        let httpClient = ScriptedHTTPClient { try provider.answer($0) }
+        let httpClient = ScriptedHTTPClient { try provider.respond($0) }
         let verifier = OIDCProvider(configuration, httpClient: httpClient, time: ManualClock(), logger: quiet)
         let signIn = try #require(OIDCSignIn(verifier, random: CountedRandom()))
         try await withThrowingTaskGroup(of: Void.self) { group in
@@ -82,9 +82,9 @@ struct OIDCSignInTests {
     }
 
     @Test("A code is exchanged for an ID token, with the secret of the client if it has one", arguments: ["", "a:b"])
-    func exchange(clientSecret: String) async throws {
+    func exchangesCodeForToken(clientSecret: String) async throws {
         try await with(clientSecret: clientSecret) { signIn, httpClient async throws in
-            let (address, secret) = try await signIn.begin()
+            let (address, secret) = try await signIn.start()
             #expect(address.hasPrefix(Self.issuer + "/authorize?tenant=1&") && !address.contains(secret))
             let query = try Self.fields(address.drop { $0 != "&" })
             #expect(query["response_type"] == "code" && query["code_challenge_method"] == "S256")
@@ -107,12 +107,12 @@ struct OIDCSignInTests {
         }
     }
 
-    @Test("A browser completes only the sign-in that it began, and only with a token that was issued for it")
-    func strangers() async throws {
+    @Test("A browser completes only the sign-in that it started, and only with a token that was issued for it")
+    func rejectsForeignStateAndNonce() async throws {
         try await with { signIn, httpClient async throws in
-            let (address, secret) = try await signIn.begin()
+            let (address, secret) = try await signIn.start()
             let state = try #require(try Self.fields(address)["state"])
-            let other = try await signIn.begin().secret
+            let other = try await signIn.start().secret
             let requests = httpClient.calls.count
             for (state, secret) in [(state, ""), (state, other), ("", secret), ("", "")] {
                 let error = await #expect(throws: StatusError.self) {
@@ -129,17 +129,17 @@ struct OIDCSignInTests {
     }
 
     @Test(
-        "What the provider refuses is reported with what to do",
+        "The provider's errors are reported with a remedy",
         arguments: [
             (400, #"{"error": "invalid_client", "error_description": "Bad secret"}"#, "Bad secret; --oidc-"),
             (400, #"{"error": "invalid_grant"}"#, "\"invalid_grant\"; sign in again"),
             (400, #"{"error": "new_error"}"#, "reports \"new_error\""), (502, "<html>", "status 502"),
             (200, "{}", "without an ID token"),
         ])
-    func refusals(status: Int, body: String, message: String) async throws {
+    func explainsProviderErrors(status: Int, body: String, message: String) async throws {
         let failure = HTTPResponse(status: status, body: Array(body.utf8))
-        try await with(Provider(failure: failure)) { signIn, _ async throws in
-            let (address, secret) = try await signIn.begin()
+        try await with(FakeProvider(failure: failure)) { signIn, _ async throws in
+            let (address, secret) = try await signIn.start()
             let state = try #require(try Self.fields(address)["state"])
             let error = await #expect(throws: StatusError.self) {
                 try await signIn.complete([("code", "1"), ("state", state)], secret: secret)
@@ -152,11 +152,11 @@ struct OIDCSignInTests {
         }
     }
 
-    @Test("A provider that has never answered is reported")
-    func outage() async throws {
-        try await with(Provider(isDown: true)) { signIn, _ async throws in
-            let error = await #expect(throws: StatusError.self) { try await signIn.begin() }
-            #expect(error?.isTransient == true && error?.message.contains("has not answered yet") == true)
+    @Test("A provider that has never responded is reported")
+    func reportsUnavailableProvider() async throws {
+        try await with(FakeProvider(isDown: true)) { signIn, _ async throws in
+            let error = await #expect(throws: StatusError.self) { try await signIn.start() }
+            #expect(error?.isTransient == true && error?.message.contains("has not responded yet") == true)
         }
     }
 }

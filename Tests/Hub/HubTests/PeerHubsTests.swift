@@ -1,5 +1,6 @@
 import APIServer
 import CorbelAPI
+import Digests
 import Effects
 import PKI
 import ResourceClient
@@ -8,7 +9,7 @@ import Testing
 
 @testable import Hub
 
-/// The hub at 10.0.0.1 lacks an image. The other hubs exist only as Leases and as answers to requests.
+/// The hub at 10.0.0.1 lacks an image. The other hubs exist only as Leases and as scripted responses.
 @Suite("System images at other hubs", .timeLimit(.minutes(1)))
 struct PeerHubsTests {
     private static let image = Array("a system".utf8)
@@ -34,12 +35,13 @@ struct PeerHubsTests {
             client: client, authorizer: MastersAuthorizer(), peers: hub("10.0.0.1", httpClient))
     }
 
-    /// Answers like a hub that has `content` under the digest of the image.
-    private static func answer(to call: HTTPRequest, with content: [UInt8] = image) throws -> HTTPResponse {
+    /// Responds like a hub that has `content` under the digest of the image.
+    private static func respond(to call: HTTPRequest, with content: [UInt8] = image) throws -> HTTPResponse {
         let offset = try #require(call.url.split(separator: "=").last.flatMap { Int($0) })
-        let rest = Array(content.dropFirst(offset))
+        let remaining = Array(content.dropFirst(offset))
         return HTTPResponse(
-            status: 200, headers: [.init("Content-Length", "\(rest.count)")], body: call.method == "HEAD" ? [] : rest)
+            status: 200, headers: [.init("Content-Length", "\(remaining.count)")],
+            body: call.method == "HEAD" ? [] : remaining)
     }
 
     /// Returns the status code of the response to a request for the image, and the content of a download.
@@ -58,9 +60,9 @@ struct PeerHubsTests {
     }
 
     @Test("A missing image is copied from the hub that has it when a host downloads it, and only then")
-    func copy() async throws {
+    func copiesMissingImageOnDownload() async throws {
         let httpClient = ScriptedHTTPClient { call in
-            try call.url.hasPrefix("https://10.0.0.3:7443/") ? Self.answer(to: call) : HTTPResponse(status: 404)
+            try call.url.hasPrefix("https://10.0.0.3:7443/") ? Self.respond(to: call) : HTTPResponse(status: 404)
         }
         let registry = try await registry(others: ["10.0.0.2", "10.0.0.3"], httpClient)
         #expect(try await request("HEAD", from: registry).status == 200)
@@ -74,9 +76,9 @@ struct PeerHubsTests {
         #expect(!httpClient.calls.contains { $0.url.hasPrefix("https://10.0.0.1:") })
     }
 
-    @Test("The hub that was heard from last is asked first")
-    func order() async throws {
-        let httpClient = ScriptedHTTPClient { try Self.answer(to: $0) }
+    @Test("The hub with the most recently renewed Lease is tried first")
+    func triesMostRecentPeerFirst() async throws {
+        let httpClient = ScriptedHTTPClient { try Self.respond(to: $0) }
         let registry = try await registry(others: ["10.0.0.2", "10.0.0.3"], httpClient)
         for host in ["10.0.0.2", "10.0.0.3"] {
             clock.pass(.seconds(60))
@@ -87,8 +89,8 @@ struct PeerHubsTests {
     }
 
     @Test("An interrupted copy continues where it ended")
-    func resume() async throws {
-        let httpClient = ScriptedHTTPClient { try Self.answer(to: $0) }
+    func resumesInterruptedCopy() async throws {
+        let httpClient = ScriptedHTTPClient { try Self.respond(to: $0) }
         let registry = try await registry(others: ["10.0.0.2"], httpClient)
         try await files.append(Self.path + ".part", Array("a sys".utf8), mode: 0o600)
         #expect(try await request("GET", from: registry).bytes == Self.image)
@@ -97,16 +99,16 @@ struct PeerHubsTests {
     }
 
     @Test("A damaged image is not kept")
-    func damaged() async throws {
-        let httpClient = ScriptedHTTPClient { try Self.answer(to: $0, with: Array("a sistem".utf8)) }
+    func discardsCorruptCopy() async throws {
+        let httpClient = ScriptedHTTPClient { try Self.respond(to: $0, with: Array("a sistem".utf8)) }
         let registry = try await registry(others: ["10.0.0.2"], httpClient)
         #expect(try await request("GET", from: registry).status == 503)
         #expect(files.texts.isEmpty)
     }
 
-    /// A host gives up a download if there is no such image.
-    @Test("An image is missing only if every hub of the last hour says so")
-    func missing() async throws {
+    /// A host aborts its download after a 404.
+    @Test("An image is missing only if every hub with a valid Lease returns 404")
+    func imageIsMissingOnlyIfAllPeersAgree() async throws {
         let httpClient = ScriptedHTTPClient { call in
             guard call.url.hasPrefix("https://10.0.0.2:7443/") else { return HTTPResponse(status: 404) }
             throw StatusError(.serviceUnavailable, "10.0.0.2 cannot be reached")
@@ -118,9 +120,9 @@ struct PeerHubsTests {
         for method in ["GET", "HEAD"] { #expect(try await request(method, from: registry).status == 404) }
     }
 
-    @Test("A hub may download every image from another, which does not ask any further")
-    func peer() async throws {
-        let httpClient = ScriptedHTTPClient { try Self.answer(to: $0) }
+    @Test("A hub may download every image from another, which does not forward the request")
+    func doesNotForwardPeerRequests() async throws {
+        let httpClient = ScriptedHTTPClient { try Self.respond(to: $0) }
         let registry = try await registry(others: ["10.0.0.2"], httpClient)
         let user = UserInfo(name: PeerHubs.userName, groups: [UserInfo.authenticatedGroup])
         for method in ["GET", "HEAD"] { #expect(try await request(method, from: registry, as: user).status == 404) }

@@ -28,8 +28,8 @@ struct PivotHandlerTests {
         return try await client.create(host, by: "test").uid
     }
 
-    /// Returns the response to the host `m1`, which asks for the pivot of `shop`.
-    private static func answer(
+    /// Returns the response to the host `m1`, which requests the pivot of `shop`.
+    private static func response(
         by client: any ResourceClient, toHostWithUID uid: String
     ) async throws -> APIResponse.Document {
         let request = APIRequest(
@@ -50,12 +50,12 @@ struct PivotHandlerTests {
         let client = APIServer.inMemory().client(as: HubServer.systemUser)
         let uid = try await Self.prepare(
             client, isApproved: isApproved, isRevoked: isRevoked, masters: masters, members: members)
-        return try await Self.answer(by: client, toHostWithUID: hasOwnUID ? uid : "another").status
+        return try await Self.response(by: client, toHostWithUID: hasOwnUID ? uid : "another").status
     }
 
     @Test("A host that is not approved, revoked, of another identity or no member of the control plane is refused")
-    func refusals() async throws {
-        // A host with access gets 404, since the pivot has not begun.
+    func deniesUnauthorizedHosts() async throws {
+        // A host with access gets 404, since the pivot has not started.
         #expect(try await status() == 404)
         #expect(try await status(isApproved: false) == 403)
         #expect(try await status(isRevoked: true) == 403)
@@ -64,12 +64,12 @@ struct PivotHandlerTests {
     }
 
     @Test("A member of the control plane that no pool names any more can still hand over its objects")
-    func leavingHost() async throws {
+    func admitsLeavingMember() async throws {
         #expect(try await status(masters: ["m2"], members: ["m1"]) == 404)
     }
 
     @Test("The bundle has the objects of the cluster and the Secrets that it names, and needs nothing of others")
-    func bundle() async throws {
+    func bundleContainsOnlyOwnObjects() async throws {
         let store = MemoryStore()
         let client = APIServer.inMemory(store: store).client(as: HubServer.systemUser)
         let uid = try await Self.prepare(client)
@@ -89,8 +89,8 @@ struct PivotHandlerTests {
         _ = try await store.put(
             "/default/corbel.dev/clusterrevisions/default/till-1", Array(damaged.utf8), expecting: .absent)
 
-        let answer = try await Self.answer(by: client, toHostWithUID: uid)
-        let bundle = try JSONValue(parsing: answer.body)["bundle"] ?? [:]
+        let response = try await Self.response(by: client, toHostWithUID: uid)
+        let bundle = try JSONValue(parsing: response.body)["bundle"] ?? [:]
         func names(_ part: String) -> [String] {
             (bundle[part]?.arrayValue ?? []).map { Unstructured(json: $0).name }.sorted()
         }

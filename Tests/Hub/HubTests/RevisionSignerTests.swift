@@ -17,7 +17,7 @@ struct RevisionSignerTests {
 
     /// Returns a client of a hub over the store.
     ///
-    /// - Parameter signer: The hub's key; `nil` for a hub that makes no such signatures.
+    /// - Parameter signer: The hub's key; `nil` for a hub that does not sign revisions.
     private func hub(_ signer: Signer?) -> any ResourceClient {
         APIServer(
             .init(
@@ -42,7 +42,7 @@ struct RevisionSignerTests {
     }
 
     @Test("A signature is valid only for the revision's own namespace and name")
-    func place() async throws {
+    func signatureIsBoundToObjectKey() async throws {
         let signer = Signer()
         let client = hub(signer)
         _ = try await client.create(Namespace(name: "default"), by: "test")
@@ -56,7 +56,7 @@ struct RevisionSignerTests {
     }
 
     @Test("A hub with a new key signs the revisions of its predecessors again, once")
-    func newKey() async throws {
+    func resignsOnceWithNewKey() async throws {
         let signer = Signer()
         let (older, former, client) = (hub(nil), hub(Signer()), hub(signer))
         _ = try await client.create(Namespace(name: "default"), by: "test")

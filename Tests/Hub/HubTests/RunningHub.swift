@@ -1,14 +1,14 @@
 import APIServer
-import Hub
 import CorbelAPI
 import Effects
 import EffectsLinux
-import Networking
+import Hub
 import KubeClient
 import Logging
+import Networking
 import ResourceStore
-import TestSupport
 import TestKubernetes
+import TestSupport
 import Testing
 
 /// A hub that serves over TLS on its own port, and stock programs that connect to it.
@@ -103,8 +103,7 @@ struct RunningHub: Sendable {
         return text
     }
 
-    /// Runs curl with the administrator's certificate. Returns the status code with the HTTP version, and the
-    /// body.
+    /// Runs curl with the administrator's certificate. Returns the status code with the HTTP version, and the body.
     func curl(
         _ path: String, _ arguments: [String] = [], isAnonymous: Bool = false
     ) async throws -> (head: String, body: String) {
@@ -151,10 +150,10 @@ struct RunningHub: Sendable {
     ) async throws {
         let pki = directory + "/data/pki"
         let identity = ClientIdentity(
-            authorities: try await Self.files.read("\(pki)/ca.pem", limit: 1 << 16),
+            caBundle: try await Self.files.read("\(pki)/ca.pem", limit: 1 << 16),
             certificate: try await Self.files.read("\(pki)/admin.pem", limit: 1 << 16),
             privateKey: try await Self.files.read("\(pki)/admin.key", limit: 1 << 16))
         try await body(
-            KubeClient(server: url, httpClient: try TLSHTTPClient(identity), registry: registry, asksForKinds: true))
+            KubeClient(server: url, httpClient: try TLSHTTPClient(identity), registry: registry, discoversKinds: true))
     }
 }

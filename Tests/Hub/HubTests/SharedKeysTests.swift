@@ -15,18 +15,18 @@ struct SharedKeysTests {
         SharedStore("etcd://test", dataDirectory: directory, files: files, time: SystemClock(), random: SystemRandom())
     }
 
-    private func join(from directory: String) async throws -> HubRecord.Found {
+    private func join(from directory: String) async throws -> HubRecord.Stored {
         try await membership(of: directory).join(store)
     }
 
-    @Test("A store from an older version gets the host authority once, for all of its hubs")
-    func hostAuthority() async throws {
+    @Test("A store from an older version gets the host CA once, for all of its hubs")
+    func addsHostCAOnce() async throws {
         var old = try await join(from: "/old")
         old.record.keys = HubKeys(files: old.record.keys.files.filter { !$0.key.hasPrefix("hosts.") })
         _ = try await store.put(HubRecord.key, old.record.json.encoded, expecting: .revision(old.revision))
         let joined = try await join(from: "/one")
         #expect(joined.record.keys.isComplete)
-        #expect(joined.record.keys.authority == old.record.keys.authority)
+        #expect(joined.record.keys.ca == old.record.keys.ca)
         // Another hub, and the first one when it starts again.
         for directory in ["/two", "/one"] { #expect(try await join(from: directory) == joined) }
         #expect(files.texts["/one/pki/hosts.key"] != nil)
@@ -35,7 +35,7 @@ struct SharedKeysTests {
 
     @Test(
         "A hub exits when another adds a key, and then rejoins with the keys of both", .timeLimit(.minutes(1)))
-    func addedKey() async throws {
+    func rejoinsAfterKeyIsAdded() async throws {
         let joined = try await join(from: "/one")
         // The record of a newer version, with an additional key and without one that this version needs.
         var newer = joined.record
@@ -43,7 +43,7 @@ struct SharedKeysTests {
             files: newer.keys.files.filter { !$0.key.hasPrefix("tokens.") }.merging(["later.key": [1]]) { $1 })
         _ = try await store.put(HubRecord.key, newer.json.encoded, expecting: .revision(joined.revision))
         let error = await #expect(throws: StatusError.self) {
-            try await membership(of: "/one").waitUntilLeft(store, joinedBy: joined)
+            try await membership(of: "/one").watchRecord(store, joinedBy: joined)
         }
         #expect(error?.reason == .conflict)
         let again = try await join(from: "/one")
@@ -51,8 +51,8 @@ struct SharedKeysTests {
         #expect(try await join(from: "/two") == again)
     }
 
-    @Test("A hub that has lost its key for revisions cannot migrate, and would get no other")
-    func lostRevisionKey() async throws {
+    @Test("A hub that has lost its revision key cannot migrate")
+    func missingRevisionKeyBlocksMigration() async throws {
         _ = try await join(from: "/old")
         try await files.writeDurably("/old/pki/server.pem", [], mode: 0o644)
         try await files.remove("/old/pki/revisions.key")

@@ -47,7 +47,7 @@ struct SigningRequestCleanerTests {
     ]
 
     @Test("Expiry an hour after a decision, a day without one, and with the certificate", arguments: cases)
-    func isExpired(_ example: Case) throws {
+    func expiresAfterTimeLimits(_ example: Case) throws {
         let now = ManualClock.start
         func moment(_ minutesAgo: Int) -> Timestamp { now - .seconds(60 * minutesAgo) }
         var request = CertificateSigningRequest(name: "r")
@@ -59,8 +59,8 @@ struct SigningRequestCleanerTests {
         }
         if let (issued, ended) = example.certificate {
             let random = CountedRandom()
-            let authority = try CertificateAuthority.selfSigned(commonName: "site", now: moment(1441), random: random)
-            request.certificate = try authority.issue(
+            let ca = try CertificateAuthority.selfSigned(commonName: "site", now: moment(1441), random: random)
+            request.certificate = try ca.issue(
                 .client("ada"), now: moment(issued), validity: moment(ended) - moment(issued), random: random
             ).certificate.bytes
         }
@@ -68,7 +68,7 @@ struct SigningRequestCleanerTests {
     }
 
     @Test("Housekeeping deletes stale requests and events")
-    func housekeeping() async throws {
+    func housekeepingDeletesStaleObjects() async throws {
         let (clock, store) = (ManualClock(), MemoryStore())
         let server = APIServer.inMemory(store: store, clock: clock, random: CountedRandom())
         let client = server.client(as: HubServer.systemUser)
@@ -89,7 +89,7 @@ struct SigningRequestCleanerTests {
             signingRequests: SigningRequestCleaner(client: client, time: clock, logger: quiet),
             hostRequests: HostRequestCleaner(client: client, time: clock, logger: quiet),
             clientCertificates: ClientCertificateSigner(
-                authority: try .selfSigned(commonName: "hub", now: clock.now, random: CountedRandom()),
+                ca: try .selfSigned(commonName: "hub", now: clock.now, random: CountedRandom()),
                 client: client, time: clock, random: CountedRandom(), logger: quiet),
             revisions: RevisionSigner(client: client, key: try Signer().verifier, time: clock, logger: quiet))
         func remaining() async throws -> [String] {

@@ -10,22 +10,22 @@ import Testing
 
 @Suite("Permission to request certificates of a site")
 struct SiteAccessAdmissionTests {
-    /// Lets everyone request certificates, and ada do what `rights` list, as `verb namespace/cluster`.
-    private struct Rights: Authorizer {
-        var rights: Set<String>
+    /// Lets everyone request certificates, and grants ada `permissions`, each as `verb namespace/cluster`.
+    private struct FakeAuthorizer: Authorizer {
+        var permissions: Set<String>
 
         func allows(_ attributes: RequestAttributes) async -> Bool {
             if attributes.resource == CertificateSigningRequest.definition.groupResource { return true }
             return attributes.resource == EdgeCluster.definition.groupResource && attributes.subresource == "kubeconfig"
                 && attributes.user.name == "ada"
-                && rights.contains("\(attributes.verb) \(attributes.namespace)/\(attributes.name)")
+                && permissions.contains("\(attributes.verb) \(attributes.namespace)/\(attributes.name)")
         }
 
         func maySee(_ object: Unstructured, user: UserInfo) async -> Bool { true }
     }
 
-    private func ada(_ rights: String...) -> any ResourceClient {
-        let authorizer = Rights(rights: Set(rights))
+    private func ada(_ permissions: String...) -> any ResourceClient {
+        let authorizer = FakeAuthorizer(permissions: Set(permissions))
         let server = APIServer.inMemory(authorizer: authorizer, plugins: [SiteAccessAdmission(authorizer: authorizer)])
         return server.client(as: UserInfo(name: "ada", groups: []))
     }
@@ -47,18 +47,18 @@ struct SiteAccessAdmissionTests {
             (["kubeadm:cluster-admins"], "vault", .forbidden), (["system:masters"], "shop", .invalid),
             (["corbel:viewers", "kubeadm:cluster-admins"], "depot", .invalid), ([], "shop", .invalid),
         ] as [([String], String, StatusError.Reason?)])
-    func roles(groups: [String], cluster: String, refusal: StatusError.Reason?) async throws {
+    func authorizesRequestedRole(groups: [String], cluster: String, expectedReason: StatusError.Reason?) async throws {
         let ada = ada("admin berlin/shop", "view berlin/depot")
         do {
             _ = try await ada.create(try request(groups, cluster), by: "test")
-            #expect(refusal == nil)
+            #expect(expectedReason == nil)
         } catch let error as StatusError {
-            #expect(error.reason == refusal, "\(error.message)")
+            #expect(error.reason == expectedReason, "\(error.message)")
         }
     }
 
     @Test("A request must name its cluster, which cannot change later")
-    func labels() async throws {
+    func requiresImmutableClusterLabels() async throws {
         let ada = ada("view berlin/shop", "view berlin/depot")
         var csr = try request(["corbel:viewers"], "shop")
         csr.labels = [:]
@@ -74,7 +74,7 @@ struct SiteAccessAdmissionTests {
     }
 
     @Test("Requests for other signers are not checked")
-    func otherSigners() async throws {
+    func ignoresOtherSigners() async throws {
         var csr = try request([], "vault")
         csr.signerName = "example.com/signer"
         _ = try await ada().create(csr, by: "test")

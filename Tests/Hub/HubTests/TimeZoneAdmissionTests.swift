@@ -30,7 +30,7 @@ struct TimeZoneAdmissionTests {
     }
 
     @Test("A cluster has the rule of its time zone, whatever a client writes")
-    func resolves() async throws {
+    func setsRuleOfTimeZone() async throws {
         let hub = hub(Self.database)
         _ = try await hub.create(Namespace(name: "default"), by: "test")
         var cluster = cluster(["timeZone": "Europe/Berlin", "timeZoneRule": "UTC0"])
@@ -47,7 +47,7 @@ struct TimeZoneAdmissionTests {
     @Test(
         "A name without a rule is refused, and no other file is read",
         arguments: ["Europe/Munich", "leapseconds", "../zoneinfo/Europe/Berlin", "/Europe/Berlin", ""])
-    func refuses(name: String) async throws {
+    func rejectsUnknownTimeZone(name: String) async throws {
         let hub = hub(Self.database)
         _ = try await hub.create(Namespace(name: "default"), by: "test")
         let error = await #expect(throws: StatusError.self) {

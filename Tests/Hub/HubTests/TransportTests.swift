@@ -1,8 +1,9 @@
 import APIServer
-import Hub
 import CorbelAPI
+import Digests
 import Effects
 import EffectsLinux
+import Hub
 import PKI
 import Testing
 
@@ -11,21 +12,21 @@ struct TransportTests {
     @Test(
         "Both versions of HTTP are available to clients with a certificate",
         arguments: [("--http1.1", "1.1"), ("--http2", "2")])
-    func versions(option: String, version: String) async throws {
+    func servesBothHTTPVersions(option: String, version: String) async throws {
         try await RunningHub.with { hub in
-            let answer = try await hub.curl("/api/v1/namespaces/default", [option])
-            #expect(answer.head == "200 \(version)")
-            #expect(answer.body.contains("\"kind\":\"Namespace\""))
+            let response = try await hub.curl("/api/v1/namespaces/default", [option])
+            #expect(response.head == "200 \(version)")
+            #expect(response.body.contains("\"kind\":\"Namespace\""))
             #expect(try await hub.curl("/readyz", [option], isAnonymous: true).body == "ok")
         }
     }
 
     @Test("Anonymous clients and invalid bearer tokens are refused")
-    func anonymous() async throws {
+    func rejectsUnauthenticatedClients() async throws {
         try await RunningHub.with { hub in
             for path in ["/api", "/api/v1/namespaces", "/openapi/v3", "/apis/corbel.dev/v1alpha1/edgehosts"] {
-                let answer = try await hub.curl(path, isAnonymous: true)
-                #expect(answer.head.hasPrefix("403"), "\(path)")
+                let response = try await hub.curl(path, isAnonymous: true)
+                #expect(response.head.hasPrefix("403"), "\(path)")
             }
             let token = try await hub.curl("/api", ["-H", "Authorization: Bearer x"], isAnonymous: true)
             #expect(token.head.hasPrefix("401"))
@@ -36,7 +37,7 @@ struct TransportTests {
     @Test(
         "A body that is too long gets 413, and one that is not JSON gets 400",
         arguments: ["--http1.1", "--http2"])
-    func bodies(option: String) async throws {
+    func rejectsInvalidBodies(option: String) async throws {
         try await RunningHub.with { hub in
             try await hub.write("long", String(repeating: " ", count: 4 << 20))
             let path = "/api/v1/namespaces/default/configmaps"
@@ -54,9 +55,9 @@ struct TransportTests {
     @Test(
         "Images are served from any offset, and with their length",
         arguments: ["--http1.1", "--http2"])
-    func images(option: String) async throws {
+    func servesImagesFromOffset(option: String) async throws {
         try await RunningHub.with { hub in
-            // Longer than the part that is in memory at a time.
+            // Longer than one chunk.
             let text = (0..<60_000).map { "line \($0)\n" }.joined()
             let digest = SHA256Digest.hexadecimal(of: Array(text.utf8))
             try await LinuxFiles().makeDirectory(hub.directory + "/data/images", mode: 0o755)
@@ -83,7 +84,7 @@ struct TransportTests {
     }
 
     @Test("A second server on the same port fails with an error")
-    func portInUse() async throws {
+    func failsIfPortIsInUse() async throws {
         try await RunningHub.with { hub in
             let port = try #require(hub.url.split(separator: ":").last.flatMap { Int($0) })
             do {

@@ -13,7 +13,7 @@ enum Widget {
         columns: [
             .init("Color", .field(["spec", "color"]), "The color."),
             .init("Replicas", "integer", .field(["spec", "replicas"])),
-            .init("Ready", .condition("Ready")),
+            .init("Ready", .condition(.ready)),
             .init("Ports", "integer", .count(["spec", "ports"])),
             .init("Up", .ratio(["status", "replicas"], ["spec", "replicas"]), wide: true),
             .init("Tags", .field(["spec", "tags"])),

@@ -7,7 +7,7 @@ import TestSupport
 import Testing
 
 /// A server whose users have the permissions that roles grant.
-private struct GuardedServer {
+private struct RBACServer {
     static let roles = "/apis/rbac.authorization.k8s.io/v1/namespaces/default/roles"
     static let bindings = "/apis/rbac.authorization.k8s.io/v1/namespaces/default/rolebindings"
     static let clusterRoles = "/apis/rbac.authorization.k8s.io/v1/clusterroles"
@@ -50,7 +50,7 @@ private struct GuardedServer {
     }
 
     /// Grants a user rules in `default`, as the administrator.
-    func give(_ user: String, _ rules: [PolicyRule]) async throws {
+    func grant(_ user: String, _ rules: [PolicyRule]) async throws {
         #expect(await server.send("POST", Self.roles, Self.role("of-\(user)", rules)).status == 201)
         #expect(
             await server.send("POST", Self.bindings, Self.binding("to-\(user)", of: "of-\(user)", to: user)).status
@@ -62,17 +62,17 @@ private struct GuardedServer {
 @Suite("Role-based access")
 struct AccessTests {
     @Test("A rule for one name allows lists of that name; a role can allow reading its own namespace")
-    func singleObjects() async throws {
-        let guarded = try await GuardedServer()
-        let server = guarded.server
+    func namedRuleAllowsListOfThatName() async throws {
+        let rbac = try await RBACServer()
+        let server = rbac.server
         for name in ["a", "b"] { await server.createConfigMap(name) }
-        try await guarded.give(
+        try await rbac.grant(
             "eve",
             [
                 PolicyRule(["get", "list", "watch"], of: ["configmaps"], in: [""], named: ["a"]),
                 PolicyRule(["get"], of: ["namespaces"], in: [""]),
             ])
-        let eve = GuardedServer.user("eve")
+        let eve = RBACServer.user("eve")
         let maps = Server.configMaps
         #expect(await server.send("GET", maps, as: eve).status == 403)
         #expect(await server.send("GET", maps + "?fieldSelector=metadata.name=a", as: eve).json.names == ["a"])
@@ -84,13 +84,13 @@ struct AccessTests {
         #expect(await server.send("GET", "/api/v1/namespaces", as: eve).status == 403)
     }
 
-    private static let ada = GuardedServer.user("ada")
+    private static let ada = RBACServer.user("ada")
 
-    @Test("Roles grant access, and anything else is refused in Kubernetes' words")
-    func words() async throws {
-        let guarded = try await GuardedServer()
-        let server = guarded.server
-        try await guarded.give("ada", [PolicyRule(["get", "list"], of: ["configmaps"], in: [""])])
+    @Test("Roles grant access, and anything else is forbidden with kube-apiserver's message")
+    func forbidsWithKubernetesMessage() async throws {
+        let rbac = try await RBACServer()
+        let server = rbac.server
+        try await rbac.grant("ada", [PolicyRule(["get", "list"], of: ["configmaps"], in: [""])])
         await server.createConfigMap("one")
         #expect(await server.send("GET", Server.configMaps + "/one", as: Self.ada).status == 200)
         #expect(await server.send("GET", Server.configMaps, as: Self.ada).json.names == ["one"])
@@ -112,44 +112,44 @@ struct AccessTests {
     }
 
     @Test("Members of a confined group get no access from roles")
-    func confined() async throws {
-        let guarded = try await GuardedServer(confinedGroups: ["corbel:hosts"])
-        try await guarded.give("host", [PolicyRule(["*"], of: ["*"], in: ["*"])])
-        #expect(await guarded.server.send("GET", Server.configMaps, as: GuardedServer.user("host")).status == 200)
-        let host = GuardedServer.user("host", "corbel:hosts")
-        #expect(await guarded.server.send("GET", Server.configMaps, as: host).status == 403)
+    func confinedGroupIgnoresRoles() async throws {
+        let rbac = try await RBACServer(confinedGroups: ["corbel:hosts"])
+        try await rbac.grant("host", [PolicyRule(["*"], of: ["*"], in: ["*"])])
+        #expect(await rbac.server.send("GET", Server.configMaps, as: RBACServer.user("host")).status == 200)
+        let host = RBACServer.user("host", "corbel:hosts")
+        #expect(await rbac.server.send("GET", Server.configMaps, as: host).status == 403)
     }
 
     @Test("An apply that creates an object requires permission to create")
-    func applyCreates() async throws {
-        let guarded = try await GuardedServer()
-        try await guarded.give("ada", [PolicyRule(["patch", "get"], of: ["configmaps"], in: [""])])
+    func applyNeedsCreatePermission() async throws {
+        let rbac = try await RBACServer()
+        try await rbac.grant("ada", [PolicyRule(["patch", "get"], of: ["configmaps"], in: [""])])
         let path = Server.configMaps + "/new?fieldManager=t"
         let type = "application/apply-patch+yaml"
-        let refused = await guarded.server.send("PATCH", path, configMap("new", ["a": "1"]), type: type, as: Self.ada)
-        #expect(refused.status == 403 && refused.message.contains("cannot create resource"))
-        await guarded.server.createConfigMap("new")
+        let rejected = await rbac.server.send("PATCH", path, configMap("new", ["a": "1"]), type: type, as: Self.ada)
+        #expect(rejected.status == 403 && rejected.message.contains("cannot create resource"))
+        await rbac.server.createConfigMap("new")
         #expect(
-            await guarded.server.send("PATCH", path, configMap("new", ["a": "1"]), type: type, as: Self.ada).status
+            await rbac.server.send("PATCH", path, configMap("new", ["a": "1"]), type: type, as: Self.ada).status
                 == 200)
     }
 
     @Test("The role cache follows the store", .timeLimit(.minutes(1)))
-    func follows() async throws {
-        let guarded = try await GuardedServer()
+    func roleCacheFollowsStore() async throws {
+        let rbac = try await RBACServer()
         try await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask { try await guarded.cache.run() }
-            _ = await guarded.server.send(
-                "POST", GuardedServer.roles,
-                GuardedServer.role("r", [PolicyRule(["get"], of: ["configmaps"], in: [""])]))
-            _ = await guarded.server.send(
-                "POST", GuardedServer.bindings, GuardedServer.binding("b", of: "r", to: "ada"))
+            group.addTask { try await rbac.cache.run() }
+            _ = await rbac.server.send(
+                "POST", RBACServer.roles,
+                RBACServer.role("r", [PolicyRule(["get"], of: ["configmaps"], in: [""])]))
+            _ = await rbac.server.send(
+                "POST", RBACServer.bindings, RBACServer.binding("b", of: "r", to: "ada"))
             let path = Server.configMaps + "/none"
-            try await until { await guarded.server.send("GET", path, as: Self.ada).status != 403 }
-            #expect(await guarded.server.send("GET", path, as: Self.ada).status == 404)
-            _ = await guarded.server.send("DELETE", GuardedServer.bindings + "/b")
-            try await until { await guarded.server.send("GET", path, as: Self.ada).status != 404 }
-            #expect(await guarded.server.send("GET", path, as: Self.ada).status == 403)
+            try await until { await rbac.server.send("GET", path, as: Self.ada).status != 403 }
+            #expect(await rbac.server.send("GET", path, as: Self.ada).status == 404)
+            _ = await rbac.server.send("DELETE", RBACServer.bindings + "/b")
+            try await until { await rbac.server.send("GET", path, as: Self.ada).status != 404 }
+            #expect(await rbac.server.send("GET", path, as: Self.ada).status == 403)
             group.cancelAll()
         }
     }
@@ -157,55 +157,55 @@ struct AccessTests {
 
 @Suite("Privilege escalation")
 struct EscalationTests {
-    private static let ada = GuardedServer.user("ada")
+    private static let ada = RBACServer.user("ada")
     private static let get = PolicyRule(["get"], of: ["configmaps"], in: [""])
     private static let writing = PolicyRule(
         ["create", "update", "patch", "get"], of: ["roles", "rolebindings", "clusterroles"],
         in: ["rbac.authorization.k8s.io"])
 
     @Test("Users cannot grant permissions that they do not have, in new or in changed roles")
-    func roles() async throws {
-        let guarded = try await GuardedServer()
-        let server = guarded.server
-        try await guarded.give("ada", [Self.get, Self.writing])
-        let fine = await server.send("POST", GuardedServer.roles, GuardedServer.role("fine", [Self.get]), as: Self.ada)
+    func preventsEscalationThroughRoles() async throws {
+        let rbac = try await RBACServer()
+        let server = rbac.server
+        try await rbac.grant("ada", [Self.get, Self.writing])
+        let fine = await server.send("POST", RBACServer.roles, RBACServer.role("fine", [Self.get]), as: Self.ada)
         #expect(fine.status == 201)
         let more = PolicyRule(["get", "delete"], of: ["configmaps"], in: [""])
-        let refused = await server.send("POST", GuardedServer.roles, GuardedServer.role("more", [more]), as: Self.ada)
-        #expect(refused.status == 403)
+        let rejected = await server.send("POST", RBACServer.roles, RBACServer.role("more", [more]), as: Self.ada)
+        #expect(rejected.status == 403)
         #expect(
-            refused.message.hasPrefix(
+            rejected.message.hasPrefix(
                 "roles.rbac.authorization.k8s.io \"more\" is forbidden: user \"ada\" "
                     + "(groups=[\"system:authenticated\"]) is attempting to grant RBAC permissions not currently "
                     + "held:\n"
             ))
-        #expect(refused.message.contains("Verbs:[\"delete\"]"))
+        #expect(rejected.message.contains("Verbs:[\"delete\"]"))
         for (method, type) in [("PUT", "application/json"), ("PATCH", "application/merge-patch+json")] {
             let changed = await server.send(
-                method, GuardedServer.roles + "/fine", GuardedServer.role("fine", [more]), type: type, as: Self.ada)
+                method, RBACServer.roles + "/fine", RBACServer.role("fine", [more]), type: type, as: Self.ada)
             #expect(changed.status == 403, "\(method)")
         }
         let apply = await server.send(
-            "PATCH", GuardedServer.roles + "/applied?fieldManager=x", GuardedServer.role("applied", [more]),
+            "PATCH", RBACServer.roles + "/applied?fieldManager=x", RBACServer.role("applied", [more]),
             type: "application/apply-patch+yaml", as: Self.ada)
         #expect(apply.status == 403)
     }
 
     @Test("Users with the verb escalate can grant permissions that they do not have")
-    func escalate() async throws {
-        let guarded = try await GuardedServer()
+    func escalateVerbAllowsEscalation() async throws {
+        let rbac = try await RBACServer()
         let rule = PolicyRule(["escalate"], of: ["roles"], in: ["rbac.authorization.k8s.io"])
-        try await guarded.give("ada", [Self.writing, rule])
-        let role = GuardedServer.role("all", [PolicyRule(["*"], of: ["*"], in: ["*"])])
-        #expect(await guarded.server.send("POST", GuardedServer.roles, role, as: Self.ada).status == 201)
+        try await rbac.grant("ada", [Self.writing, rule])
+        let role = RBACServer.role("all", [PolicyRule(["*"], of: ["*"], in: ["*"])])
+        #expect(await rbac.server.send("POST", RBACServer.roles, role, as: Self.ada).status == 201)
     }
 
     @Test("Binding a role requires its permissions or the verb bind; a missing role is not found")
-    func bindings() async throws {
-        let guarded = try await GuardedServer()
-        let server = guarded.server
-        try await guarded.give("ada", [Self.get, Self.writing])
-        try await guarded.give(
+    func bindingNeedsPermissionsOrBindVerb() async throws {
+        let rbac = try await RBACServer()
+        let server = rbac.server
+        try await rbac.grant("ada", [Self.get, Self.writing])
+        try await rbac.grant(
             "bea",
             [
                 Self.writing,
@@ -213,50 +213,50 @@ struct EscalationTests {
             ])
         let all = PolicyRule(["*"], of: ["*"], in: ["*"])
         for (name, rule) in [("power", all), ("other", all), ("small", Self.get)] {
-            _ = await server.send("POST", GuardedServer.roles, GuardedServer.role(name, [rule]))
+            _ = await server.send("POST", RBACServer.roles, RBACServer.role(name, [rule]))
         }
         func bind(_ role: String, as user: UserInfo) async -> Int {
-            let binding = GuardedServer.binding("\(user.name)-\(role)", of: role, to: "eve")
-            return await server.send("POST", GuardedServer.bindings, binding, as: user).status
+            let binding = RBACServer.binding("\(user.name)-\(role)", of: role, to: "eve")
+            return await server.send("POST", RBACServer.bindings, binding, as: user).status
         }
         #expect(await bind("small", as: Self.ada) == 201)
         #expect(await bind("power", as: Self.ada) == 403)
         #expect(await bind("gone", as: Self.ada) == 404)
-        #expect(await bind("power", as: GuardedServer.user("bea")) == 201)
-        #expect(await bind("other", as: GuardedServer.user("bea")) == 403)
+        #expect(await bind("power", as: RBACServer.user("bea")) == 201)
+        #expect(await bind("other", as: RBACServer.user("bea")) == 403)
         #expect(await bind("gone", as: Server.admin) == 201)
     }
 
     @Test("The role of a binding is immutable")
-    func immutable() async throws {
-        let guarded = try await GuardedServer()
-        _ = await guarded.server.send("POST", GuardedServer.bindings, GuardedServer.binding("b", of: "one", to: "ada"))
-        let answer = await guarded.server.send(
-            "PUT", GuardedServer.bindings + "/b", GuardedServer.binding("b", of: "two", to: "ada"))
-        #expect(answer.status == 422 && answer.message.contains("cannot change roleRef"))
+    func roleRefIsImmutable() async throws {
+        let rbac = try await RBACServer()
+        _ = await rbac.server.send("POST", RBACServer.bindings, RBACServer.binding("b", of: "one", to: "ada"))
+        let response = await rbac.server.send(
+            "PUT", RBACServer.bindings + "/b", RBACServer.binding("b", of: "two", to: "ada"))
+        #expect(response.status == 422 && response.message.contains("cannot change roleRef"))
     }
 
     @Test("Creating an aggregated role requires cluster-admin privileges")
-    func aggregation() async throws {
-        let guarded = try await GuardedServer()
-        let server = guarded.server
+    func aggregationNeedsClusterAdmin() async throws {
+        let rbac = try await RBACServer()
+        let server = rbac.server
         let rules = [Self.get, Self.writing]
-        _ = await server.send("POST", GuardedServer.clusterRoles, GuardedServer.role("w", rules, kind: "ClusterRole"))
-        var binding = GuardedServer.binding("w", of: "w", kind: "ClusterRole", to: "ada")
+        _ = await server.send("POST", RBACServer.clusterRoles, RBACServer.role("w", rules, kind: "ClusterRole"))
+        var binding = RBACServer.binding("w", of: "w", kind: "ClusterRole", to: "ada")
         binding["kind"] = "ClusterRoleBinding"
         _ = await server.send("POST", "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", binding)
-        try await guarded.cache.load()
-        var role = GuardedServer.role("gather", [], kind: "ClusterRole")
-        #expect(await server.send("POST", GuardedServer.clusterRoles, role, as: Self.ada).status == 201)
+        try await rbac.cache.load()
+        var role = RBACServer.role("gather", [], kind: "ClusterRole")
+        #expect(await server.send("POST", RBACServer.clusterRoles, role, as: Self.ada).status == 201)
         role["metadata", "name"] = "gather2"
         role["aggregationRule"] = ["clusterRoleSelectors": [["matchLabels": ["a": "b"]]]]
-        let answer = await server.send("POST", GuardedServer.clusterRoles, role, as: Self.ada)
-        #expect(answer.status == 403 && answer.message.contains("must have cluster-admin privileges"))
-        #expect(await server.send("POST", GuardedServer.clusterRoles, role).status == 201)
+        let response = await server.send("POST", RBACServer.clusterRoles, role, as: Self.ada)
+        #expect(response.status == 403 && response.message.contains("must have cluster-admin privileges"))
+        #expect(await server.send("POST", RBACServer.clusterRoles, role).status == 201)
     }
 
     @Test(
-        "Invalid roles and bindings, with the field at fault",
+        "Invalid roles and bindings are rejected with the invalid field",
         arguments: [
             (#"{"kind":"Role","rules":[{"verbs":[],"apiGroups":[""],"resources":["a"]}]}"#, "rules[0].verbs"),
             (#"{"kind":"Role","rules":[{"verbs":["get"],"resources":["a"]}]}"#, "rules[0].apiGroups"),
@@ -270,20 +270,20 @@ struct EscalationTests {
             ),
             (#"{"kind":"RoleBinding"}"#, "roleRef.kind"),
         ])
-    func validation(body: String, field: String) async throws {
-        let guarded = try await GuardedServer()
+    func rejectsInvalidRolesAndBindings(body: String, field: String) async throws {
+        let rbac = try await RBACServer()
         var json = try JSONValue(parsing: Array(body.utf8))
         json["apiVersion"] = "rbac.authorization.k8s.io/v1"
         json["metadata"] = ["name": "Any:name"]
-        let path = json["kind"] == "Role" ? GuardedServer.roles : GuardedServer.bindings
-        let answer = await guarded.server.send("POST", path, json)
-        #expect(answer.status == 422 && answer.causes.contains(field), "\(answer.message)")
+        let path = json["kind"] == "Role" ? RBACServer.roles : RBACServer.bindings
+        let response = await rbac.server.send("POST", path, json)
+        #expect(response.status == 422 && response.causes.contains(field), "\(response.message)")
     }
 }
 
 @Suite("Access reviews")
 struct ReviewTests {
-    private static let ada = GuardedServer.user("ada")
+    private static let ada = RBACServer.user("ada")
     private static let reviewing = PolicyRule(
         ["create"],
         of: [
@@ -293,7 +293,7 @@ struct ReviewTests {
 
     private func send(
         _ server: Server, _ kind: String, _ spec: JSONValue, in namespace: String = "", as user: UserInfo = Server.admin
-    ) async -> Answer {
+    ) async -> Response {
         let group = kind == "SelfSubjectReview" || kind == "TokenReview" ? "authentication" : "authorization"
         let place = namespace.isEmpty ? "" : "/namespaces/\(namespace)"
         return await server.send(
@@ -302,41 +302,41 @@ struct ReviewTests {
     }
 
     @Test("A review returns the decision for a request, and the reason")
-    func access() async throws {
-        let guarded = try await GuardedServer()
-        try await guarded.give("ada", [PolicyRule(["get"], of: ["configmaps"], in: [""])])
-        func ask(_ verb: String, user: String = "ada", namespace: String = "default") async -> JSONValue? {
-            let answer = await send(
-                guarded.server, "SubjectAccessReview",
+    func reviewReturnsDecisionAndReason() async throws {
+        let rbac = try await RBACServer()
+        try await rbac.grant("ada", [PolicyRule(["get"], of: ["configmaps"], in: [""])])
+        func review(_ verb: String, user: String = "ada", namespace: String = "default") async -> JSONValue? {
+            let response = await send(
+                rbac.server, "SubjectAccessReview",
                 [
                     "user": .string(user),
                     "resourceAttributes": [
                         "verb": .string(verb), "resource": "configmaps", "namespace": .string(namespace),
                     ],
                 ])
-            #expect(answer.status == 201)
-            return answer.json["status"]
+            #expect(response.status == 201)
+            return response.json["status"]
         }
-        #expect(await ask("get")?["allowed"] == true)
+        #expect(await review("get")?["allowed"] == true)
         #expect(
-            await ask("get")?["reason"]
+            await review("get")?["reason"]
                 == "RBAC: allowed by RoleBinding \"to-ada/default\" of Role \"of-ada\" to User \"ada\"")
-        #expect(await ask("list") == ["allowed": false])
-        #expect(await ask("get", namespace: "other") == ["allowed": false])
-        #expect(await ask("get", user: "eve") == ["allowed": false])
+        #expect(await review("list") == ["allowed": false])
+        #expect(await review("get", namespace: "other") == ["allowed": false])
+        #expect(await review("get", user: "eve") == ["allowed": false])
     }
 
     @Test("Users can review their own access to resources and paths, and list all their rules")
-    func selfReviews() async throws {
-        let guarded = try await GuardedServer()
-        let server = guarded.server
+    func usersReviewOwnAccess() async throws {
+        let rbac = try await RBACServer()
+        let server = rbac.server
         let rule: JSONValue = ["verbs": ["get"], "apiGroups": [""], "resources": ["configmaps"]]
-        var clusterRole = GuardedServer.role("reviewing", [Self.reviewing], kind: "ClusterRole")
-        _ = await server.send("POST", GuardedServer.clusterRoles, clusterRole)
-        clusterRole = GuardedServer.binding("reviewing", of: "reviewing", kind: "ClusterRole", to: "ada")
+        var clusterRole = RBACServer.role("reviewing", [Self.reviewing], kind: "ClusterRole")
+        _ = await server.send("POST", RBACServer.clusterRoles, clusterRole)
+        clusterRole = RBACServer.binding("reviewing", of: "reviewing", kind: "ClusterRole", to: "ada")
         clusterRole["kind"] = "ClusterRoleBinding"
         _ = await server.send("POST", "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", clusterRole)
-        try await guarded.give("ada", [PolicyRule(json: rule)])
+        try await rbac.grant("ada", [PolicyRule(json: rule)])
         let attributes: JSONValue = ["verb": "get", "resource": "configmaps", "namespace": "default"]
         let allowed = await send(
             server, "SelfSubjectAccessReview", ["resourceAttributes": attributes], as: Self.ada)
@@ -354,9 +354,9 @@ struct ReviewTests {
         #expect(admin.json["status", "userInfo", "username"] == "admin")
     }
 
-    @Test("Reviews that are empty, ambiguous or outside their namespace are refused")
-    func malformed() async throws {
-        let server = try await GuardedServer().server
+    @Test("Reviews that are empty, ambiguous or outside their namespace are rejected")
+    func rejectsMalformedReviews() async throws {
+        let server = try await RBACServer().server
         let attributes: JSONValue = ["verb": "get", "resource": "configmaps", "namespace": "other"]
         let path: JSONValue = ["path": "/a", "verb": "get"]
         #expect(await send(server, "SelfSubjectAccessReview", [:]).status == 422)
@@ -373,7 +373,7 @@ struct ReviewTests {
     }
 
     @Test("Discovery lists reviews as resources that can only be created")
-    func discovery() async throws {
+    func reviewsAreCreateOnly() async throws {
         let server = try await Server()
         let list = await server.send("GET", "/apis/authorization.k8s.io/v1").json
         let resources = list["resources"]?.arrayValue ?? []
@@ -383,7 +383,7 @@ struct ReviewTests {
     }
 
     @Test("A token review returns the user, but not the token")
-    func tokens() async throws {
+    func tokenReviewOmitsToken() async throws {
         let plain = try await Server()
         let api = APIServer(
             .init(
@@ -408,17 +408,17 @@ struct ImpersonationTests {
     }
 
     private func send(
-        _ impersonation: Impersonation, _ rules: [PolicyRule], as user: UserInfo = GuardedServer.user("ada")
+        _ impersonation: Impersonation, _ rules: [PolicyRule], as user: UserInfo = RBACServer.user("ada")
     ) async throws -> (status: Int, body: String) {
-        let guarded = try await GuardedServer()
-        let role = GuardedServer.role("r", rules, kind: "ClusterRole")
-        _ = await guarded.server.send("POST", GuardedServer.clusterRoles, role)
-        var binding = GuardedServer.binding("b", of: "r", kind: "ClusterRole", to: "ada")
+        let rbac = try await RBACServer()
+        let role = RBACServer.role("r", rules, kind: "ClusterRole")
+        _ = await rbac.server.send("POST", RBACServer.clusterRoles, role)
+        var binding = RBACServer.binding("b", of: "r", kind: "ClusterRole", to: "ada")
         binding["kind"] = "ClusterRoleBinding"
-        _ = await guarded.server.send("POST", "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", binding)
-        try await guarded.cache.load()
+        _ = await rbac.server.send("POST", "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", binding)
+        try await rbac.cache.load()
         let handler = ImpersonationHandler(
-            Echo(), authorizer: UnionAuthorizer([MastersAuthorizer(), RoleAuthorizer(cache: guarded.cache)]))
+            Echo(), authorizer: UnionAuthorizer([MastersAuthorizer(), RoleAuthorizer(cache: rbac.cache)]))
         let request = APIRequest(method: "GET", path: "/", user: user, impersonation: impersonation)
         guard case .document(let document) = await handler.handle(request) else { return (0, "") }
         return (document.status, String(decoding: document.body, as: UTF8.self))
@@ -429,14 +429,14 @@ struct ImpersonationTests {
     }
 
     @Test("Each part of an impersonation requires its own permission")
-    func parts() async throws {
+    func eachPartNeedsPermission() async throws {
         let bob = Self.rule("users", "bob")
         let plain = try await send(Impersonation(user: "bob"), [bob])
         #expect(plain == (200, "bob system:authenticated"))
         #expect(try await send(Impersonation(user: "eve"), [bob]).status == 403)
         let grouped = Impersonation(user: "bob", groups: ["system:masters"])
-        let refused = try await send(grouped, [bob])
-        #expect(refused.status == 403 && refused.body.contains(#"cannot impersonate resource \"groups\""#))
+        let rejected = try await send(grouped, [bob])
+        #expect(rejected.status == 403 && rejected.body.contains(#"cannot impersonate resource \"groups\""#))
         #expect(
             try await send(grouped, [bob, Self.rule("groups", "system:masters")])
                 == (200, "bob system:masters,system:authenticated"))
@@ -449,14 +449,14 @@ struct ImpersonationTests {
     }
 
     @Test("Service accounts get their groups, system:anonymous stays unauthenticated, and groups need a user")
-    func users() async throws {
+    func addsImplicitGroups() async throws {
         let masters = Server.admin
         let account = try await send(Impersonation(user: "system:serviceaccount:a:b"), [], as: masters)
         #expect(
             account.body
                 == "system:serviceaccount:a:b system:serviceaccounts,system:serviceaccounts:a,system:authenticated")
-        let stranger = try await send(Impersonation(user: "system:anonymous"), [], as: masters)
-        #expect(stranger.body == "system:anonymous system:unauthenticated")
+        let anonymous = try await send(Impersonation(user: "system:anonymous"), [], as: masters)
+        #expect(anonymous.body == "system:anonymous system:unauthenticated")
         #expect(try await send(Impersonation(groups: ["devs"]), [], as: masters).status == 400)
     }
 }

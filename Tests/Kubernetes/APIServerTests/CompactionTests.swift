@@ -8,7 +8,7 @@ struct CompactionTests {
     private let maps = Server.configMaps
 
     @Test("Every five minutes, revisions older than five minutes are compacted")
-    func compaction() async throws {
+    func compactsOldRevisions() async throws {
         let server = try await Server()
         let compactor = HistoryCompactor(store: server.store, time: server.clock, logger: Logger(label: "test"))
         try await running(compactor.run) {

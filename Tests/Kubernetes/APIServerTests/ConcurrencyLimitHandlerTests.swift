@@ -32,7 +32,7 @@ private final class GatedHandler: RequestHandler {
 @Suite("Concurrency limit", .timeLimit(.minutes(1)))
 struct ConcurrencyLimitHandlerTests {
     @Test("A limited number of requests runs at a time, and the others wait in order")
-    func width() async {
+    func limitsConcurrencyInOrder() async {
         let handler = GatedHandler()
         let limit = ConcurrencyLimitHandler(handler, width: 2)
         await withTaskGroup(of: Void.self) { group in
@@ -52,8 +52,8 @@ struct ConcurrencyLimitHandlerTests {
         #expect(handler.seen == ["/1", "/2", "/3", "/4", "/5"])
     }
 
-    @Test("However many requests one user sends, those of others are answered")
-    func users() async {
+    @Test("However many requests one user sends, those of others are handled")
+    func oneUserDoesNotBlockOthers() async {
         let handler = GatedHandler()
         let limit = ConcurrencyLimitHandler(handler, width: 3, userWidth: 2)
         await withTaskGroup(of: Void.self) { group in

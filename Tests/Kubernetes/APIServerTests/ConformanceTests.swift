@@ -4,7 +4,7 @@ import Testing
 @Suite("In-process client")
 struct ConformanceTests {
     @Test("The client passes all conformance checks", .timeLimit(.minutes(1)), arguments: ClientCheck.all)
-    func conforms(_ check: ClientCheck) async throws {
+    func passesConformanceCheck(_ check: ClientCheck) async throws {
         try await check.run(on: try await Server().client)
     }
 }

@@ -10,7 +10,7 @@ struct DeletionTests {
     private let maps = Server.configMaps
     private let merge = "application/merge-patch+json"
 
-    private func held(_ name: String, _ finalizers: [String]) -> JSONValue {
+    private func withFinalizers(_ name: String, _ finalizers: [String]) -> JSONValue {
         var body = configMap(name)
         body["metadata", "finalizers"] = JSONValue(finalizers)
         return body
@@ -22,9 +22,9 @@ struct DeletionTests {
     }
 
     @Test("A finalizer keeps an object until it is removed; none can be added meanwhile")
-    func finalizers() async throws {
+    func finalizerBlocksRemoval() async throws {
         let server = try await Server()
-        _ = await server.send("POST", maps, held("a", ["x/y"]))
+        _ = await server.send("POST", maps, withFinalizers("a", ["x/y"]))
         let marked = await server.send("DELETE", maps + "/a")
         #expect(marked.status == 200)
         #expect(marked.object.deletionTimestamp == ManualClock.start)
@@ -38,7 +38,7 @@ struct DeletionTests {
     @Test(
         "A propagation policy, from the body or the query, becomes a finalizer; preconditions still apply",
         arguments: [("Foreground", "foregroundDeletion"), ("Orphan", "orphan")])
-    func propagation(policy: String, finalizer: String) async throws {
+    func propagationPolicyAddsFinalizer(policy: String, finalizer: String) async throws {
         let server = try await Server()
         for name in ["a", "b"] { await server.createConfigMap(name) }
         let byBody = await server.send("DELETE", maps + "/a", ["propagationPolicy": .string(policy)])
@@ -52,7 +52,7 @@ struct DeletionTests {
     }
 
     @Test("Dependents of a deleted owner are collected; those of an orphaning owner lose their reference")
-    func collection() async throws {
+    func collectsOrOrphansDependents() async throws {
         let server = try await Server()
         for (name, policy) in [("gone", "Background"), ("kept", "Orphan")] {
             let owner = await server.createConfigMap(name).object
@@ -70,17 +70,17 @@ struct DeletionTests {
     }
 
     @Test("Deleting a collection applies the selector and returns the deleted objects")
-    func deleteCollection() async throws {
+    func deleteCollectionAppliesSelector() async throws {
         let server = try await Server()
         for name in ["a", "b", "c"] { await server.createConfigMap(name, labels: ["go": name == "b" ? "no" : "yes"]) }
-        let answer = await server.send("DELETE", maps + "?labelSelector=go=yes")
-        #expect((answer.status, answer.json.names) == (200, ["a", "c"]))
+        let response = await server.send("DELETE", maps + "?labelSelector=go=yes")
+        #expect((response.status, response.json.names) == (200, ["a", "c"]))
         #expect(await server.send("GET", maps).json.names == ["b"])
         #expect(await server.send("DELETE", "/api/v1/namespaces").status == 405)
     }
 
     @Test("After the deletion of a large collection, the deleted objects can be read page by page")
-    func deleteLargeCollection() async throws {
+    func paginatesDeletedCollection() async throws {
         let server = try await Server()
         for number in 0..<501 { await server.createConfigMap("m-\(number)") }
         let first = await server.send("DELETE", maps).json
@@ -91,23 +91,26 @@ struct DeletionTests {
     }
 
     @Test("A namespace stays until it is empty, accepts nothing new, and clients cannot remove its finalizer")
-    func namespace() async throws {
+    func namespaceTerminatesWhenEmpty() async throws {
         let server = try await Server()
         let body: JSONValue = ["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "edge"]]
         let created = await server.send("POST", "/api/v1/namespaces", body)
         #expect(created.json["status", "phase"] == "Active")
         #expect(created.object.labels == ["kubernetes.io/metadata.name": "edge"])
         let inside = "/api/v1/namespaces/edge/configmaps"
-        _ = await server.send("POST", inside, held("a", ["x/y"]))
+        _ = await server.send("POST", inside, withFinalizers("a", ["x/y"]))
         let marked = await server.send("DELETE", "/api/v1/namespaces/edge")
         #expect(marked.json["status", "phase"] == "Terminating")
-        let refused = await server.send("POST", inside, configMap("b"))
-        #expect((refused.status, refused.causes) == (403, ["metadata.namespace"]))
-        #expect(refused.json["details", "causes"]?.arrayValue?.first?["reason"] == "NamespaceTerminating")
-        var loose = marked.json
-        loose["spec"] = [:]
-        loose["metadata", "resourceVersion"] = nil
-        #expect(await server.send("PUT", "/api/v1/namespaces/edge", loose).json["spec", "finalizers"] == ["kubernetes"])
+        let rejected = await server.send("POST", inside, configMap("b"))
+        #expect((rejected.status, rejected.causes) == (403, ["metadata.namespace"]))
+        #expect(rejected.json["details", "causes"]?.arrayValue?.first?["reason"] == "NamespaceTerminating")
+        var withoutFinalizers = marked.json
+        withoutFinalizers["spec"] = [:]
+        withoutFinalizers["metadata", "resourceVersion"] = nil
+        #expect(
+            await server.send("PUT", "/api/v1/namespaces/edge", withoutFinalizers).json["spec", "finalizers"] == [
+                "kubernetes"
+            ])
         for _ in 0..<2 { try await collect(server) }
         #expect(await server.send("GET", "/api/v1/namespaces/edge").status == 200)
         _ = await server.send("PATCH", inside + "/a", ["metadata": ["finalizers": .null]], type: merge)
@@ -117,7 +120,7 @@ struct DeletionTests {
     }
 
     @Test("A namespace with another finalizer is released through /finalize")
-    func finalize() async throws {
+    func finalizeReleasesNamespace() async throws {
         let server = try await Server()
         let path = "/api/v1/namespaces/edge"
         var body: JSONValue = [
@@ -135,17 +138,17 @@ struct DeletionTests {
     }
 
     @Test("The status of a namespace accepts conditions without a time, together with annotations")
-    func namespaceStatus() async throws {
+    func namespaceStatusAcceptsConditions() async throws {
         let server = try await Server()
         let condition: JSONValue = ["type": "Odd", "status": "True", "lastTransitionTime": .null]
         let patch: JSONValue = ["metadata": ["annotations": ["a": "b"]], "status": ["conditions": [condition]]]
-        let answer = await server.send("PATCH", "/api/v1/namespaces/default/status", patch, type: merge)
-        #expect((answer.status, answer.object.annotations) == (200, ["a": "b"]))
-        #expect(answer.json["status", "conditions"] == [["type": "Odd", "status": "True"]])
+        let response = await server.send("PATCH", "/api/v1/namespaces/default/status", patch, type: merge)
+        #expect((response.status, response.object.annotations) == (200, ["a": "b"]))
+        #expect(response.json["status", "conditions"] == [["type": "Odd", "status": "True"]])
     }
 
     @Test("Objects created while their namespace is being deleted do not outlive it")
-    func namespaceRace() async throws {
+    func objectsDoNotOutliveNamespace() async throws {
         for round in 0..<20 {
             let server = try await Server()
             _ = try await server.client.create(Namespace(name: "edge"), by: "test")
@@ -169,9 +172,9 @@ struct DeletionTests {
     }
 
     @Test("Initial namespaces cannot be deleted", arguments: ["default", "kube-system"])
-    func fixedNamespaces(name: String) async throws {
+    func initialNamespacesCannotBeDeleted(name: String) async throws {
         let server = try await Server()
-        let answer = await server.send("DELETE", "/api/v1/namespaces/\(name)")
-        #expect((answer.status, answer.reason) == (403, "Forbidden"))
+        let response = await server.send("DELETE", "/api/v1/namespaces/\(name)")
+        #expect((response.status, response.reason) == (403, "Forbidden"))
     }
 }

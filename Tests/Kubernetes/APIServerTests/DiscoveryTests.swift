@@ -8,7 +8,7 @@ struct DiscoveryTests {
     private let aggregated = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,application/json"
 
     @Test("Aggregated discovery lists resources with their scope, verbs and short names")
-    func aggregatedDiscovery() async throws {
+    func servesAggregatedDiscovery() async throws {
         let server = try await Server()
         let core = await server.send("GET", "/api", accept: aggregated)
         #expect(core.contentType == "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList")
@@ -28,7 +28,7 @@ struct DiscoveryTests {
     }
 
     @Test("Legacy discovery lists versions, groups, resources and subresources")
-    func legacyDiscovery() async throws {
+    func servesLegacyDiscovery() async throws {
         let server = try await Server()
         #expect(await server.send("GET", "/api").json["versions"] == ["v1"])
         #expect(await server.send("GET", "/apis").json["kind"] == "APIGroupList")
@@ -40,7 +40,7 @@ struct DiscoveryTests {
     }
 
     @Test("Every group version has an OpenAPI document")
-    func openAPI() async throws {
+    func servesOpenAPI3() async throws {
         let server = try await Server()
         let index = await server.send("GET", "/openapi/v3").json
         let paths = index["paths"]?.objectValue?.keys ?? []
@@ -59,7 +59,7 @@ struct DiscoveryTests {
     }
 
     @Test("Older clients can read OpenAPI 2 as JSON or protobuf, and unchanged documents are not sent again")
-    func openAPI2() async throws {
+    func servesOpenAPI2() async throws {
         let server = try await Server()
         let json = await server.send("GET", "/openapi/v2")
         #expect((json.status, json.json["swagger"]) == (200, "2.0"))
@@ -77,15 +77,15 @@ struct DiscoveryTests {
     }
 
     @Test("A response is indented on request")
-    func pretty() async throws {
+    func indentsOnRequest() async throws {
         let server = try await Server()
-        let answer = await server.send("GET", "/api/v1/namespaces/default?pretty=true")
-        #expect(String(decoding: answer.body, as: UTF8.self).contains("\n  \"kind\": \"Namespace\""))
+        let response = await server.send("GET", "/api/v1/namespaces/default?pretty=true")
+        #expect(String(decoding: response.body, as: UTF8.self).contains("\n  \"kind\": \"Namespace\""))
         #expect(await server.send("GET", "/version?pretty=perhaps").status == 200)
     }
 
     @Test("The version is that of the Kubernetes API, with Corbel's version as a suffix")
-    func version() async throws {
+    func reportsVersion() async throws {
         let server = try await Server()
         let version = await server.send("GET", "/version", as: .anonymous).json
         #expect(version["gitVersion"]?.stringValue?.hasSuffix("+corbel-1.2.3") == true)
@@ -106,7 +106,7 @@ struct DiscoveryTests {
             ("POST", "/version", 405), ("DELETE", "/apis", 405), ("PUT", "/api/v1", 405),
             ("GET", "/api/v1/namespaces/default/finalize", 404),
         ])
-    func unknownPaths(method: String, path: String, status: Int) async throws {
+    func rejectsUnknownPathsAndMethods(method: String, path: String, status: Int) async throws {
         let server = try await Server()
         #expect(await server.send(method, path).status == status)
     }
@@ -119,11 +119,11 @@ struct DiscoveryTests {
             ("GET", "/apis/authentication.k8s.io/v1/selfsubjectreviews", ["POST"]),
             ("DELETE", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", ["GET", "HEAD"]),
         ])
-    func allowedMethods(method: String, path: String, allowed: [String]) async throws {
+    func listsAllowedMethods(method: String, path: String, allowed: [String]) async throws {
         let server = try await Server()
         let request = APIRequest(method: method, path: path, user: Server.admin)
-        let answer = try await server.document(for: request)
-        #expect((answer.status, answer.allowedMethods) == (405, allowed))
+        let response = try await server.document(for: request)
+        #expect((response.status, response.allowedMethods) == (405, allowed))
     }
 
     @Test(
@@ -134,10 +134,10 @@ struct DiscoveryTests {
             ("POST", "/api/v1/namespaces"), ("DELETE", "/api/v1/namespaces/default"),
             ("GET", "/api/v1/namespaces?watch=true"),
         ])
-    func anonymous(method: String, path: String) async throws {
+    func forbidsAnonymousUsers(method: String, path: String) async throws {
         let server = try await Server()
-        let answer = await server.send(method, path, [:], as: .anonymous)
-        #expect((answer.status, answer.reason) == (403, "Forbidden"))
-        #expect(answer.message.contains("system:anonymous"))
+        let response = await server.send(method, path, [:], as: .anonymous)
+        #expect((response.status, response.reason) == (403, "Forbidden"))
+        #expect(response.message.contains("system:anonymous"))
     }
 }

@@ -17,7 +17,7 @@ struct EventViewTests {
     }
 
     @Test("An event written through one group can be read through the other")
-    func sameObjects() async throws {
+    func bothGroupsShareEvents() async throws {
         let server = try await Server()
         let created = await server.send("POST", newer, event("a"))
         #expect((created.status, created.json["apiVersion"]) == (201, "events.k8s.io/v1"))
@@ -33,17 +33,17 @@ struct EventViewTests {
     }
 
     @Test("A body is parsed only for authorized writes")
-    func unreadBodies() async throws {
+    func parsesBodyOnlyIfAuthorized() async throws {
         let server = try await Server()
         #expect(await server.send("GET", newer, bytes: Array("{".utf8)).status == 200)
         for method in ["GET", "POST", "DELETE"] {
-            let answer = await server.send(method, newer, bytes: Array("{".utf8), as: .anonymous)
-            #expect(answer.status == 403, "\(method)")
+            let response = await server.send(method, newer, bytes: Array("{".utf8), as: .anonymous)
+            #expect(response.status == 403, "\(method)")
         }
     }
 
     @Test("A long list is streamed as one document of a single revision", arguments: ["", "&limit=0"])
-    func longList(limit: String) async throws {
+    func streamsLongList(limit: String) async throws {
         let server = try await Server()
         for index in 0..<1001 {
             let name = String(index + 1000)
@@ -58,7 +58,7 @@ struct EventViewTests {
     }
 
     @Test("Patches, selectors, lists and watches use the newer field names")
-    func names() async throws {
+    func usesNewerFieldNames() async throws {
         let server = try await Server()
         for name in ["a", "b"] { _ = await server.send("POST", newer, event(name)) }
         let merge: JSONValue = ["note": "It ended."]

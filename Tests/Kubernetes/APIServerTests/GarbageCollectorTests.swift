@@ -3,8 +3,8 @@ import CorbelAPI
 import Logging
 import ResourceClient
 import ResourceStore
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @Suite("Garbage collector", .timeLimit(.minutes(1)))
@@ -12,7 +12,7 @@ struct GarbageCollectorTests {
     private let maps = Server.configMaps
 
     @Test("The collector follows changes and removes a chain of dependents after its first owner")
-    func chain() async throws {
+    func collectsChainOfDependents() async throws {
         let server = try await Server()
         let collector = GarbageCollector(server: server.api, logger: Logger(label: "test"))
         try await running(collector.run) {
@@ -34,8 +34,8 @@ struct GarbageCollectorTests {
         }
     }
 
-    /// Refuses the first deletion of the object `dependent`, as if another object still needed it.
-    private final class FirstRefusal: AdmissionPlugin {
+    /// Rejects the first deletion of the object `dependent`, as if another object still needed it.
+    private final class RejectFirstDeletion: AdmissionPlugin {
         let kinds: Set<GroupKind>? = nil
         private let isFirst = Mutex(true)
 
@@ -43,17 +43,17 @@ struct GarbageCollectorTests {
 
         func admitDeletion(of object: Unstructured) throws {
             guard object.name == "dependent" else { return }
-            let isRefused = isFirst.withLock { isFirst in
+            let isRejected = isFirst.withLock { isFirst in
                 defer { isFirst = false }
                 return isFirst
             }
-            if isRefused { throw StatusError(.conflict, "another object needs it") }
+            if isRejected { throw StatusError(.conflict, "another object needs it") }
         }
     }
 
     @Test("A dependent that is still in use is deleted once it is free")
-    func refused() async throws {
-        let server = try await Server(plugins: [FirstRefusal()])
+    func retriesBlockedDeletion() async throws {
+        let server = try await Server(plugins: [RejectFirstDeletion()])
         let owner = await server.createConfigMap("owner").object
         var dependent = configMap("dependent")
         dependent["metadata", "ownerReferences"] = [
@@ -71,13 +71,13 @@ struct GarbageCollectorTests {
     }
 
     @Test(
-        "What another client does to a dependent at the last moment counts",
+        "The collector respects a concurrent change to a dependent",
         arguments: [
-            // It keeps the object by taking it from its owner.
+            // Removing the owner reference keeps the object.
             (["owner"], ["ownerReferences": .null], []),
             (["owner", "other"], ["labels": ["a": "b"]], ["other"]),
         ] as [([String], JSONValue, [String])])
-    func interference(owners: [String], change: JSONValue, left: [String]) async throws {
+    func respectsConcurrentChange(owners: [String], change: JSONValue, left: [String]) async throws {
         let interference = Interference(with: "dependent")
         let server = try await Server(plugins: [interference])
         var dependent = configMap("dependent")
@@ -99,7 +99,7 @@ struct GarbageCollectorTests {
     }
 
     @Test("A deleted namespace is emptied and removed")
-    func namespace() async throws {
+    func emptiesDeletedNamespace() async throws {
         let server = try await Server()
         let collector = GarbageCollector(server: server.api, logger: Logger(label: "test"))
         try await running(collector.run) {
@@ -115,7 +115,7 @@ struct GarbageCollectorTests {
     }
 
     @Test("An unreadable object is reported, does not stop collection, and can be deleted by force")
-    func unreadable() async throws {
+    func skipsUnreadableObject() async throws {
         let server = try await Server()
         let owner = await server.createConfigMap("owner").object
         for (name, uid) in [("of-owner", owner.uid), ("of-secret", "5")] {
@@ -132,12 +132,12 @@ struct GarbageCollectorTests {
         try await collector.pass()
         // The unreadable secret may be the owner of the second config map.
         #expect(await server.send("GET", maps).json.names == ["of-secret"])
-        let answer = await server.send("GET", Server.secrets + "/bad")
-        #expect((answer.status, answer.reason) == (500, "InternalError"))
-        #expect(answer.message.contains("/default/core/secrets/default/bad"))
+        let response = await server.send("GET", Server.secrets + "/bad")
+        #expect((response.status, response.reason) == (500, "InternalError"))
+        #expect(response.message.contains("/default/core/secrets/default/bad"))
         #expect(await server.send("DELETE", Server.secrets + "/bad").status == 500)
-        let insisting = "?ignoreStoreReadErrorWithClusterBreakingPotential=true"
-        #expect(await server.send("DELETE", Server.secrets + "/bad" + insisting).status == 200)
+        let force = "?ignoreStoreReadErrorWithClusterBreakingPotential=true"
+        #expect(await server.send("DELETE", Server.secrets + "/bad" + force).status == 200)
         #expect(await server.send("GET", Server.secrets + "/bad").status == 404)
         try await collector.pass()
         #expect(await server.send("GET", maps).json.names == [])

@@ -9,7 +9,7 @@ struct ListTests {
     private let maps = Server.configMaps
 
     @Test("All pages of a list show the same revision, whatever is written meanwhile")
-    func pages() async throws {
+    func pagesShareOneRevision() async throws {
         let server = try await Server()
         for index in 0..<5 { await server.createConfigMap("m-\(index)") }
         let first = await server.send("GET", maps + "?limit=2").json
@@ -27,23 +27,23 @@ struct ListTests {
         #expect(names == ["m-0", "m-1", "m-2", "m-3", "m-4"])
     }
 
-    @Test("A page expires when its revision is compacted, and a foreign token is refused")
-    func expiredPage() async throws {
+    @Test("A page expires when its revision is compacted, and a foreign token is rejected")
+    func compactionExpiresContinueToken() async throws {
         let server = try await Server()
         for index in 0..<3 { await server.createConfigMap("m-\(index)") }
         let token = await server.send("GET", maps + "?limit=1").json["metadata", "continue"]?.stringValue ?? ""
         await server.createConfigMap("later")
         try await server.store.compact(try await server.store.currentRevision())
-        let answer = await server.send("GET", maps + "?limit=1&continue=\(token)")
-        #expect((answer.status, answer.reason) == (410, "Expired"))
-        let rest = answer.json["metadata", "continue"]?.stringValue ?? ""
+        let response = await server.send("GET", maps + "?limit=1&continue=\(token)")
+        #expect((response.status, response.reason) == (410, "Expired"))
+        let rest = response.json["metadata", "continue"]?.stringValue ?? ""
         let page = await server.send("GET", maps + "?limit=1&continue=\(rest)").json
         #expect((page.names, page["metadata", "remainingItemCount"]) == (["m-1"], 1))
         #expect(await server.send("GET", maps + "?continue=abcd").status == 400)
     }
 
     @Test("A list by labels decodes only the objects that have them")
-    func selectedLabels() async throws {
+    func decodesOnlySelectedObjects() async throws {
         let server = try await Server()
         await server.createConfigMap("intact", labels: ["tier": "one"])
         let damaged = #"{"metadata":{"labels":{"tier":"two"},"name":"damaged"},"data":"#
@@ -54,7 +54,7 @@ struct ListTests {
     }
 
     @Test("Pages of large objects end early, and a whole list of them is streamed")
-    func longObjects() async throws {
+    func largeObjectsEndPagesEarly() async throws {
         let server = try await Server()
         let names = (10..<22).map { "m-\($0)" }
         let text = String(repeating: "x", count: 1 << 20)
@@ -76,7 +76,7 @@ struct ListTests {
     }
 
     @Test("Lists with a selector do not count the remaining items")
-    func remaining() async throws {
+    func selectorOmitsRemainingCount() async throws {
         let server = try await Server()
         for index in 0..<3 { await server.createConfigMap("m-\(index)", labels: ["a": "b"]) }
         let page = await server.send("GET", maps + "?limit=1&labelSelector=a=b").json
@@ -98,17 +98,17 @@ struct ListTests {
             ("fieldSelector=metadata.name=b", 200, ["b"]), ("fieldSelector=metadata.name!=b", 200, ["a"]),
             ("labelSelector=only=b", 200, ["b"]),
         ])
-    func parameters(query: String, status: Int, names: [String]) async throws {
+    func appliesQueryParameters(query: String, status: Int, names: [String]) async throws {
         let server = try await Server()
         let first = await server.createConfigMap("a").json.revision
         await server.createConfigMap("b", labels: ["only": "b"])
-        let answer = await server.send("GET", maps + "?" + query.replacing("FIRST", with: first))
-        #expect(answer.status == status, "\(answer.json)")
-        if status == 200 { #expect(answer.json.names == names) }
+        let response = await server.send("GET", maps + "?" + query.replacing("FIRST", with: first))
+        #expect(response.status == status, "\(response.json)")
+        if status == 200 { #expect(response.json.names == names) }
     }
 
     @Test("Lists across all namespaces, and of a missing namespace")
-    func namespaces() async throws {
+    func listsAcrossNamespaces() async throws {
         let server = try await Server()
         _ = try await server.client.create(Namespace(name: "other"), by: "test")
         await server.createConfigMap("a")
@@ -119,16 +119,16 @@ struct ListTests {
     }
 
     @Test("Tables for kubectl, and metadata alone on request")
-    func representations() async throws {
+    func servesTablesAndMetadata() async throws {
         let server = try await Server()
         await server.createConfigMap("a", ["k": "1"])
         let table = "application/json;as=Table;v=v1;g=meta.k8s.io,application/json"
         for path in [maps, maps + "/a"] {
-            let answer = await server.send("GET", path, accept: table).json
-            #expect(answer["kind"] == "Table")
-            #expect(answer["rows"]?.arrayValue?.count == 1)
-            #expect(answer["columnDefinitions"]?.arrayValue?.first?["name"] == "Name")
-            #expect(answer["rows"]?.arrayValue?.first?["object", "kind"] == "PartialObjectMetadata")
+            let response = await server.send("GET", path, accept: table).json
+            #expect(response["kind"] == "Table")
+            #expect(response["rows"]?.arrayValue?.count == 1)
+            #expect(response["columnDefinitions"]?.arrayValue?.first?["name"] == "Name")
+            #expect(response["rows"]?.arrayValue?.first?["object", "kind"] == "PartialObjectMetadata")
         }
         let whole = await server.send("GET", maps + "?includeObject=Object", accept: table).json
         #expect(whole["rows"]?.arrayValue?.first?["object", "data"] == ["k": "1"])

@@ -6,7 +6,7 @@ import Testing
 @Suite("Metrics page")
 struct MetricsPageTests {
     @Test("Gauges have a help text, a type and escaped labels")
-    func gauges() async throws {
+    func formatsGauges() async throws {
         let server = try await Server()
         let page = MetricsPage(
             metrics: RequestMetrics(registry: .hub), store: server.store, authorizer: MastersAuthorizer(),
@@ -37,7 +37,7 @@ struct MetricsPageTests {
     }
 
     @Test("Requests for every subresource in discovery are counted by its name")
-    func subresources() async throws {
+    func countsEverySubresource() async throws {
         let server = try await Server()
         let metrics = RequestMetrics(registry: .hub)
         let handler = MetricsHandler(server.api, metrics: metrics, time: server.clock)
@@ -54,8 +54,8 @@ struct MetricsPageTests {
             }
         }
         let page = MetricsPage(metrics: metrics, store: server.store, authorizer: MastersAuthorizer())
-        let answer = await page.handle(APIRequest(method: "GET", path: "/metrics", user: Server.admin))
-        guard case .document(let document) = answer else {
+        let response = await page.handle(APIRequest(method: "GET", path: "/metrics", user: Server.admin))
+        guard case .document(let document) = response else {
             Issue.record("a page is a document")
             return
         }

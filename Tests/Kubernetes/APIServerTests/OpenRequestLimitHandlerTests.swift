@@ -5,7 +5,7 @@ import Testing
 
 @Suite("Limit on open requests")
 struct OpenRequestLimitHandlerTests {
-    /// Answers a watch and a list with a stream, a download with content, and everything else with a document.
+    /// Responds to a watch and a list with a stream, a download with content, and everything else with a document.
     private struct Server: RequestHandler {
         static let list = "/api/v1/configmaps"
 
@@ -29,9 +29,9 @@ struct OpenRequestLimitHandlerTests {
     }
 
     @Test(
-        "Watches and downloads count towards their user's limit until they end, and others until they are answered",
+        "Watches and downloads count towards their user's limit until they end, and others until their response",
         arguments: ["/watch", "/image"])
-    func open(long: String) async {
+    func streamsCountUntilTheyEnd(long: String) async {
         var responses: [APIResponse] = []
         for path in ["/", "/", "/", long, long, long, "/"] {
             responses.append(await send(path, by: "host"))
@@ -43,7 +43,7 @@ struct OpenRequestLimitHandlerTests {
     }
 
     @Test("A user can receive fewer long lists than other responses, until one of them ends")
-    func longLists() async {
+    func limitsLongLists() async {
         var lists: [APIResponse] = []
         for _ in 0..<OpenRequestLimitHandler.longListLimit { lists.append(await send(Server.list, by: "ada")) }
         #expect(lists.allSatisfy { status($0) == 200 })

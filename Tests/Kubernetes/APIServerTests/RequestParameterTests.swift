@@ -11,15 +11,15 @@ struct RequestParameterTests {
             ("s", 400),
             ("1.2.3s", 400), ("1s1", 400),
         ])
-    func timeout(text: String, status: Int) async throws {
+    func validatesTimeout(text: String, status: Int) async throws {
         let server = try await Server()
-        let answer = await server.send("GET", "/version?timeout=\(text)")
-        #expect(answer.status == status)
-        #expect(status == 200 || answer.message.contains("invalid timeout specified in the request URL"))
+        let response = await server.send("GET", "/version?timeout=\(text)")
+        #expect(response.status == status)
+        #expect(status == 200 || response.message.contains("invalid timeout specified in the request URL"))
     }
 
     @Test("A flag is set unless its value is false or 0", arguments: ["watch", "watch=1", "watch=yes"])
-    func flags(query: String) async throws {
+    func parsesBooleanParameters(query: String) async throws {
         let server = try await Server()
         await server.createConfigMap("a")
         try await server.watch(Server.configMaps + "?limit=1&" + query) { lines in try await lines.expect(["ADDED a"]) }
@@ -29,16 +29,16 @@ struct RequestParameterTests {
     }
 
     @Test("The name of a namespace is a DNS label", arguments: [("a-1", 201), ("a.b", 422), ("A", 422)])
-    func namespaceName(name: String, status: Int) async throws {
+    func namespaceNameIsDNSLabel(name: String, status: Int) async throws {
         let server = try await Server()
         #expect(await server.send("POST", "/api/v1/namespaces", ["metadata": ["name": .string(name)]]).status == status)
     }
 
     @Test("Empty fields are omitted, as Go programs do")
-    func emptyFields() async throws {
+    func omitsEmptyFields() async throws {
         let server = try await Server()
-        let made = await server.createConfigMap("a").json
-        #expect(made["data"] == nil && made["metadata", "labels"] == nil)
+        let created = await server.createConfigMap("a").json
+        #expect(created["data"] == nil && created["metadata", "labels"] == nil)
         let patch: JSONValue = ["data": ["k": "1"]]
         let merge = "application/merge-patch+json"
         #expect(await server.send("PATCH", Server.configMaps + "/a", patch, type: merge).json["data"] == ["k": "1"])

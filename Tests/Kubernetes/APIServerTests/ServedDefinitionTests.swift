@@ -10,7 +10,7 @@ struct ServedDefinitionTests {
     private let definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 
     @Test("Every Cluster API kind names the version of its contract and the stored version")
-    func contract() async throws {
+    func labelsContractVersion() async throws {
         let server = try await Server()
         let partial = "application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io"
         for (name, version) in [
@@ -24,14 +24,14 @@ struct ServedDefinitionTests {
             let versions = object.spec["versions"]?.arrayValue ?? []
             #expect(versions.map { $0["name"] } == [.string(version)])
             #expect(versions.first?["storage"] == true)
-            #expect(object.isTrue("Established"))
+            #expect(object.isTrue(.established))
         }
         #expect(await server.send("GET", definitions + "/edgehosts.corbel.dev").object.labels.isEmpty)
         #expect(await server.send("GET", definitions + "/secrets.").status == 404)
     }
 
     @Test("Definitions can be listed, selected, printed and watched like other resources")
-    func reading() async throws {
+    func definitionsAreReadable() async throws {
         let server = try await Server()
         let list = await server.send("GET", definitions).json
         #expect(list.names.contains("edgehosts.corbel.dev") && list.names == list.names.sorted())
@@ -44,8 +44,8 @@ struct ServedDefinitionTests {
         }
     }
 
-    @Test("A watch that began with an older server expires, so that the client lists again")
-    func olderServer() async throws {
+    @Test("A watch that started with an older server expires, so that the client lists again")
+    func watchFromOlderServerExpires() async throws {
         let server = try await Server()
         let revision = await server.send("GET", definitions).json.revision
         #expect(revision == (await server.send("GET", "/api/v1/namespaces").json.revision))
@@ -64,17 +64,17 @@ struct ServedDefinitionTests {
             ("POST", ""), ("DELETE", ""), ("PUT", "/packs.corbel.dev"), ("PATCH", "/packs.corbel.dev"),
             ("DELETE", "/packs.corbel.dev"), ("PUT", "/packs.corbel.dev/status"),
         ])
-    func writing(method: String, path: String) async throws {
+    func definitionsAreReadOnly(method: String, path: String) async throws {
         let server = try await Server()
-        let answer = await server.send(method, definitions + path, [:])
-        #expect((answer.status, answer.reason) == (405, "MethodNotAllowed"))
-        #expect(answer.message.contains("is read-only"))
+        let response = await server.send(method, definitions + path, [:])
+        #expect((response.status, response.reason) == (405, "MethodNotAllowed"))
+        #expect(response.message.contains("is read-only"))
         let key = CustomResourceDefinition.key(name: "packs.corbel.dev")
         await #expect(throws: StatusError.self) { try await server.client.delete(key, DeleteOptions()) }
     }
 
     @Test("Discovery lists definitions as read-only, and clusterctl finds no machine pools")
-    func discovery() async throws {
+    func discoveryListsReadOnlyVerbs() async throws {
         let server = try await Server()
         let list = await server.send("GET", "/apis/apiextensions.k8s.io/v1").json
         #expect(list["resources"]?.arrayValue?.first?["verbs"] == ["get", "list", "watch"])
@@ -83,7 +83,7 @@ struct ServedDefinitionTests {
     }
 
     @Test("The Service for the API is where kubectl and Kubernetes' tests expect it")
-    func service() async throws {
+    func servesKubernetesService() async throws {
         let server = try await Server()
         let services = "/api/v1/namespaces/default/services"
         let service = await server.send("GET", services + "/kubernetes")

@@ -45,20 +45,20 @@ struct Server {
     func send(
         _ method: String, _ target: String, _ body: JSONValue? = nil, type: String = "application/json",
         accept: String = "application/json", as user: UserInfo = admin
-    ) async -> Answer {
+    ) async -> Response {
         await send(method, target, bytes: body?.encoded ?? [], type: type, accept: accept, as: user)
     }
 
     func send(
         _ method: String, _ target: String, bytes: [UInt8], type: String = "application/json",
         accept: String = "application/json", as user: UserInfo = admin
-    ) async -> Answer {
+    ) async -> Response {
         let request = request(method, target, bytes, type: type, accept: accept, user)
         switch await api.handle(request) {
-        case .document(let document): return Answer(document)
+        case .document(let document): return Response(document)
         case .stream, .content:
             Issue.record("\(method) \(target) responds with a stream")
-            return Answer(.init(status: 0, body: []))
+            return Response(.init(status: 0, body: []))
         }
     }
 
@@ -83,7 +83,7 @@ struct Server {
             userAgent: "swift-testing/1.0", body: body, user: user)
     }
 
-    /// Returns the whole body of a streamed response. `body` runs once the response has begun.
+    /// Returns the whole body of a streamed response. `body` runs once the response has started.
     func stream(
         _ target: String, accept: String = "application/json", _ body: () async -> Void
     ) async throws -> [UInt8] {
@@ -124,8 +124,9 @@ struct Server {
     }
 
     @discardableResult
-    func createConfigMap(_ name: String, _ data: [String: String] = [:], labels: [String: String] = [:]) async -> Answer
-    {
+    func createConfigMap(
+        _ name: String, _ data: [String: String] = [:], labels: [String: String] = [:]
+    ) async -> Response {
         await send("POST", Self.configMaps, configMap(name, data, labels: labels))
     }
 }
@@ -171,17 +172,17 @@ struct Lines {
     /// Returns the next event, or `nil` at the end of the watch.
     mutating func next() async throws -> JSONValue? { try await iterator.next().map { try JSONValue(parsing: $0) } }
 
-    /// Reads events and expects them to match `words`, each written as `TYPE name`. `END` stands for the end of
-    /// the watch.
-    mutating func expect(_ words: [String], sourceLocation: SourceLocation = #_sourceLocation) async throws {
+    /// Reads events and expects them to match `expected`, each written as `TYPE name`. `END` stands for the end of the
+    /// watch.
+    mutating func expect(_ expected: [String], sourceLocation: SourceLocation = #_sourceLocation) async throws {
         var seen: [String] = []
-        for _ in words { seen.append(try await next().map(\.word) ?? "END") }
-        #expect(seen == words, sourceLocation: sourceLocation)
+        for _ in expected { seen.append(try await next().map(\.summary) ?? "END") }
+        #expect(seen == expected, sourceLocation: sourceLocation)
     }
 }
 
 extension JSONValue {
-    fileprivate var word: String {
+    fileprivate var summary: String {
         let name = self["object", "metadata", "name"]?.stringValue ?? self["object", "reason"]?.stringValue ?? ""
         return (self["type"]?.stringValue ?? "?") + " " + name
     }
@@ -193,7 +194,7 @@ extension JSONValue {
 }
 
 /// The response of a server.
-struct Answer {
+struct Response {
     var status: Int
     var contentType: String
     var warnings: [String]

@@ -37,7 +37,7 @@ struct SigningRequestTests {
     }
 
     @Test("The server records the requester, which neither a create nor a patch can change")
-    func identity() async throws {
+    func recordsRequester() async throws {
         let server = try await Server()
         let forged = request {
             $0.userName = "admin"
@@ -57,33 +57,33 @@ struct SigningRequestTests {
     }
 
     @Test(
-        "Invalid fields are refused",
+        "Invalid fields are rejected",
         arguments: [
             ("request", "AAAA"), ("request", "?"), ("signerName", "signer"), ("usages", []), ("usages", ["flying"]),
             ("expirationSeconds", 599), ("request", nil), ("usages", nil),
         ] as [(String, JSONValue?)])
-    func mistakes(field: String, value: JSONValue?) async throws {
+    func rejectsInvalidFields(field: String, value: JSONValue?) async throws {
         let server = try await Server()
-        let answer = await server.send("POST", Self.path, request { $0.json["spec", field] = value })
-        #expect(answer.status == 422)
-        #expect(answer.json.encodedText.contains("spec.\(field)"))
+        let response = await server.send("POST", Self.path, request { $0.json["spec", field] = value })
+        #expect(response.status == 422)
+        #expect(response.json.encodedText.contains("spec.\(field)"))
     }
 
     @Test("Requests are approved only through /approval, and the decision is final")
-    func approvals() async throws {
+    func approvalIsFinal() async throws {
         let server = try await server()
         #expect(await server.send("PUT", Self.path + "/csr-1/status", approval("Approved")).status == 422)
         let approved = await server.send("PUT", Self.path + "/csr-1/approval", approval("Approved"))
         #expect(approved.status == 200)
         let request = CertificateSigningRequest(json: approved.json)
-        #expect(request.isApproved && request.condition("Approved")?.lastTransitionTime == server.clock.now)
+        #expect(request.isApproved && request.condition(.approved)?.lastTransitionTime == server.clock.now)
         #expect(await server.send("PUT", Self.path + "/csr-1/approval", approval("Denied")).status == 422)
         #expect(await server.send("PUT", Self.path + "/csr-1/approval", self.request()).status == 422)
         #expect(await server.send("PUT", Server.hosts + "/h1/approval", self.request()).status == 404)
     }
 
     @Test("Other conditions keep their order, and annotations can change with them")
-    func furtherConditions() async throws {
+    func keepsOrderOfConditions() async throws {
         let server = try await server()
         let path = Self.path + "/csr-1"
         let merge = "application/merge-patch+json"
@@ -106,7 +106,7 @@ struct SigningRequestTests {
     }
 
     @Test("Certificates are issued only through /status, and only once")
-    func certificates() async throws {
+    func issuesCertificateOnce() async throws {
         let server = try await server()
         let signed = request { $0.certificate = Array("one".utf8) }
         let throughApproval = await server.send("PUT", Self.path + "/csr-1/approval", signed).json
@@ -123,7 +123,7 @@ struct SigningRequestTests {
             ([], nil, "Pending"), (["Approved"], nil, "Approved"), (["Approved"], "c", "Approved,Issued"),
             (["Denied"], nil, "Denied"),
         ] as [([String], String?, String)])
-    func table(conditions: [String], certificate: String?, words: String) async throws {
+    func printsCondition(conditions: [String], certificate: String?, expected: String) async throws {
         let server = try await server()
         for type in conditions { _ = await server.send("PUT", Self.path + "/csr-1/approval", approval(type)) }
         if let certificate {
@@ -134,11 +134,11 @@ struct SigningRequestTests {
             "GET", Self.path, accept: "application/json;as=Table;v=v1;g=meta.k8s.io,application/json"
         ).json
         let cells = table["rows"]?.arrayValue?.first?["cells"]?.arrayValue ?? []
-        #expect(cells.compactMap(\.stringValue).suffix(4) == ["example.com/signer", "ada", "<none>", words])
+        #expect(cells.compactMap(\.stringValue).suffix(4) == ["example.com/signer", "ada", "<none>", expected])
     }
 
     @Test("Discovery lists the subresources")
-    func discovery() async throws {
+    func discoveryListsSubresources() async throws {
         let server = try await Server()
         let list = await server.send("GET", "/apis/certificates.k8s.io/v1").json
         let names = (list["resources"]?.arrayValue ?? []).compactMap { $0["name"]?.stringValue }

@@ -9,7 +9,7 @@ struct StoredBytesTests {
     private let maps = Server.configMaps
 
     @Test("A response is the stored object with its resourceVersion inserted")
-    func bytes() async throws {
+    func servesStoredBytes() async throws {
         let server = try await Server()
         let created = await server.createConfigMap("a", ["k": "1"], labels: ["l": "2"])
         let entry = try #require(try await server.store.get("/default/core/configmaps/default/a"))
@@ -29,15 +29,15 @@ struct StoredBytesTests {
     }
 
     @Test("An object is not sent again to a client that has it, until it changes")
-    func unchanged() async throws {
+    func unchangedObjectGets304() async throws {
         let server = try await Server()
         let created = await server.createConfigMap("a", ["k": "1"])
         var request = APIRequest(method: "GET", path: maps + "/a", user: Server.admin)
         request.ifNoneMatch = "\"\(created.json.revision)\""
         for (accept, expected) in [("application/json", 304), (ProtobufBody.mediaType, 200)] {
             request.accept = accept
-            let answer = try await server.document(for: request)
-            #expect(answer.status == expected && answer.body.isEmpty == (expected == 304))
+            let response = try await server.document(for: request)
+            #expect(response.status == expected && response.body.isEmpty == (expected == 304))
         }
         request.accept = ""
         _ = await server.send("PATCH", maps + "/a", ["data": ["k": "2"]], type: "application/merge-patch+json")
@@ -46,7 +46,7 @@ struct StoredBytesTests {
     }
 
     @Test("Objects that were stored in another form are still served")
-    func otherForm() async throws {
+    func servesOtherStoredFormats() async throws {
         let server = try await Server()
         var object = configMap("a", ["k": "1"])
         object["metadata", "namespace"] = "default"
@@ -59,7 +59,7 @@ struct StoredBytesTests {
     }
 
     @Test("A long list is streamed, from a single revision")
-    func longList() async throws {
+    func streamsLongList() async throws {
         let server = try await Server()
         for index in 0..<4500 {
             var object = configMap("m-\(index)")
@@ -80,7 +80,7 @@ struct StoredBytesTests {
     }
 
     @Test("A page with a selector is full if enough objects match, and the last one has no token")
-    func selectedPages() async throws {
+    func fillsPagesWithSelector() async throws {
         let server = try await Server()
         for index in 0..<1300 {
             var object = configMap("m-\(1000 + index)", labels: ["rare": index % 400 == 0 ? "yes" : "no"])

@@ -19,22 +19,22 @@ struct StoredObjectTests {
         ]
     }
 
-    @Test("An object that its managedFields nest too deeply is refused, and others stay readable")
-    func depth() async throws {
+    @Test("An object that its managedFields nest too deeply is rejected, and others stay readable")
+    func rejectsExcessiveDepth() async throws {
         let server = try await Server()
         #expect(await server.send("POST", events, event("flat", depth: 1)).status == 201)
-        var refused = 0
+        var rejected = 0
         for depth in stride(from: 200, through: 254, by: 3) {
-            let answer = await server.send("POST", events, event("deep-\(depth)", depth: depth))
-            #expect([201, 400, 422].contains(answer.status), "\(depth): \(answer.message)")
-            if answer.status != 201 { refused += 1 }
+            let response = await server.send("POST", events, event("deep-\(depth)", depth: depth))
+            #expect([201, 400, 422].contains(response.status), "\(depth): \(response.message)")
+            if response.status != 201 { rejected += 1 }
             #expect(await server.send("GET", events).status == 200, "\(depth)")
         }
-        #expect(refused > 0)
+        #expect(rejected > 0)
     }
 
     @Test("An object cannot grow beyond the size limit, and can still be deleted")
-    func size() async throws {
+    func enforcesSizeLimit() async throws {
         let server = try await Server()
         #expect(await server.send("POST", events, ["metadata": ["name": "a"]]).status == 201)
         var statuses: [Int] = []
@@ -44,27 +44,27 @@ struct StoredObjectTests {
             statuses.append(await server.send("PATCH", events + "/a", patch, type: merge).status)
         }
         #expect(statuses == [200, 200, 200, 413])
-        let answer = await server.send(
+        let response = await server.send(
             "PATCH", events + "/a", ["series": ["k": .string(String(repeating: "x", count: 200_000))]], type: merge)
-        #expect(answer.reason == "RequestEntityTooLarge")
-        #expect(answer.message.contains("events \"a\" is too large") && answer.message.contains("1500000"))
+        #expect(response.reason == "RequestEntityTooLarge")
+        #expect(response.message.contains("events \"a\" is too large") && response.message.contains("1500000"))
         #expect(await server.send("GET", events + "/a").object.json["series"]?.objectValue?.count == 3)
         #expect(await server.send("DELETE", events + "/a").status == 200)
     }
 
     @Test("An object at the size limit can still be marked for deletion and released")
-    func markAtTheLimit() async throws {
+    func deletesObjectAtSizeLimit() async throws {
         let server = try await Server()
-        func held(_ name: String, _ length: Int) -> JSONValue {
+        func withFinalizer(_ name: String, _ length: Int) -> JSONValue {
             [
                 "metadata": ["name": .string(name), "finalizers": ["x/y"]],
                 "message": .string(String(repeating: "x", count: length)),
             ]
         }
-        #expect(await server.send("POST", events, held("b", 0)).status == 201)
-        let rest = try await server.store.get("/default/core/events/default/b")?.value.count ?? 0
-        #expect(await server.send("POST", events, held("a", 1_500_001 - rest)).status == 413)
-        #expect(await server.send("POST", events, held("a", 1_500_000 - rest)).status == 201)
+        #expect(await server.send("POST", events, withFinalizer("b", 0)).status == 201)
+        let overhead = try await server.store.get("/default/core/events/default/b")?.value.count ?? 0
+        #expect(await server.send("POST", events, withFinalizer("a", 1_500_001 - overhead)).status == 413)
+        #expect(await server.send("POST", events, withFinalizer("a", 1_500_000 - overhead)).status == 201)
         #expect(await server.send("DELETE", events + "/a").object.isDeleting)
         let release: JSONValue = ["metadata": ["finalizers": .null]]
         #expect(await server.send("PATCH", events + "/a", release, type: merge).status == 200)
@@ -72,7 +72,7 @@ struct StoredObjectTests {
     }
 
     @Test("An immutable Secret that was stored with line breaks in its base64 can still get a label")
-    func lineBreaks() async throws {
+    func labelsImmutableSecretWithLineBreaks() async throws {
         let server = try await Server()
         let secret: JSONValue = [
             "apiVersion": "v1", "kind": "Secret", "type": "Opaque", "data": ["a": "dGV4\ndA=="], "immutable": true,
@@ -82,13 +82,13 @@ struct StoredObjectTests {
         ]
         _ = try await server.store.put("/default/core/secrets/default/s", secret.encoded, expecting: .absent)
         let label: JSONValue = ["metadata": ["labels": ["x": "y"]]]
-        let answer = await server.send("PATCH", Server.secrets + "/s", label, type: merge)
-        #expect(answer.status == 200, "\(answer.message)")
-        #expect(answer.json["data"] == ["a": "dGV4dA=="])
+        let response = await server.send("PATCH", Server.secrets + "/s", label, type: merge)
+        #expect(response.status == 200, "\(response.message)")
+        #expect(response.json["data"] == ["a": "dGV4dA=="])
     }
 
     @Test("An unreadable role does not stop the role cache from loading")
-    func unreadableRole() async throws {
+    func roleCacheSkipsUnreadableRole() async throws {
         let server = try await Server()
         _ = try await server.store.put("/default/rbac.authorization.k8s.io/roles/default/bad", [0], expecting: .absent)
         let cache = RoleCache(store: server.store, time: server.clock, logger: Logger(label: "test"))

@@ -21,7 +21,7 @@ struct StricterSchemaTests {
     }
 
     @Test("A stored value that is no longer valid does not block other updates or deletion")
-    func olderObject() async throws {
+    func ratchetsStoredValues() async throws {
         let store = MemoryStore()
         let parent: [String: Schema] = ["name": .string("")]
         let former = client(
@@ -45,9 +45,9 @@ struct StricterSchemaTests {
         widget = try await stricter.update(widget, subresource: nil, Self.options)
         var larger = widget
         larger.json["spec", "size"] = 51
-        let refused = larger
+        let rejected = larger
         await #expect(throws: StatusError.self) {
-            try await stricter.update(refused, subresource: nil, Self.options)
+            try await stricter.update(rejected, subresource: nil, Self.options)
         }
         try await stricter.delete(widget.key)
         var marked = try await stricter.get(widget.key)

@@ -5,17 +5,17 @@ import ResourceStore
 import TestSupport
 import Testing
 
-/// Records the most bytes written at once, and disconnects after a number of lines.
-private final class Scale: LineWriter {
-    private(set) var most = 0
-    private var rest: Int
+/// Records the size of the largest write, and disconnects after a number of lines.
+private final class BatchRecorder: LineWriter {
+    private(set) var largestWrite = 0
+    private var remainingLines: Int
 
-    init(lines: Int) { rest = lines }
+    init(lines: Int) { remainingLines = lines }
 
     func write(_ lines: [[UInt8]]) async throws {
-        most = max(most, lines.reduce(0) { $0 + $1.count })
-        rest -= lines.count
-        if rest <= 0 { throw CancellationError() }
+        largestWrite = max(largestWrite, lines.reduce(0) { $0 + $1.count })
+        remainingLines -= lines.count
+        if remainingLines <= 0 { throw CancellationError() }
     }
 
     func whenDisconnected(_ body: @escaping @Sendable () -> Void) {}
@@ -26,7 +26,7 @@ struct WatchTests {
     private let maps = Server.configMaps
 
     @Test("A watch without a revision starts with the current objects", arguments: ["", "?resourceVersion=0"])
-    func initialState(query: String) async throws {
+    func startsWithCurrentObjects(query: String) async throws {
         let server = try await Server()
         await server.createConfigMap("a")
         try await server.watch(maps + query) { lines in
@@ -37,7 +37,7 @@ struct WatchTests {
     }
 
     @Test("A watch from a revision reports every change, and a deletion with its revision")
-    func changes() async throws {
+    func reportsEveryChange() async throws {
         let server = try await Server()
         let revision = await server.createConfigMap("a").json.revision
         try await server.watch(maps + "?resourceVersion=\(revision)") { lines in
@@ -53,7 +53,7 @@ struct WatchTests {
     }
 
     @Test("An object that leaves the selector is reported as deleted, in its last matching state")
-    func selectors() async throws {
+    func leavingSelectorIsDeletion() async throws {
         let server = try await Server()
         try await server.watch(maps + "?labelSelector=on=yes") { lines in
             await server.createConfigMap("other")
@@ -72,7 +72,7 @@ struct WatchTests {
     }
 
     @Test("sendInitialEvents sends the current objects, a bookmark that marks their end, and then changes")
-    func initialEvents() async throws {
+    func sendsInitialEventsAndBookmark() async throws {
         let server = try await Server()
         for name in ["a", "b"] { await server.createConfigMap(name) }
         let query = "?sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true"
@@ -90,7 +90,7 @@ struct WatchTests {
     }
 
     @Test("sendInitialEvents=false sends only new changes")
-    func noInitialEvents() async throws {
+    func skipsInitialEvents() async throws {
         let server = try await Server()
         await server.createConfigMap("a")
         try await server.watch(maps + "?sendInitialEvents=false&resourceVersionMatch=NotOlderThan") { lines in
@@ -100,20 +100,20 @@ struct WatchTests {
     }
 
     @Test(
-        "Contradictory and invalid parameters are refused",
+        "Contradictory and invalid parameters are rejected",
         arguments: [
             ("sendInitialEvents=true", 422), ("resourceVersionMatch=NotOlderThan", 422),
             ("sendInitialEvents=true&resourceVersionMatch=Exact&resourceVersion=1", 422),
             ("resourceVersion=999999", 504),
             ("timeoutSeconds=x", 400), ("resourceVersion=now", 400), ("includeObject=Half", 400),
         ])
-    func contradictions(query: String, status: Int) async throws {
+    func rejectsInvalidParameters(query: String, status: Int) async throws {
         let server = try await Server()
         #expect(await server.send("GET", maps + "?watch=true&" + query).status == status)
     }
 
     @Test("A watch from a compacted revision gets 410 as an event, since some clients retry forever otherwise")
-    func expired() async throws {
+    func compactedRevisionSendsErrorEvent() async throws {
         let server = try await Server()
         let revision = await server.createConfigMap("a").json.revision
         for index in 0..<3 { await server.createConfigMap("b-\(index)") }
@@ -127,7 +127,7 @@ struct WatchTests {
     }
 
     @Test("Initial events are not sent as tables; a client that also accepts objects gets those")
-    func streamedTables() async throws {
+    func initialEventsAreNotTables() async throws {
         let server = try await Server()
         await server.createConfigMap("a")
         let query = "?sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true"
@@ -140,7 +140,7 @@ struct WatchTests {
     }
 
     @Test("A watch that falls behind ends with 410 as its last event")
-    func tooSlow() async throws {
+    func slowWatchExpires() async throws {
         let limits = WatchLimits(tailEvents: 4, queuedEvents: 4)
         let server = try await Server(store: MemoryStore(limits: limits))
         let gate = Gate()
@@ -160,7 +160,7 @@ struct WatchTests {
     }
 
     @Test("A watch ends at its timeout, and sends a bookmark every minute until then")
-    func timeout() async throws {
+    func sendsBookmarksUntilTimeout() async throws {
         let server = try await Server()
         let query = "?timeoutSeconds=90&allowWatchBookmarks=true"
         await server.createConfigMap("a")
@@ -181,8 +181,8 @@ struct WatchTests {
         }
     }
 
-    @Test("Initial objects are sent in small pieces, which limits the memory per client")
-    func pieces() async throws {
+    @Test("Initial objects are sent in small chunks, which limits the memory per client")
+    func sendsInitialObjectsInChunks() async throws {
         let server = try await Server()
         for index in 0..<300 { await server.createConfigMap("m-\(index)", ["k": String(repeating: "x", count: 1000)]) }
         let request = APIRequest(method: "GET", path: maps, query: [("watch", "true")], user: Server.admin)
@@ -190,13 +190,13 @@ struct WatchTests {
             Issue.record("the watch is not a stream")
             return
         }
-        let scale = Scale(lines: 300)
-        await #expect(throws: CancellationError.self) { try await produce(scale) }
-        #expect(scale.most > 10_000 && scale.most < 70_000)
+        let recorder = BatchRecorder(lines: 300)
+        await #expect(throws: CancellationError.self) { try await produce(recorder) }
+        #expect(recorder.largestWrite > 10_000 && recorder.largestWrite < 70_000)
     }
 
     @Test("Each watch ends at its own timeout, whichever started first")
-    func timeouts() async throws {
+    func eachWatchHasOwnTimeout() async throws {
         let server = try await Server()
         let query = "?resourceVersion=\(try await server.store.currentRevision())&timeoutSeconds="
         try await running(server.api.run) {
@@ -219,7 +219,7 @@ struct WatchTests {
     }
 
     @Test("A watch for tables sends the columns once, and one for metadata sends no content")
-    func representations() async throws {
+    func servesTablesAndMetadata() async throws {
         let server = try await Server()
         for name in ["a", "b"] { await server.createConfigMap(name, ["k": "v"]) }
         try await server.watch(maps, accept: "application/json; as=Table ;v = v1; g=meta.k8s.io") { lines in
@@ -242,7 +242,7 @@ struct WatchTests {
     }
 
     @Test("A watch of one name reports only that object")
-    func oneName() async throws {
+    func watchesSingleObject() async throws {
         let server = try await Server()
         for name in ["a", "b"] { await server.createConfigMap(name) }
         try await server.watch(maps + "/b") { lines in

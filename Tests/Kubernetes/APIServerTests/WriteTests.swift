@@ -11,7 +11,7 @@ struct WriteTests {
     private let hosts = Server.hosts
 
     @Test("Create, read, replace and delete, with the status codes of Kubernetes")
-    func life() async throws {
+    func createsReadsReplacesAndDeletes() async throws {
         let server = try await Server()
         let created = await server.createConfigMap("a", ["k": "1"])
         #expect(created.status == 201)
@@ -35,24 +35,24 @@ struct WriteTests {
     }
 
     @Test("An existing object cannot be created again, and generateName finds a free name")
-    func names() async throws {
+    func namesAreUnique() async throws {
         let server = try await Server()
         await server.createConfigMap("a")
         let again = await server.createConfigMap("a")
         #expect((again.status, again.reason) == (409, "AlreadyExists"))
         let body: JSONValue = ["apiVersion": "v1", "kind": "ConfigMap", "metadata": ["generateName": "x-"]]
-        var made: Set<String> = []
+        var names: Set<String> = []
         for _ in 0..<20 {
-            let answer = await server.send("POST", maps, body)
-            #expect(answer.status == 201)
-            #expect(answer.object.name.wholeMatch(of: /x-[a-z0-9]{5}/) != nil)
-            made.insert(answer.object.name)
+            let response = await server.send("POST", maps, body)
+            #expect(response.status == 201)
+            #expect(response.object.name.wholeMatch(of: /x-[a-z0-9]{5}/) != nil)
+            names.insert(response.object.name)
         }
-        #expect(made.count == 20)
+        #expect(names.count == 20)
     }
 
     @Test(
-        "Invalid bodies are refused with the reason",
+        "Invalid bodies are rejected with the reason",
         arguments: [
             (#"{"apiVersion":"v1","kind":"Secret","metadata":{"name":"a"}}"#, 400, "kind"),
             (#"{"apiVersion":"v2","kind":"ConfigMap","metadata":{"name":"a"}}"#, 400, "API version"),
@@ -66,17 +66,17 @@ struct WriteTests {
             (#"{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"a"},"data":{"k":1}}"#, 422, "data"),
             (#"[]"#, 400, "object"), (#"{"#, 400, "JSON"), ("", 400, "JSON"),
         ])
-    func badBodies(body: String, status: Int, part: String) async throws {
+    func rejectsInvalidBodies(body: String, status: Int, part: String) async throws {
         let server = try await Server()
-        let answer = await server.send("POST", maps, bytes: Array(body.utf8))
-        #expect(answer.status == status, "\(answer.json)")
-        #expect(answer.message.contains(part), "\(part) in \(answer.message)")
+        let response = await server.send("POST", maps, bytes: Array(body.utf8))
+        #expect(response.status == status, "\(response.json)")
+        #expect(response.message.contains(part), "\(part) in \(response.message)")
     }
 
     @Test(
         "Keys must be valid file names, and the size of all entries together is limited",
         arguments: [("a.b-c_D9", 201), ("", 422), ("a b", 422), ("..a", 422), (".", 422), (".a", 201), ("a/b", 422)])
-    func entryKeys(key: String, status: Int) async throws {
+    func validatesEntryKeysAndSize(key: String, status: Int) async throws {
         let server = try await Server()
         #expect(await server.createConfigMap("a", [key: "1"]).status == status)
         let secret: JSONValue = ["metadata": ["name": "s"], "stringData": [key: "1"]]
@@ -85,17 +85,17 @@ struct WriteTests {
     }
 
     @Test("The type of a Secret is immutable")
-    func secretType() async throws {
+    func secretTypeIsImmutable() async throws {
         let server = try await Server()
         let secret: JSONValue = ["metadata": ["name": "s"], "type": "a/b"]
         #expect(await server.send("POST", Server.secrets, secret).status == 201)
         let patch: JSONValue = ["type": "c/d"]
-        let answer = await server.send("PATCH", Server.secrets + "/s", patch, type: "application/merge-patch+json")
-        #expect((answer.status, answer.causes) == (422, ["type"]))
+        let response = await server.send("PATCH", Server.secrets + "/s", patch, type: "application/merge-patch+json")
+        #expect((response.status, response.causes) == (422, ["type"]))
     }
 
     @Test("Only built-in kinds may omit their type")
-    func untyped() async throws {
+    func onlyBuiltInKindsMayOmitType() async throws {
         let server = try await Server()
         let created = await server.send("POST", maps, ["metadata": ["name": "a"], "data": ["k": "1"]])
         #expect((created.status, created.json["kind"], created.json["apiVersion"]) == (201, "ConfigMap", "v1"))
@@ -116,18 +116,18 @@ struct WriteTests {
             ("Strict", 400, []), ("Warn", 201, [#"unknown field "more""#, #"duplicate field "data.k""#]),
             ("Ignore", 201, []),
         ])
-    func duplicates(validation: String, status: Int, warnings: [String]) async throws {
+    func reportsDuplicateAndUnknownFields(validation: String, status: Int, warnings: [String]) async throws {
         let server = try await Server()
         let body = #"{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"a"},"data":{"k":"1","k":"2"},"more":1}"#
-        let answer = await server.send("POST", maps + "?fieldValidation=\(validation)", bytes: Array(body.utf8))
-        #expect((answer.status, answer.warnings) == (status, warnings))
-        if status == 201 { #expect(answer.json["data"] == ["k": "2"]) }
-        let words = #"strict decoding error: unknown field "more", duplicate field "data.k""#
-        if status == 400 { #expect(answer.message.contains(words)) }
+        let response = await server.send("POST", maps + "?fieldValidation=\(validation)", bytes: Array(body.utf8))
+        #expect((response.status, response.warnings) == (status, warnings))
+        if status == 201 { #expect(response.json["data"] == ["k": "2"]) }
+        let expected = #"strict decoding error: unknown field "more", duplicate field "data.k""#
+        if status == 400 { #expect(response.message.contains(expected)) }
     }
 
     @Test("YAML is parsed by an injected function, after authorization; without one, the status is 415")
-    func yaml() async throws {
+    func parsesYAMLAfterAuthorization() async throws {
         let plain = try await Server()
         let api = APIServer(
             .init(
@@ -149,8 +149,8 @@ struct WriteTests {
             for path in [
                 path, path.replacing("api/v1", with: "apis/events.k8s.io/v1").replacing("configmaps", with: "events"),
             ] {
-                let refused = await server.send(method, path, bytes: Array("b".utf8), type: type, as: .anonymous)
-                #expect(refused.status == 403)
+                let rejected = await server.send(method, path, bytes: Array("b".utf8), type: type, as: .anonymous)
+                #expect(rejected.status == 403)
             }
         }
         let operation = await server.send("GET", "/openapi/v3/api/v1").json["paths", "/api/v1/namespaces", "post"]
@@ -158,7 +158,7 @@ struct WriteTests {
     }
 
     @Test("Unsupported request formats get 415, unsupported response formats 406")
-    func mediaTypes() async throws {
+    func rejectsUnsupportedMediaTypes() async throws {
         let server = try await Server()
         #expect(await server.send("POST", maps, configMap("a"), type: "text/plain").status == 415)
         #expect(await server.send("GET", hosts, accept: "application/vnd.kubernetes.protobuf").status == 406)
@@ -169,18 +169,18 @@ struct WriteTests {
     }
 
     @Test("A protobuf body is decoded")
-    func protobuf() async throws {
+    func decodesProtobufBody() async throws {
         let server = try await Server()
         let envelope =
             Array("k8s\0".utf8) + [0x0A, 0x0F, 0x0A, 2] + Array("v1".utf8) + [0x12, 9] + Array("Namespace".utf8)
         let namespace = envelope + [0x12, 0x08, 0x0A, 0x06, 0x0A, 4] + Array("edge".utf8)
-        let answer = await server.send(
+        let response = await server.send(
             "POST", "/api/v1/namespaces", bytes: namespace, type: "application/vnd.kubernetes.protobuf")
-        #expect((answer.status, answer.object.name) == (201, "edge"))
+        #expect((response.status, response.object.name) == (201, "edge"))
     }
 
     @Test("The generation counts changes to the spec, not to the status or the metadata")
-    func generation() async throws {
+    func generationCountsSpecChanges() async throws {
         let server = try await Server()
         let body: JSONValue = ["apiVersion": "corbel.dev/v1alpha1", "kind": "EdgeHost", "metadata": ["name": "h"]]
         #expect(await server.send("POST", hosts, body).object.generation == 1)
@@ -192,8 +192,8 @@ struct WriteTests {
             ("/h", ["metadata": ["generation": 9]], 2),
         ]
         for (path, patch, generation) in steps {
-            let answer = await server.send("PATCH", hosts + path, patch, type: merge)
-            #expect(answer.object.generation == generation, "\(patch)")
+            let response = await server.send("PATCH", hosts + path, patch, type: merge)
+            #expect(response.object.generation == generation, "\(patch)")
         }
         let end = await server.send("GET", hosts + "/h").json
         #expect(end["status", "agentVersion"] == "1")
@@ -201,7 +201,7 @@ struct WriteTests {
     }
 
     @Test("A PUT without defaulted fields changes nothing")
-    func defaults() async throws {
+    func omittedDefaultsChangeNothing() async throws {
         let server = try await Server()
         let body: JSONValue = [
             "apiVersion": "corbel.dev/v1alpha1", "kind": "EdgeHost", "metadata": ["name": "h"], "spec": [:],
@@ -212,7 +212,7 @@ struct WriteTests {
     }
 
     @Test("A create does not set the status, and not every kind has the status subresource")
-    func statusSubresource() async throws {
+    func createIgnoresStatus() async throws {
         let server = try await Server()
         let body: JSONValue = [
             "apiVersion": "corbel.dev/v1alpha1", "kind": "EdgeHost", "metadata": ["name": "h"],
@@ -226,7 +226,7 @@ struct WriteTests {
     }
 
     @Test("Every type of patch, and the errors for malformed ones")
-    func patches() async throws {
+    func appliesEveryPatchType() async throws {
         let server = try await Server()
         await server.createConfigMap("a", ["k": "1"])
         let cases: [(String, JSONValue, Int, JSONValue?)] = [
@@ -244,17 +244,17 @@ struct WriteTests {
             ("application/apply-patch+yaml", configMap("a"), 422, nil),
         ]
         for (type, patch, status, data) in cases {
-            let answer = await server.send("PATCH", maps + "/a", patch, type: type)
-            #expect(answer.status == status, "\(type) \(patch): \(answer.json)")
-            if let data { #expect(answer.json["data"] == data) }
+            let response = await server.send("PATCH", maps + "/a", patch, type: type)
+            #expect(response.status == status, "\(type) \(patch): \(response.json)")
+            if let data { #expect(response.json["data"] == data) }
         }
         #expect(await server.send("PATCH", maps + "/b", [:], type: "application/merge-patch+json").status == 404)
     }
 
     @Test("An apply creates, changes nothing when repeated, conflicts with other owners, and can be forced")
-    func apply() async throws {
+    func applyCreatesConflictsAndForces() async throws {
         let server = try await Server()
-        func apply(_ data: [String: String], _ query: String) async -> Answer {
+        func apply(_ data: [String: String], _ query: String) async -> Response {
             await server.send("PATCH", maps + "/a?" + query, configMap("a", data), type: "application/apply-patch+yaml")
         }
         let created = await apply(["k": "1"], "fieldManager=one")
@@ -269,7 +269,7 @@ struct WriteTests {
     }
 
     @Test("An apply succeeds even if the object is created or deleted at the same moment", arguments: [false, true])
-    func applyRace(isDeleted: Bool) async throws {
+    func applyRetriesAfterConcurrentWrite(isDeleted: Bool) async throws {
         let interference = Interference(with: "a")
         let server = try await Server(plugins: [interference])
         if isDeleted { await server.createConfigMap("a") }
@@ -285,10 +285,10 @@ struct WriteTests {
     @Test(
         "A dry run does everything except the write",
         arguments: ["POST", "PUT", "PATCH", "DELETE", "DELETE-BODY", "COLLECTION"])
-    func dryRun(method: String) async throws {
+    func dryRunDoesNotWrite(method: String) async throws {
         let server = try await Server()
         let before = await server.createConfigMap("a", ["k": "1"]).json
-        let answer =
+        let response =
             switch method {
             case "POST": await server.send("POST", maps + "?dryRun=All", configMap("b"))
             case "PUT": await server.send("PUT", maps + "/a?dryRun=All", configMap("a", ["k": "2"]))
@@ -299,15 +299,15 @@ struct WriteTests {
             case "DELETE-BODY": await server.send("DELETE", maps + "/a", ["dryRun": ["All"]])
             default: await server.send("DELETE", maps, ["dryRun": ["All"]])
             }
-        #expect([200, 201].contains(answer.status), "\(answer.json)")
+        #expect([200, 201].contains(response.status), "\(response.json)")
         let list = await server.send("GET", maps).json
         #expect(list["items"]?.arrayValue?.map { $0["data"] } == [before["data"]])
         #expect(list.revision == before.revision)
         #expect(await server.send("POST", maps + "?dryRun=All", configMap("a")).status == 409)
     }
 
-    @Test("Unknown fields are refused, reported as warnings or ignored, as the client requests")
-    func fieldValidation() async throws {
+    @Test("Unknown fields are rejected, reported as warnings or ignored, as the client requests")
+    func honoursFieldValidation() async throws {
         let server = try await Server()
         var body = configMap("a")
         body["spec"] = ["x": 1]
@@ -321,16 +321,16 @@ struct WriteTests {
         #expect((ignored.status, ignored.warnings) == (200, []))
     }
 
-    @Test("An apply with an unknown field is refused, whatever field validation the client requests")
-    func unknownAppliedFields() async throws {
+    @Test("An apply with an unknown field is rejected, whatever field validation the client requests")
+    func applyRejectsUnknownFields() async throws {
         let server = try await Server()
         var body = configMap("a")
         body["spec"] = ["x": 1]
         for validation in ["Strict", "Warn", "Ignore"] {
             let path = maps + "/a?fieldManager=m&fieldValidation=\(validation)"
-            let answer = await server.send("PATCH", path, body, type: "application/apply-patch+yaml")
-            #expect(answer.status == 400)
-            #expect(answer.message.hasSuffix(".spec: field not declared in schema"), "\(answer.message)")
+            let response = await server.send("PATCH", path, body, type: "application/apply-patch+yaml")
+            #expect(response.status == 400)
+            #expect(response.message.hasSuffix(".spec: field not declared in schema"), "\(response.message)")
         }
     }
 
@@ -341,60 +341,60 @@ struct WriteTests {
             ("APPLY", "", ["fieldManager"]), ("PUT", "fieldManager=%07", ["fieldManager"]),
             ("PUT", "force=true&dryRun=All", []), ("DELETE", "dryRun=all", ["dryRun"]),
         ])
-    func parameters(method: String, query: String, causes: [String]) async throws {
+    func reportsAllInvalidParameters(method: String, query: String, causes: [String]) async throws {
         let server = try await Server()
         await server.createConfigMap("a")
         let type = method == "APPLY" ? "application/apply-patch+yaml" : "application/merge-patch+json"
-        let answer = await server.send(
+        let response = await server.send(
             method == "APPLY" ? "PATCH" : method, maps + "/a?" + query.replacing("%07", with: "\u{07}"), configMap("a"),
             type: method == "PUT" || method == "DELETE" ? "application/json" : type)
-        #expect((answer.status, answer.causes) == (causes.isEmpty ? 200 : 422, causes))
+        #expect((response.status, response.causes) == (causes.isEmpty ? 200 : 422, causes))
     }
 
-    private let planes = "/apis/controlplane.cluster.x-k8s.io/v1beta1/namespaces/default/edgecontrolplanes"
-    private let plane: JSONValue = [
+    private let controlPlanes = "/apis/controlplane.cluster.x-k8s.io/v1beta1/namespaces/default/edgecontrolplanes"
+    private let controlPlane: JSONValue = [
         "apiVersion": "controlplane.cluster.x-k8s.io/v1beta1", "kind": "EdgeControlPlane", "metadata": ["name": "cp"],
         "spec": ["replicas": 1, "version": "v1.33.0"],
     ]
 
     @Test("The scale subresource reads and writes the replicas of the current object")
-    func scale() async throws {
+    func scaleReadsAndWritesReplicas() async throws {
         let server = try await Server()
-        let created = await server.send("POST", planes, plane)
-        let scale = await server.send("GET", planes + "/cp/scale").json
+        let created = await server.send("POST", controlPlanes, controlPlane)
+        let scale = await server.send("GET", controlPlanes + "/cp/scale").json
         #expect(scale["kind"] == "Scale" && scale["spec"] == ["replicas": 1])
         _ = await server.send(
-            "PATCH", planes + "/cp", ["spec": ["version": "v1.34.0"]], type: "application/merge-patch+json")
-        let stale = await server.send("PUT", planes + "/cp/scale", scale)
+            "PATCH", controlPlanes + "/cp", ["spec": ["version": "v1.34.0"]], type: "application/merge-patch+json")
+        let stale = await server.send("PUT", controlPlanes + "/cp/scale", scale)
         #expect(stale.status == 409)
         var unconditional = scale
         unconditional["metadata", "resourceVersion"] = nil
         unconditional["spec", "replicas"] = 3
-        #expect(await server.send("PUT", planes + "/cp/scale", unconditional).json["spec", "replicas"] == 3)
+        #expect(await server.send("PUT", controlPlanes + "/cp/scale", unconditional).json["spec", "replicas"] == 3)
         let patched = await server.send(
-            "PATCH", planes + "/cp/scale", ["spec": ["replicas": 5]], type: "application/merge-patch+json")
+            "PATCH", controlPlanes + "/cp/scale", ["spec": ["replicas": 5]], type: "application/merge-patch+json")
         #expect(patched.json["spec", "replicas"] == 5)
-        let after = await server.send("GET", planes + "/cp").json
+        let after = await server.send("GET", controlPlanes + "/cp").json
         #expect(after["spec"] == ["replicas": 5, "version": "v1.34.0"])
         let owner = ManagedFields.entries(of: Unstructured(json: after)).first { $0.subresource == "scale" }
         #expect(owner?.fields.fieldsV1 == ["f:spec": ["f:replicas": [:]]])
         #expect(after["metadata", "uid"] == created.json["metadata", "uid"])
         let bad = await server.send(
-            "PATCH", planes + "/cp/scale", ["spec": ["replicas": -1]], type: "application/merge-patch+json")
+            "PATCH", controlPlanes + "/cp/scale", ["spec": ["replicas": -1]], type: "application/merge-patch+json")
         #expect((bad.status, bad.causes) == (422, ["spec.replicas"]))
         #expect(await server.send("GET", maps + "/a/scale").status == 404)
     }
 
     @Test("The manager that applies a scale owns the replicas")
-    func appliedScale() async throws {
+    func appliedScaleOwnsReplicas() async throws {
         let server = try await Server()
-        #expect(await server.send("POST", planes, plane).status == 201)
-        func apply(_ replicas: Int, _ query: String) async -> Answer {
+        #expect(await server.send("POST", controlPlanes, controlPlane).status == 201)
+        func apply(_ replicas: Int, _ query: String) async -> Response {
             let scale: JSONValue = [
                 "apiVersion": "autoscaling/v1", "kind": "Scale", "spec": ["replicas": JSONValue(replicas)],
             ]
             return await server.send(
-                "PATCH", planes + "/cp/scale?" + query, scale, type: "application/apply-patch+yaml")
+                "PATCH", controlPlanes + "/cp/scale?" + query, scale, type: "application/apply-patch+yaml")
         }
         #expect(await apply(3, "fieldManager=one").causes == [".spec.replicas"])
         #expect(await apply(3, "fieldManager=one&force=true").json["spec", "replicas"] == 3)
@@ -412,14 +412,14 @@ struct WriteTests {
             ("kubernetes.io/dockerconfigjson", [".dockerconfigjson": "{"], ["data[.dockerconfigjson]"]),
             ("kubernetes.io/dockerconfigjson", [".dockerconfigjson": "{}"], []), ("example.dev/own", [:], []),
         ] as [(String, [String: String], [String])])
-    func secretTypes(type: String, entries: [String: String], causes: [String]) async throws {
+    func secretTypeRequiresEntries(type: String, entries: [String: String], causes: [String]) async throws {
         let server = try await Server()
         let body: JSONValue = ["metadata": ["name": "s"], "type": .string(type), "stringData": JSONValue(entries)]
         #expect(await server.send("POST", Server.secrets, body).causes == causes)
     }
 
     @Test("Entries in base64 are stored without line breaks, as in Kubernetes")
-    func lineBreaks() async throws {
+    func normalizesBase64() async throws {
         let server = try await Server()
         for (path, field) in [(Server.secrets, "data"), (maps, "binaryData")] {
             var body: JSONValue = ["metadata": ["name": "s"]]
@@ -428,8 +428,8 @@ struct WriteTests {
         }
     }
 
-    @Test("A Secret's stringData becomes data; invalid base64 and changes to immutable data are refused")
-    func secrets() async throws {
+    @Test("A Secret's stringData becomes data; invalid base64 and changes to immutable data are rejected")
+    func convertsStringData() async throws {
         let server = try await Server()
         let secrets = Server.secrets
         let body: JSONValue = [
@@ -449,8 +449,8 @@ struct WriteTests {
         var bad = body
         bad["metadata", "name"] = "t"
         bad["data", "b"] = "%"
-        let refused = await server.send("POST", secrets, bad)
-        #expect((refused.status, refused.causes) == (422, ["data[b]"]))
-        #expect(!refused.message.contains("%"))
+        let rejected = await server.send("POST", secrets, bad)
+        #expect((rejected.status, rejected.causes) == (422, ["data[b]"]))
+        #expect(!rejected.message.contains("%"))
     }
 }

@@ -38,14 +38,14 @@ import Testing
     }
 
     @Test("A conflicting write is retried with the newer object from the cache")
-    func backsOff() {
+    func retriesConflictWithNewerObject() {
         var (machine, _) = synced([object("a", version: 5, data: ["source": "x"])])
         let conflict = StatusError(.conflict, "modified")
         #expect(machine.handle(.performed(workKey, [.failed(conflict)]), now: second(0), random: 0) == [])
         let newer = object("a", version: 11, data: ["source": "z"])
         let actions = machine.handle(.watched(ConfigMap.groupKind, .stored(newer)), now: second(0), random: 0)
-        let intent = Mutation.update(object("a", version: 11, data: ["source": "z", "copy": "z"]))
-        #expect(actions == [.perform(.init(key: workKey, mutations: [intent]))])
+        let mutation = Mutation.update(object("a", version: 11, data: ["source": "z", "copy": "z"]))
+        #expect(actions == [.perform(.init(key: workKey, mutations: [mutation]))])
     }
 
     @Test("A write that the server rejects as invalid is reported as a wait until it succeeds")
@@ -58,7 +58,7 @@ import Testing
             return
         }
         #expect(key == workKey && actions.count == 1)
-        #expect(waits.map(\.reason) == ["WriteRefused"])
+        #expect(waits.map(\.reason) == [.writeRefused])
         #expect(waits.first?.on == workKey.key && waits.first?.message.hasSuffix(invalid.message) == true)
         #expect(machine.cache.snapshot.waits.of("copying").map(\.waits) == [waits])
         #expect(machine.handle(.tick, now: second(1), random: 0) == first, "the write is retried")
@@ -68,7 +68,7 @@ import Testing
     }
 
     @Test("The wait for a rejected manifest contains no values, which may be secret")
-    func hidesValues() {
+    func redactsRejectedValues() {
         let message = "Invalid value: {\"env\":\"hunter2: x\"}: field is immutable"
         let error = StatusError(
             .invalid, "Job is invalid: spec.template: " + message,
@@ -85,8 +85,17 @@ import Testing
         #expect(Wait(refusalOf: .update(object("a", version: 1)), because: types) == nil)
     }
 
+    @Test(
+        "A field error that ends with the rejected value is reduced to its type", arguments: ["Invalid", "Duplicate"])
+    func redactsTrailingValue(type: String) {
+        let cause = StatusError.Cause(reason: "", message: "\(type) value: \"hunter2\"", field: "spec.name")
+        let manifest = Mutation.applyManifest(object("a", version: 0), fieldManager: "layers")
+        let message = manifest.redactedMessage(of: StatusError(.invalid, "invalid", causes: [cause]))
+        #expect(message == "spec.name: \(type) value")
+    }
+
     @Test("A failed write skips the writes after it unless they are independent of it")
-    func endsWork() {
+    func failureSkipsDependentWrites() {
         let (manifest, map) = (
             Mutation.applyManifest(object("a", version: 0), fieldManager: "layers"), object("a", version: 1)
         )
@@ -96,7 +105,7 @@ import Testing
             ([manifest, .remove(key("b"))], [.failed(no)], true), ([.remove(key("b")), manifest], [.failed(no)], true),
             ([manifest, .update(map)], [.failed(no)], false), ([.update(map), manifest], [.failed(no)], false),
             ([manifest, manifest, .update(map)], [.failed(no), .done(nil)], false),
-            ([manifest, manifest], [.unanswered], false), ([eviction, .update(map)], [.failed(later)], true),
+            ([manifest, manifest], [.noResponse], false), ([eviction, .update(map)], [.failed(later)], true),
             ([eviction, .update(map)], [.failed(no)], false), ([manifest], [.done(nil)], false),
             ([eviction, .evict(key("b"), uid: "v")], [.failed(no)], true),
         ]
@@ -117,20 +126,20 @@ import Testing
     }
 
     @Test("A write without a response is verified by a read", arguments: [true, false])
-    func readsAfterSilence(wasWritten: Bool) {
+    func readsAfterLostResponse(wasWritten: Bool) {
         var (machine, _) = synced([object("a", version: 5, data: ["source": "x"])])
-        #expect(machine.handle(.performed(workKey, [.unanswered]), now: second(0), random: 0) == [.read(key("a"))])
+        #expect(machine.handle(.performed(workKey, [.noResponse]), now: second(0), random: 0) == [.read(key("a"))])
         #expect(machine.handle(.tick, now: second(5), random: 0) == [], "the key waits for the read")
         let data = wasWritten ? ["source": "x", "copy": "x"] : ["source": "x"]
-        let answer = object("a", version: wasWritten ? 11 : 5, data: data)
-        let actions = machine.handle(.read(key("a"), answer), now: second(6), random: 0)
+        let response = object("a", version: wasWritten ? 11 : 5, data: data)
+        let actions = machine.handle(.read(key("a"), response), now: second(6), random: 0)
         #expect(actions == (wasWritten ? [] : [.perform(.init(key: workKey, mutations: [update(5, copy: "x")]))]))
     }
 
-    @Test("A late read of a deleted object ends the rest without bringing the object back")
-    func readsTooLate() {
+    @Test("A late read of a deleted object ends the wait for the cache without bringing the object back")
+    func ignoresLateReadOfDeletedObject() {
         var (machine, _) = synced([object("a", version: 5, data: ["source": "x"])])
-        _ = machine.handle(.performed(workKey, [.unanswered]), now: second(0), random: 0)
+        _ = machine.handle(.performed(workKey, [.noResponse]), now: second(0), random: 0)
         let gone = Machine.Event.watched(ConfigMap.groupKind, .deleted(object("a", version: 12)))
         #expect(machine.handle(gone, now: second(1), random: 0) == [])
         let late = Machine.Event.read(key("a"), object("a", version: 5, data: ["source": "x"]))
@@ -184,8 +193,8 @@ import Testing
         #expect(machine.handle(list, now: second(3), random: 0).count == 1, "the key is reconciled again")
     }
 
-    @Test("A list that was requested before a write does not end the rest of its key")
-    func outlastsOutdatedLists() {
+    @Test("A list that was requested before a write does not end its key's wait for the cache")
+    func outdatedListKeepsCacheWait() {
         var (machine, _) = synced([object("a", version: 5, data: ["source": "x"])])
         let relist = Machine.Event.watched(ConfigMap.groupKind, .expired)
         #expect(machine.handle(relist, now: second(0), random: 0) == [.list(ConfigMap.groupKind)])
@@ -198,8 +207,8 @@ import Testing
         #expect(machine.nextWake(now: second(3)) == nil, "the key no longer waits")
     }
 
-    @Test("A list that was requested after a write ends the rest of its key, even in a store restored from a backup")
-    func survivesRestores() {
+    @Test("A list that was requested after a write ends the wait for the cache, even in a restored store")
+    func newListEndsCacheWait() {
         var (machine, _) = synced([object("a", version: 5, data: ["source": "x"])])
         _ = machine.handle(.watched(ConfigMap.groupKind, .expired), now: second(0), random: 0)
         let stored = object("a", version: 12, data: ["source": "x", "copy": "x"])
@@ -220,7 +229,7 @@ import Testing
     @Test(
         "Wall-clock jumps do not change delays, and reconcilers see the wall-clock time",
         arguments: [-86_400, 86_400])
-    func wallClockJumps(jump: Int64) {
+    func ignoresWallClockJumps(jump: Int64) {
         var machine = Machine(reconcilers: [PunctualReconciler()])
         _ = machine.start()
         let list = Machine.Event.listed(ConfigMap.groupKind, [object("a", version: 5)], resourceVersion: "10")
@@ -230,14 +239,14 @@ import Testing
         let later = second(100_029 + jump)
         #expect(machine.handle([.tick], now: second(29), wallClock: later, random: 0) == [])
         let actions = machine.handle([.tick], now: second(30), wallClock: later + .seconds(1), random: 0)
-        let wait = Wait("Time", (later + .seconds(1)).rfc3339, on: key("a"), unblockedBy: "time")
+        let wait = Wait(.waitingForHost, (later + .seconds(1)).rfc3339, on: key("a"), unblockedBy: "time")
         #expect(actions == [.waits(Machine.WorkKey("punctual", key("a")), [wait])])
         #expect(machine.nextWake(now: second(30)) == second(60))
         #expect(machine.cache.snapshot.watchedSince == later, "reconcilers learn when the clock was set")
     }
 
-    @Test("Reconcilers never see a time before the one since which the plane is watched")
-    func smallStepBack() {
+    @Test("Reconcilers never see a time before `watchedSince`")
+    func watchedSinceIsNeverInFuture() {
         var machine = Machine(reconcilers: [PunctualReconciler()])
         _ = machine.handle([.tick], now: second(0), wallClock: second(100_000), random: 0)
         _ = machine.handle([.tick], now: second(5), wallClock: second(99_995), random: 0)
@@ -245,7 +254,7 @@ import Testing
     }
 
     @Test("An expired watch is listed again, and reconciling continues in the meantime")
-    func expires() {
+    func relistsExpiredWatch() {
         var (machine, _) = synced([object("a", version: 5)])
         #expect(
             machine.handle(.watched(ConfigMap.groupKind, .expired), now: second(0), random: 0) == [
@@ -257,7 +266,7 @@ import Testing
     }
 
     @Test("Several changes in one batch cause a single reconcile of the latest state")
-    func reconcilesOnce() {
+    func coalescesChanges() {
         var (machine, _) = synced([object("a", version: 5)])
         let news = (11...14).map { version in
             Machine.Event.watched(
@@ -271,7 +280,7 @@ import Testing
     @Test("Waits are reported only when they change")
     func reportsWaits() {
         var (machine, actions) = synced([object("a", version: 5)])
-        let wait = Wait("NoSource", "data.source is missing", on: key("a"), unblockedBy: "data.source is set")
+        let wait = Wait(.waitingForHost, "data.source is missing", on: key("a"), unblockedBy: "data.source is set")
         #expect(actions == [.waits(workKey, [wait])])
         let again = object("a", version: 11, data: ["other": "1"])
         #expect(machine.handle(.watched(ConfigMap.groupKind, .stored(again)), now: second(0), random: 0) == [])
@@ -293,12 +302,12 @@ import Testing
 
         func reconcile(_ key: ObjectKey, in snapshot: Snapshot, now: Timestamp) -> Outcome {
             let names = snapshot.waits.of("copying").map(\.key.name).joined(separator: ",")
-            return Outcome(waits: [Wait("Relayed", names, on: key, unblockedBy: "nothing")])
+            return Outcome(waits: [Wait(.waitingForHost, names, on: key, unblockedBy: "nothing")])
         }
     }
 
     @Test("Waits wake the reconcilers that read them, once per batch")
-    func relaysWaits() {
+    func waitsWakeReaders() {
         var machine = Machine(reconcilers: [CopyingReconciler(), Relaying()])
         _ = machine.start()
         var secret = Secret(namespace: "n", name: "s")
@@ -329,7 +338,7 @@ import Testing
     }
 
     @Test("No wake-up is scheduled until every kind is listed")
-    func sleepsBeforeLists() {
+    func schedulesNoWakeBeforeSync() {
         var machine = Machine(reconcilers: [CopyingReconciler(), Relaying()])
         _ = machine.start()
         var secret = Secret(namespace: "n", name: "s")
@@ -340,7 +349,7 @@ import Testing
     }
 
     @Test("A change of a watched kind triggers a reconcile of the primary object only if it matches the predicate")
-    func followsWatches() {
+    func appliesWatchPredicates() {
         struct Picky: Reconciler {
             let name = "picky"
             var primary: GroupKind { Secret.groupKind }
@@ -354,7 +363,7 @@ import Testing
             }
 
             func reconcile(_ key: ObjectKey, in _: Snapshot, now: Timestamp) -> Outcome {
-                Outcome(waits: [Wait("Time", now.rfc3339, on: key, unblockedBy: "time")])
+                Outcome(waits: [Wait(.waitingForHost, now.rfc3339, on: key, unblockedBy: "time")])
             }
         }
         var machine = Machine(reconcilers: [Picky()])
@@ -376,13 +385,13 @@ import Testing
     private struct Recording: Reconciler {
         let name = "recording"
         var primary: GroupKind { ConfigMap.groupKind }
-        var predicate: ChangePredicate { .intent { [$0.json["status", "request"]] } }
+        var predicate: ChangePredicate { .spec { [$0.json["status", "request"]] } }
         var predicateForOthers: ChangePredicate { .ignoring(status: ["progress"]) }
         var watches: [WatchedKind] { [] }
 
         func reconcile(_ key: ObjectKey, in snapshot: Snapshot, now: Timestamp) -> Outcome {
             guard var map = snapshot[key] else { return .done }
-            let wait = Wait("Reconciled", now.rfc3339, on: key, unblockedBy: "time")
+            let wait = Wait(.waitingForHost, now.rfc3339, on: key, unblockedBy: "time")
             let source = map.json["data", "source"]
             guard map.json["status", "copy"] != source else { return Outcome(waits: [wait]) }
             map.json["status", "copy"] = source
@@ -413,11 +422,11 @@ import Testing
     @Test(
         "A reconciler's own write triggers it again only if a field that it reads has changed too",
         arguments: [false, true])
-    func restsAfterItsOwnWrite(isRequested: Bool) {
+    func ignoresOwnWrite(isRequested: Bool) {
         var (machine, stored) = recording {
-            var answer = $0
-            if isRequested { answer.json["status", "request"] = true }
-            return .done(answer)
+            var response = $0
+            if isRequested { response.json["status", "request"] = true }
+            return .done(response)
         }
         if isRequested { stored.json["status", "request"] = true }
         #expect(isReconciled(stored, by: &machine, at: 2) == isRequested)
@@ -445,8 +454,8 @@ import Testing
     }
 
     @Test("The result of a write without a response always triggers a reconcile")
-    func reconcilesUnansweredWrites() {
-        var (machine, stored) = recording { _ in .unanswered }
+    func reconcilesAfterLostResponse() {
+        var (machine, stored) = recording { _ in .noResponse }
         #expect(machine.handle(.read(key("a"), stored), now: second(2), random: 0).count == 1)
     }
 

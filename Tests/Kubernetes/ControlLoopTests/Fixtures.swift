@@ -31,7 +31,7 @@ struct CopyingReconciler: Reconciler {
         }
         guard let source = map.data["source"] else {
             return Outcome(waits: [
-                Wait("NoSource", "data.source is missing", on: key, unblockedBy: "data.source is set")
+                Wait(.waitingForHost, "data.source is missing", on: key, unblockedBy: "data.source is set")
             ])
         }
         guard map.data["copy"] != source else { return .done }
@@ -47,7 +47,7 @@ struct PunctualReconciler: Reconciler {
     var watches: [WatchedKind] { [] }
 
     func reconcile(_ key: ObjectKey, in snapshot: Snapshot, now: Timestamp) -> Outcome {
-        Outcome(waits: [Wait("Time", now.rfc3339, on: key, unblockedBy: "time")], requeueAfter: .seconds(30))
+        Outcome(waits: [Wait(.waitingForHost, now.rfc3339, on: key, unblockedBy: "time")], requeueAfter: .seconds(30))
     }
 }
 

@@ -6,7 +6,7 @@ import Testing
     let kind = ConfigMap.groupKind
 
     @Test("An object that a new list lacks is deleted, whatever the watch missed")
-    func relists() {
+    func relistRemovesMissingObjects() {
         var cache = InformerCache()
         _ = cache.replace(kind, with: [object("a", version: 1), object("b", version: 2)], resourceVersion: "2")
         let changes = cache.replace(kind, with: [object("b", version: 2)], resourceVersion: "9")
@@ -25,7 +25,7 @@ import Testing
     }
 
     @Test("The deletion of an old object leaves a new one with the same name")
-    func tellsIncarnationsApart() {
+    func distinguishesObjectsByUID() {
         var cache = InformerCache()
         _ = cache.replace(kind, with: [object("a", version: 12, uid: "new")], resourceVersion: "12")
         #expect(cache.apply(.deleted(object("a", version: 13, uid: "old")), of: kind) == nil)
@@ -38,9 +38,9 @@ import Testing
         _ = cache.replace(kind, with: [object("a", version: 10, uid: "old")], resourceVersion: "10")
         _ = cache.apply(.deleted(object("a", version: 12, uid: "old")), of: kind)
         if let successor { _ = cache.apply(.stored(object("a", version: 13, uid: successor)), of: kind) }
-        #expect(cache.take(read: object("a", version: 11, uid: "old")) == nil)
+        #expect(cache.apply(read: object("a", version: 11, uid: "old")) == nil)
         #expect(cache.snapshot[key("a")]?.uid == successor)
-        #expect(cache.take(read: object("a", version: 14, uid: "newest"))?.new?.uid == "newest")
+        #expect(cache.apply(read: object("a", version: 14, uid: "newest"))?.new?.uid == "newest")
     }
 
     @Test("A write is visible once its object or its kind has reached that version")
@@ -58,7 +58,7 @@ import Testing
     }
 
     @Test("Versions that are not numbers have no order", arguments: [("abc", "abd"), ("9x", "10")])
-    func comparesOpaquely(left: String, right: String) {
+    func opaqueVersionsAreUnordered(left: String, right: String) {
         #expect(!ResourceVersion.isOlder(left, than: right))
         #expect(!ResourceVersion.isAtLeast(left, right))
         #expect(ResourceVersion.isAtLeast(left, left))

@@ -7,7 +7,7 @@ private struct LeaseServer {
     var lease: Lease?
     private var version = 0
 
-    mutating func answer(_ action: LeaderElection.Action) -> LeaderElection.Event? {
+    mutating func respond(to action: LeaderElection.Action) -> LeaderElection.Event? {
         switch action {
         case .read: return .read(lease)
         case .write(.create(let object)): return store(object, isAllowed: lease == nil)
@@ -33,7 +33,7 @@ private struct LeaseServer {
         LeaderElection(.init(identity: identity, lease: Lease.key(namespace: "n", name: "leader")))
     }
 
-    /// Sends an event (a tick by default) to a candidate at a second, and answers all of its requests. Returns what
+    /// Sends an event (a tick by default) to a candidate at a second, and responds to all of its requests. Returns what
     /// it announces.
     private func step(
         _ election: inout LeaderElection, _ server: inout LeaseServer, at moment: Int64, reachable: Bool = true,
@@ -47,15 +47,15 @@ private struct LeaseServer {
                 case .startLeading, .stopLeading: announced.append(action)
                 case .read, .write:
                     let unreachable = LeaderElection.Event.failed(StatusError(.serviceUnavailable, "no link"))
-                    if let answer = reachable ? server.answer(action) : unreachable { pending.append(answer) }
+                    if let response = reachable ? server.respond(to: action) : unreachable { pending.append(response) }
                 }
             }
         }
         return announced
     }
 
-    @Test("The second candidate takes over only after it has observed a full lease duration of silence")
-    func takesOver() {
+    @Test("The second candidate takes over only after it has observed a full lease duration without a renewal")
+    func acquiresExpiredLease() {
         var server = LeaseServer()
         var a = candidate("a")
         var b = candidate("b")
@@ -67,7 +67,7 @@ private struct LeaseServer {
     }
 
     @Test("A leader that renews its lease keeps it, and the transition count stays the same")
-    func renews() {
+    func renewalKeepsLease() {
         var server = LeaseServer()
         var a = candidate("a")
         var b = candidate("b")
@@ -81,7 +81,7 @@ private struct LeaseServer {
     }
 
     @Test("A leader that cannot renew its lease steps down before another candidate may lead")
-    func stepsDown() {
+    func stepsDownWithoutRenewal() {
         var server = LeaseServer()
         var a = candidate("a")
         _ = step(&a, &server, at: 0)
@@ -90,29 +90,29 @@ private struct LeaseServer {
         }
         #expect(a.nextWake == second(10))
         let announced = step(&a, &server, at: 10, reachable: false)
-        #expect(announced == [.stopLeading(reason: "the lease was not renewed within 10.0 seconds")])
+        #expect(announced == [.stopLeading(reason: "the lease was not renewed within 10s")])
     }
 
     @Test("A leader without a response steps down when its renewal is overdue, and a late response renews nothing")
-    func ignoresLateAnswers() {
+    func ignoresLateResponses() {
         var server = LeaseServer()
         var a = candidate("a")
         _ = step(&a, &server, at: 0)
         let writes = a.handle(.tick, now: second(2), wallClock: second(2), random: 0)
-        #expect(a.answerDue == second(10))
-        let late = writes.compactMap { server.answer($0) }
-        let silence = LeaderElection.Event.failed(StatusError(.timeout, "no answer"))
-        let announced = a.handle(silence, now: second(10), wallClock: second(10), random: 0)
-        #expect(announced == [.stopLeading(reason: "the lease was not renewed within 10.0 seconds")])
+        #expect(a.responseDeadline == second(10))
+        let late = writes.compactMap { server.respond(to: $0) }
+        let timeout = LeaderElection.Event.failed(StatusError(.timeout, "no response"))
+        let announced = a.handle(timeout, now: second(10), wallClock: second(10), random: 0)
+        #expect(announced == [.stopLeading(reason: "the lease was not renewed within 10s")])
         #expect(late.count == 1)
-        for answer in late { #expect(a.handle(answer, now: second(11), wallClock: second(11), random: 0) == []) }
+        for response in late { #expect(a.handle(response, now: second(11), wallClock: second(11), random: 0) == []) }
         #expect(!a.isLeading)
         _ = a.handle(.tick, now: second(12), wallClock: second(12), random: 0)
-        #expect(a.answerDue == second(22))
+        #expect(a.responseDeadline == second(22))
     }
 
     @Test("A process that restarts with the same identity counts as a new leader")
-    func restarts() {
+    func restartStartsNewTerm() {
         var server = LeaseServer()
         var before = candidate("a")
         _ = step(&before, &server, at: 0)
@@ -121,12 +121,12 @@ private struct LeaseServer {
         #expect(step(&before, &server, at: 2) == [])
         #expect(
             step(&before, &server, at: 10).first
-                == .stopLeading(reason: "the lease was not renewed within 10.0 seconds"))
+                == .stopLeading(reason: "the lease was not renewed within 10s"))
     }
 
     @Test(
         "The transition count continues if the lease is deleted or restored from a backup", arguments: [true, false])
-    func lostLease(isDeleted: Bool) {
+    func transitionsSurviveLostLease(isDeleted: Bool) {
         var server = LeaseServer()
         var a = candidate("a")
         var b = candidate("b")
@@ -142,7 +142,7 @@ private struct LeaseServer {
     }
 
     @Test("A leader corrects the transition count of a restored lease, so that a later process repeats no term")
-    func restoredLease() {
+    func correctsRestoredLease() {
         var server = LeaseServer()
         var a = candidate("a")
         _ = step(&a, &server, at: 0)
@@ -156,7 +156,7 @@ private struct LeaseServer {
     }
 
     @Test("A leader that exits releases its lease at once")
-    func releases() {
+    func releasesOnExit() {
         var server = LeaseServer()
         var a = candidate("a")
         var b = candidate("b")
@@ -167,14 +167,16 @@ private struct LeaseServer {
         #expect(a.nextWake == nil)
     }
 
-    @Test("A leader that exits during a renewal releases its lease, although it never learns what became of that")
+    @Test("A leader that exits during a renewal releases its lease, although it never sees the renewal's response")
     func releasesDuringRenewal() {
         var server = LeaseServer()
         var a = candidate("a")
         var b = candidate("b")
         _ = step(&a, &server, at: 0)
         _ = step(&b, &server, at: 1)
-        for renewal in a.handle(.tick, now: second(3), wallClock: second(3), random: 0) { _ = server.answer(renewal) }
+        for renewal in a.handle(.tick, now: second(3), wallClock: second(3), random: 0) {
+            _ = server.respond(to: renewal)
+        }
         #expect(step(&a, &server, at: 3, event: .release) == [.stopLeading(reason: "the process is stopping")])
         #expect(step(&b, &server, at: 4) == [.startLeading(transitions: 1)])
     }
@@ -187,7 +189,7 @@ private struct LeaseServer {
         let renewals = a.handle(.tick, now: second(3), wallClock: second(3), random: 0)
         _ = a.handle(.release, now: second(3), wallClock: second(3), random: 0)
         let stale = server.lease
-        for renewal in renewals { _ = server.answer(renewal) }
+        for renewal in renewals { _ = server.respond(to: renewal) }
         _ = step(&a, &server, at: 3, event: .read(stale))
         #expect(server.lease?.holder == "")
     }
@@ -197,13 +199,15 @@ private struct LeaseServer {
         var server = LeaseServer()
         var a = candidate("a")
         _ = a.handle(.tick, now: second(0), wallClock: second(0), random: 0)
-        for write in a.handle(.read(nil), now: second(0), wallClock: second(0), random: 0) { _ = server.answer(write) }
+        for write in a.handle(.read(nil), now: second(0), wallClock: second(0), random: 0) {
+            _ = server.respond(to: write)
+        }
         #expect(step(&a, &server, at: 0, event: .release) == [])
         #expect(server.lease?.holder == "")
     }
 
     @Test("A leader that exits leaves a lease alone that another process holds by now")
-    func releasesNothing() {
+    func keepsLeaseOfOtherHolder() {
         var server = LeaseServer()
         var a = candidate("a")
         _ = step(&a, &server, at: 0)
@@ -213,7 +217,7 @@ private struct LeaseServer {
     }
 
     @Test("Of two candidates that write at the same time, the slower one does not lead")
-    func conflicts() {
+    func slowerCandidateLoses() {
         var server = LeaseServer()
         var a = candidate("a")
         var b = candidate("b")
@@ -222,8 +226,8 @@ private struct LeaseServer {
         _ = b.handle(.tick, now: now, wallClock: now, random: 0)
         let writeOfA = a.handle(.read(nil), now: now, wallClock: now, random: 0)
         let writeOfB = b.handle(.read(nil), now: now, wallClock: now, random: 0)
-        let answers = [(writeOfA, true), (writeOfB, false)].compactMap { server.answer($0.0[0]) }
-        #expect(a.handle(answers[0], now: now, wallClock: now, random: 0) == [.startLeading(transitions: 0)])
-        #expect(b.handle(answers[1], now: now, wallClock: now, random: 0) == [])
+        let responses = [(writeOfA, true), (writeOfB, false)].compactMap { server.respond(to: $0.0[0]) }
+        #expect(a.handle(responses[0], now: now, wallClock: now, random: 0) == [.startLeading(transitions: 0)])
+        #expect(b.handle(responses[1], now: now, wallClock: now, random: 0) == [])
     }
 }

@@ -4,7 +4,7 @@ import Testing
 
 @Suite struct WorkQueueTests {
     @Test("A key that is added twice is handed out once")
-    func deduplicates() {
+    func deduplicatesKeys() {
         var queue = WorkQueue()
         queue.add(key("a"))
         queue.add(key("b"))
@@ -28,7 +28,7 @@ import Testing
     }
 
     @Test("A delayed key is handed out at the earliest of its times")
-    func delays() {
+    func earliestDelayWins() {
         var queue = WorkQueue()
         queue.add(key("late"), at: second(20))
         queue.add(key("soon"), at: second(30))
@@ -42,7 +42,7 @@ import Testing
     }
 
     @Test("Delayed keys are handed out in the order of their times")
-    func ordersDelays() {
+    func ordersDelayedKeys() {
         var queue = WorkQueue()
         for index in 0..<100 { queue.add(key("k\(index)"), at: second(Int64((index * 37) % 101))) }
         var seen: [ObjectKey] = []
@@ -54,7 +54,7 @@ import Testing
     }
 
     @Test("A full queue drops keys and reports the overflow")
-    func isBounded() {
+    func reportsOverflow() {
         var queue = WorkQueue(limit: 2)
         for name in ["a", "b", "c"] { queue.add(key(name)) }
         #expect(queue.count == 2)
@@ -66,13 +66,13 @@ import Testing
     @Test(
         "Each failure doubles the delay up to the limit",
         arguments: [(1, 1), (2, 2), (3, 4), (6, 32), (7, 60), (1_000_000, 60)])
-    func grows(failures: Int, seconds: Int) {
+    func doublesUpToLimit(failures: Int, seconds: Int) {
         let backoff = Backoff(base: .seconds(1), limit: .seconds(60))
         #expect(backoff.delay(failures: failures, random: 0) == .seconds(seconds))
     }
 
     @Test("Jitter shortens the delay by at most its configured share")
-    func jitters() {
+    func boundsJitter() {
         let backoff = Backoff(base: .seconds(8), limit: .seconds(60), jitter: 0.5)
         #expect(backoff.delay(failures: 1, random: 0.5) == .seconds(6))
     }

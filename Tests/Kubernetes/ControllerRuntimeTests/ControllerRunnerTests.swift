@@ -4,8 +4,8 @@ import CorbelAPI
 import Effects
 import Logging
 import ResourceClient
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @Suite("ControllerRunner", .timeLimit(.minutes(1)))
@@ -43,10 +43,10 @@ struct ControllerRunnerTests {
     }
 
     /// Copies the labels of the Secret `source`, whose kind it does not watch.
-    private struct Reading: Reconciler {
+    private struct Polling: Reconciler {
         static let source = Secret.key(namespace: "default", name: "source")
 
-        var name: String { "reading" }
+        var name: String { "polling" }
         var primary: GroupKind { ConfigMap.groupKind }
         var watches: [WatchedKind] { [] }
 
@@ -105,7 +105,7 @@ struct ControllerRunnerTests {
     }
 
     @Test("Existing objects are listed, new ones are watched, and changes and events are written")
-    func works() async throws {
+    func listsWatchesAndWrites() async throws {
         let client = try await FaultyClient(time: time)
         try await store("old", as: "first", of: client)
         try await running(client) {
@@ -120,7 +120,7 @@ struct ControllerRunnerTests {
     }
 
     @Test("A kind with many objects is listed page by page")
-    func pages() async throws {
+    func paginatesLists() async throws {
         let client = try await FaultyClient(time: time)
         for number in 0..<500 {
             _ = try await client.create(ConfigMap(namespace: "default", name: "map-\(number)"), by: "test")
@@ -167,19 +167,19 @@ struct ControllerRunnerTests {
         }
     }
 
-    @Test("A kind that is listed again because its watch is silent is watched only once")
-    func watchesOnce() async throws {
+    @Test("A kind that is listed again because its watch is stalled is watched only once")
+    func relistReplacesWatch() async throws {
         let client = try await FaultyClient(time: time)
-        client.silenceWatches()
+        client.stallWatches()
         try await store("yes", of: client)
         try await running(client) {
             try await until {
                 time.pass(.seconds(1))
-                return client.silentWatches.begun >= 2
+                return client.stalledWatches.started >= 2
             }
             try await until {
-                let watches = client.silentWatches
-                return watches.ended == watches.begun - 1
+                let watches = client.stalledWatches
+                return watches.ended == watches.started - 1
             }
         }
     }
@@ -204,7 +204,7 @@ struct ControllerRunnerTests {
     }
 
     @Test("After a write without a response, the runner reads again and decides again")
-    func readsAgain() async throws {
+    func readsAfterLostResponse() async throws {
         let client = try await FaultyClient(time: time)
         client.fail { verb, kind in
             verb == "update" && kind == "ConfigMap" ? StatusError(.timeout, "no response") : nil
@@ -221,7 +221,7 @@ struct ControllerRunnerTests {
     }
 
     @Test("The refusal of a manifest is a warning once, and again for another cause")
-    func warnsOnce() async throws {
+    func warnsOncePerCause() async throws {
         let client = try await FaultyClient(time: time)
         let log = RecordedLog()
         try await store("yes", of: client)
@@ -230,9 +230,10 @@ struct ControllerRunnerTests {
                 client.fail { verb, _ in verb == "patch" ? StatusError(reason, cause) : nil }
                 try await until {
                     time.pass(.seconds(60))
-                    return log.lines(about: cause).count >= 3
+                    return log.lines(about: cause).count { $0.message == "write failed" } >= 3
                 }
-                #expect(log.lines(about: cause).map(\.level).prefix(3) == [.warning, .debug, .debug])
+                let failures = log.lines(about: cause).filter { $0.message == "write failed" }
+                #expect(failures.map(\.level).prefix(3) == [.warning, .debug, .debug])
             }
             client.heal()
             try await until {
@@ -242,8 +243,31 @@ struct ControllerRunnerTests {
         }
     }
 
+    @Test("The log of a refused manifest names the cluster and omits the values that the server quotes")
+    func redactsRefusedManifest() async throws {
+        let client = try await FaultyClient(time: time)
+        let log = RecordedLog()
+        var map = ConfigMap(namespace: "default", name: "map")
+        map.labels[WellKnown.clusterName] = "shop"
+        _ = try await client.create(map, by: "test")
+        let message = #"Invalid value: {"password":"hunter2"}: field is immutable"#
+        let error = StatusError(
+            .invalid, "Job is invalid: spec.template: " + message,
+            causes: [.init(reason: "FieldValueInvalid", message: message, field: "spec.template")])
+        client.fail { verb, _ in verb == "patch" ? error : nil }
+        try await running(client, Applying(), logger: Logger(label: "test") { _ in log }) {
+            // The failed write is logged first, and then the wait.
+            try await until { log.lines(about: "field is immutable").count >= 2 }
+        }
+        let warning = try #require(log.lines(about: "field is immutable").first)
+        #expect(warning.level == .warning)
+        #expect(warning.metadata["error"] == "spec.template: field is immutable")
+        #expect(warning.metadata["cluster"] == "shop")
+        #expect(log.lines(about: "hunter2").isEmpty)
+    }
+
     @Test("Removing an object fails while a finalizer keeps it, and otherwise returns once it is gone")
-    func removes() async throws {
+    func removeWaitsForFinalizers() async throws {
         let client = try await FaultyClient(time: time)
         let writer = MutationWriter(client: client, manager: "test")
         var map = ConfigMap(namespace: "default", name: "held")
@@ -259,18 +283,18 @@ struct ControllerRunnerTests {
     }
 
     @Test(
-        "Objects of unwatched kinds are read again and again, and those that cannot be read count as missing",
+        "Objects of unwatched kinds are polled, and those that cannot be read count as missing",
         arguments: [false, true])
-    func readsUnwatched(withoutVersions: Bool) async throws {
+    func pollsUnwatchedKinds(withoutVersions: Bool) async throws {
         let client = try await FaultyClient(time: time)
         if withoutVersions { client.omitVersions() }
         try await store("", of: client)
-        var secret = Secret(namespace: "default", name: Reading.source.name)
+        var secret = Secret(namespace: "default", name: Polling.source.name)
         secret.labels = ["one": "", "corbel.dev/layer": "csi"]
         secret = try await client.create(secret, by: "test")
         let runner = ControllerRunner(
-            client: client, reconcilers: [Reading()], time: time, random: CountedRandom(), name: "test", logger: quiet,
-            reading: { _ in [Reading.source] })
+            client: client, reconcilers: [Polling()], time: time, random: CountedRandom(), name: "test", logger: quiet,
+            reading: { _ in [Polling.source] })
         func untilCopied(_ labels: String) async throws {
             try await until {
                 time.pass(.seconds(10))
@@ -292,7 +316,7 @@ struct ControllerRunnerTests {
     }
 
     @Test("An error that no server sends stops the runner")
-    func ends() async throws {
+    func stopsOnUnexpectedError() async throws {
         let client = try await FaultyClient(time: time)
         client.fail { verb, kind in verb == "update" && kind == "ConfigMap" ? UnexpectedError() : nil }
         try await store("yes", of: client)

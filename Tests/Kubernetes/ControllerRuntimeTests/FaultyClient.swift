@@ -4,22 +4,22 @@ import CorbelAPI
 import Logging
 import ResourceClient
 import ResourceStore
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 import enum ResourceClient.WatchEvent
 
-/// A client of an in-memory server that fails as a test tells it to.
+/// A client of an in-memory server that fails as a test configures it.
 final class FaultyClient: ResourceClient {
     private struct Watches {
-        var areSilent = false
-        var begun = 0
+        var areStalled = false
+        var started = 0
         var ended = 0
     }
 
     private let base: any ResourceClient
-    private let isSilent = Mutex(false)
+    private let isStalled = Mutex(false)
     private let omitsVersions = Mutex(false)
     private let watches = Mutex(Watches())
     private let fault = Mutex<(@Sendable (_ verb: String, _ kind: String) -> (any Error)?)?>(nil)
@@ -34,27 +34,27 @@ final class FaultyClient: ResourceClient {
     }
 
     /// Sets the error that calls fail with from now on; `nil` lets a call through.
-    func fail(_ answer: @escaping @Sendable (_ verb: String, _ kind: String) -> (any Error)?) {
-        fault.withLock { $0 = answer }
+    func fail(_ makeError: @escaping @Sendable (_ verb: String, _ kind: String) -> (any Error)?) {
+        fault.withLock { $0 = makeError }
     }
 
     /// Lets every call through.
     func heal() { fault.withLock { $0 = nil } }
 
     /// Leaves all calls without a response from now on.
-    func fallSilent() { isSilent.withLock { $0 = true } }
+    func stallRequests() { isStalled.withLock { $0 = true } }
 
     /// Makes single objects arrive without a resourceVersion from now on, as from a server that does not store them.
     func omitVersions() { omitsVersions.withLock { $0 = true } }
 
-    /// Makes all watches silent that begin from now on.
-    func silenceWatches() { watches.withLock { $0.areSilent = true } }
+    /// Stalls all watches that start from now on.
+    func stallWatches() { watches.withLock { $0.areStalled = true } }
 
-    /// The number of silent watches that have begun, and of those that have ended.
-    var silentWatches: (begun: Int, ended: Int) { watches.withLock { ($0.begun, $0.ended) } }
+    /// The number of stalled watches that have started, and of those that have ended.
+    var stalledWatches: (started: Int, ended: Int) { watches.withLock { ($0.started, $0.ended) } }
 
     private func pass(_ verb: String, _ kind: String) async throws {
-        if isSilent.withLock({ $0 }) {
+        if isStalled.withLock({ $0 }) {
             // Ends with the task.
             for await _ in AsyncStream<Never>.makeStream().stream {}
             throw CancellationError()
@@ -76,11 +76,11 @@ final class FaultyClient: ResourceClient {
 
     func watch(_ kind: GroupKind, _ options: ListOptions) async throws -> AsyncThrowingStream<WatchEvent, any Error> {
         try await pass("watch", kind.kind)
-        let isSilent = watches.withLock { watches in
-            if watches.areSilent { watches.begun += 1 }
-            return watches.areSilent
+        let isStalled = watches.withLock { watches in
+            if watches.areStalled { watches.started += 1 }
+            return watches.areStalled
         }
-        guard isSilent else { return try await base.watch(kind, options) }
+        guard isStalled else { return try await base.watch(kind, options) }
         return AsyncThrowingStream { continuation in
             continuation.onTermination = { _ in self.watches.withLock { $0.ended += 1 } }
         }
@@ -121,10 +121,16 @@ struct UnexpectedError: Error, Equatable {}
 
 let quiet = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
-/// Records every log message.
+/// Records every log message with its metadata.
 struct RecordedLog: LogHandler {
+    struct Line {
+        var level: Logger.Level
+        var message: String
+        var metadata: [String: String]
+    }
+
     private final class Lines: Sendable {
-        let all = Mutex<[LogEvent]>([])
+        let all = Mutex<[Line]>([])
     }
 
     var logLevel = Logger.Level.trace
@@ -136,9 +142,16 @@ struct RecordedLog: LogHandler {
         set { metadata[key] = newValue }
     }
 
-    func log(event: LogEvent) { lines.all.withLock { $0.append(event) } }
+    func log(event: LogEvent) {
+        let all = metadata.merging(event.metadata ?? [:]) { $1 }
+        let line = Line(level: event.level, message: event.message.description, metadata: all.mapValues { "\($0)" })
+        lines.all.withLock { $0.append(line) }
+    }
 
-    func lines(about text: String) -> [LogEvent] {
-        lines.all.withLock { $0.filter { $0.message.description.contains(text) } }
+    /// Returns the lines that contain `text` in their message or metadata.
+    func lines(about text: String) -> [Line] {
+        lines.all.withLock { $0 }.filter { line in
+            line.message.contains(text) || line.metadata.values.contains { $0.contains(text) }
+        }
     }
 }

@@ -3,8 +3,8 @@ import ControllerRuntime
 import CorbelAPI
 import Effects
 import ResourceClient
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @Suite("Leader election", .timeLimit(.minutes(1)))
@@ -58,7 +58,7 @@ struct LeaderElectorTests {
 
     /// Leads until it is cancelled.
     private func lead(_ transitions: Int) async {
-        history.record("begins \(transitions)")
+        history.record("starts \(transitions)")
         for await _ in AsyncStream<Never>.makeStream().stream {}
         history.record("ends \(transitions)")
     }
@@ -72,21 +72,21 @@ struct LeaderElectorTests {
     }
 
     @Test("The holder of the lease leads until it is cancelled")
-    func leads() async throws {
+    func leadsUntilCancelled() async throws {
         let client = try await FaultyClient(time: time.pauses)
         try await withThrowingTaskGroup(of: Void.self) { group in
             let elector = elector(client)
             group.addTask { try await elector.run { await lead($0) } }
-            try await until(["begins 0"])
+            try await until(["starts 0"])
             let held = try await client.find(Lease.self, namespace: "default", name: "leader")
             #expect(held?.spec["holderIdentity"] == "one")
             group.cancelAll()
         }
-        #expect(history.recorded == ["begins 0", "ends 0"])
+        #expect(history.recorded == ["starts 0", "ends 0"])
     }
 
-    @Test("A leader that is asked to stop releases the lease once its work has ended")
-    func releases() async throws {
+    @Test("A leader that is signalled to stop releases the lease once its work has ended")
+    func releasesAfterWorkEnds() async throws {
         let client = try await FaultyClient(time: time.pauses)
         @Sendable func holder() async throws -> String? {
             try await client.find(Lease.self, namespace: "default", name: "leader")?.holder
@@ -100,51 +100,51 @@ struct LeaderElectorTests {
                     history.record("the lease is still held by \(try await holder() ?? "no one")")
                 }
             }
-            try await until(["begins 0"])
+            try await until(["starts 0"])
             ending.send()
             try await group.next()
             #expect(try await holder() == "")
-            let lines = ["begins 0", "ends 0", "the lease is still held by one"]
+            let lines = ["starts 0", "ends 0", "the lease is still held by one"]
             #expect(history.recorded == lines)
             group.addTask { try await two.run { await lead($0) } }
-            try await until(lines + ["begins 1"])
+            try await until(lines + ["starts 1"])
             group.cancelAll()
         }
     }
 
     @Test("A candidate acquires a released lease without any time passing")
-    func watches() async throws {
+    func acquiresReleasedLeaseAtOnce() async throws {
         let client = try await FaultyClient(time: time.pauses)
         let ending = Signal()
         try await withThrowingTaskGroup(of: Void.self) { group in
             let (one, two) = (elector(client), elector(client, as: "two"))
             group.addTask { try await one.run(until: ending) { await lead($0) } }
-            try await TestSupport.until { history.recorded == ["begins 0"] }
+            try await TestSupport.until { history.recorded == ["starts 0"] }
             group.addTask { try await two.run { await lead($0) } }
             try #require(await time.pauses.waitForSleepers(2))
             ending.send()
-            try await TestSupport.until { history.recorded == ["begins 0", "ends 0", "begins 1"] }
+            try await TestSupport.until { history.recorded == ["starts 0", "ends 0", "starts 1"] }
             group.cancelAll()
         }
     }
 
-    @Test("A leader that cannot renew stops before another one can begin, and then stands for election again")
-    func loses() async throws {
+    @Test("A leader that cannot renew stops before another one can start, and then stands for election again")
+    func stopsWithoutRenewal() async throws {
         let client = try await FaultyClient(time: time.pauses)
         try await withThrowingTaskGroup(of: Void.self) { group in
             let elector = elector(client)
             group.addTask { try await elector.run { await lead($0) } }
-            try await until(["begins 0"])
+            try await until(["starts 0"])
             client.fail { _, kind in kind == "Lease" ? StatusError(.serviceUnavailable, "cut off") : nil }
-            try await until(["begins 0", "ends 0"])
+            try await until(["starts 0", "ends 0"])
             client.heal()
-            try await until(["begins 0", "ends 0", "begins 1"])
+            try await until(["starts 0", "ends 0", "starts 1"])
             group.cancelAll()
         }
     }
 
     @Test("A leader whose work takes long to end does not stand for election until then")
-    func endsSlowly() async throws {
+    func termsNeverOverlap() async throws {
         let client = try await FaultyClient(time: time.pauses)
         let mayEnd = Signal()
         try await withThrowingTaskGroup(of: Void.self) { group in
@@ -158,16 +158,16 @@ struct LeaderElectorTests {
                     history.record("is over")
                 }
             }
-            try await until(["begins 0"])
+            try await until(["starts 0"])
             client.fail { _, kind in kind == "Lease" ? StatusError(.serviceUnavailable, "cut off") : nil }
             try await TestSupport.until {
                 // The elector does not sleep while it waits for the work to end.
                 time.pauses.pass(.seconds(1))
-                return history.recorded == ["begins 0", "ends 0"]
+                return history.recorded == ["starts 0", "ends 0"]
             }
             client.heal()
             group.addTask { try await two.run { await lead($0) } }
-            try await until(["begins 0", "ends 0", "begins 1"])
+            try await until(["starts 0", "ends 0", "starts 1"])
             mayEnd.send()
             try await TestSupport.until { history.recorded.last == "is over" }
             group.cancelAll()
@@ -175,40 +175,40 @@ struct LeaderElectorTests {
     }
 
     @Test("A leader whose renewal gets no response stops as soon as one that cannot renew")
-    func withoutResponse() async throws {
+    func stopsWhenRenewalTimesOut() async throws {
         let client = try await FaultyClient(time: time.pauses)
         try await withThrowingTaskGroup(of: Void.self) { group in
             let elector = elector(client)
             group.addTask { try await elector.run { await lead($0) } }
-            try await until(["begins 0"])
+            try await until(["starts 0"])
             // The elector pauses after its last renewal.
             await time.pauses.waitForSleeper()
-            client.fallSilent()
+            client.stallRequests()
             await time.pauses.advance(by: .seconds(3), withSleepers: 1)
             await time.timeouts.waitForSleeper()
-            #expect(history.recorded == ["begins 0"])
+            #expect(history.recorded == ["starts 0"])
             time.pauses.pass(.seconds(8))
             time.timeouts.pass(.seconds(8))
-            try await TestSupport.until { history.recorded == ["begins 0", "ends 0"] }
+            try await TestSupport.until { history.recorded == ["starts 0", "ends 0"] }
             group.cancelAll()
         }
     }
 
     @Test("A leader's term also expires while its host is suspended")
-    func sleeps() async throws {
+    func termExpiresDuringSuspend() async throws {
         let client = try await FaultyClient(time: time.pauses)
         try await withThrowingTaskGroup(of: Void.self) { group in
             let elector = elector(client, on: SleepingHost(time))
             group.addTask { try await elector.run { await lead($0) } }
-            try await until(["begins 0"])
+            try await until(["starts 0"])
             client.fail { _, kind in kind == "Lease" ? StatusError(.serviceUnavailable, "cut off") : nil }
-            try await until(["begins 0", "ends 0"])
+            try await until(["starts 0", "ends 0"])
             group.cancelAll()
         }
     }
 
     @Test("Work that fails ends the election with its error, and work that finishes ends it without one")
-    func ends() async throws {
+    func endsWithItsWork() async throws {
         let client = try await FaultyClient(time: time.pauses)
         for fails in [true, false] {
             let elector = elector(client)

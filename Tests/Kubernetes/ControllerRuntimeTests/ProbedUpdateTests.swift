@@ -1,8 +1,8 @@
 import APIServer
+import ClusterControllers
 import ControlLoop
 import ControllerRuntime
 import CorbelAPI
-import ClusterControllers
 import Logging
 import ResourceClient
 import ResourceStore
@@ -30,7 +30,7 @@ struct ProbedUpdateTests {
 
     private func node(_ name: String) -> Node {
         var node = Node(name: name)
-        node.set(Condition("Ready", .isTrue, reason: "KubeletReady"), now: time.now)
+        node.set(Condition(.ready, .isTrue, reason: "KubeletReady"), now: time.now)
         return node
     }
 
@@ -101,7 +101,7 @@ struct ProbedUpdateTests {
     }
 
     @Test("A host waits until a custom resource passes its probe")
-    func waits() async throws {
+    func waitsForProbe() async throws {
         let site = try await site(volume: volume("degraded"))
         let runner = ControllerRunner(
             client: site, reconcilers: [ClusterUpdateReconciler(term: LeadershipTerm(transitions: 1))], time: time,
@@ -113,7 +113,7 @@ struct ProbedUpdateTests {
             try await until {
                 time.pass(.seconds(10))
                 let waits = try await site.get(Self.update).json["status", "waits"]?.arrayValue ?? []
-                return waits.contains { $0["reason"] == "ProbeDisagrees" }
+                return waits.contains { $0["reason"] == "ProbeFailed" }
             }
             #expect(try await gate() == .prepare)
             var healthy = try await site.get(volume("").key)

@@ -18,26 +18,26 @@ struct ReflectorsTests {
     init() { reflectors = Reflectors { [reports] _ in reports.count.withLock { $0 += 1 } } }
 
     @Test("A reflector stays until its list has arrived, since a slow list would never finish if it were repeated")
-    func listing() throws {
+    func keepsListingReflector() throws {
         let first = try #require(reflectors.replace(kind))
         #expect(reflectors.replace(kind) == nil)
-        reflectors.tell(.listed(kind, [], resourceVersion: "1"), of: kind, by: first)
+        reflectors.report(.listed(kind, [], resourceVersion: "1"), of: kind, by: first)
         #expect(reflectors.replace(kind) != nil)
     }
 
     @Test("A reflector that was replaced is ignored, since the newer list is more recent")
-    func replaced() throws {
+    func ignoresReplacedReflector() throws {
         let first = try #require(reflectors.replace(kind))
-        reflectors.tell(.listed(kind, [], resourceVersion: "1"), of: kind, by: first)
+        reflectors.report(.listed(kind, [], resourceVersion: "1"), of: kind, by: first)
         let second = try #require(reflectors.replace(kind))
-        reflectors.tell(.watched(kind, .bookmark(resourceVersion: "2")), of: kind, by: first)
+        reflectors.report(.watched(kind, .bookmark(resourceVersion: "2")), of: kind, by: first)
         #expect(reports.count.withLock { $0 } == 1)
-        reflectors.tell(.listed(kind, [], resourceVersion: "3"), of: kind, by: second)
+        reflectors.report(.listed(kind, [], resourceVersion: "3"), of: kind, by: second)
         #expect(reports.count.withLock { $0 } == 2)
     }
 
     @Test("A watch that lasted restarts the count of early expiries")
-    func rows() throws {
+    func countsConsecutiveExpiries() throws {
         _ = try #require(reflectors.replace(kind))
         let rows = [true, true, true, false, true].map { reflectors.countExpiry(of: kind, isSoon: $0) }
         #expect(rows == [0, 1, 2, 0, 1])

@@ -25,7 +25,7 @@ struct SharedLayersTests {
     }
 
     @Test("Parts of layers that are equal in two revisions are in memory once, and the revisions keep their content")
-    func sharing() throws {
+    func sharesEqualParts() throws {
         let revisions = [try revision(of: "shop"), try revision(of: "till")]
         let layers = SharedLayers()
         let shared = revisions.map(layers.sharing)

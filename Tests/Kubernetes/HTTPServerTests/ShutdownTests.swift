@@ -6,7 +6,7 @@ import NIOPosix
 import Synchronization
 import Testing
 
-@Suite("Shutdown of the server port", .timeLimit(.minutes(3)))
+@Suite("Server shutdown", .timeLimit(.minutes(3)))
 struct ShutdownTests {
     /// Responds to everything with an image that a slow client needs days to read.
     private struct Images: RequestHandler {
@@ -22,7 +22,7 @@ struct ShutdownTests {
     }
 
     @Test("A client that reads its response slowly does not delay the shutdown")
-    func slowClient() async throws {
+    func slowClientDoesNotDelayShutdown() async throws {
         let (reads, reading) = AsyncStream.makeStream(of: Void.self)
         let (ports, listening) = AsyncStream.makeStream(of: Int.self)
         try await withThrowingTaskGroup(of: Void.self) { group in
@@ -36,35 +36,35 @@ struct ShutdownTests {
                 }
             }
             let clock = ContinuousClock()
-            let begin = Mutex(clock.now)
-            try await RunningFront.with(Images(reads: reading)) { front in
-                listening.yield(front.port)
+            let start = Mutex(clock.now)
+            try await RunningServer.with(Images(reads: reading)) { server in
+                listening.yield(server.port)
                 listening.finish()
                 for await _ in reads { break }
-                begin.withLock { $0 = clock.now }
+                start.withLock { $0 = clock.now }
             }
-            let time = begin.withLock { clock.now - $0 }
+            let time = start.withLock { clock.now - $0 }
             // A client that reads nothing is disconnected after a minute. The shutdown must not wait for that.
             #expect(time < .seconds(45))
             group.cancelAll()
         }
     }
 
-    @Test("A client that never begins its handshake does not delay the shutdown")
-    func silentClient() async throws {
+    @Test("A client that never starts its handshake does not delay the shutdown")
+    func pendingHandshakeDoesNotDelayShutdown() async throws {
         let clock = ContinuousClock()
-        let begin = Mutex(clock.now)
-        let silent = Mutex<(any Channel)?>(nil)
-        try await RunningFront.with { front in
+        let start = Mutex(clock.now)
+        let idleChannel = Mutex<(any Channel)?>(nil)
+        try await RunningServer.with { server in
             let client = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
-                .connect(host: "127.0.0.1", port: front.port).get()
-            silent.withLock { $0 = client }
-            // Connections are accepted in order, so the front has the silent one once it has answered another.
-            _ = try await front.curl("/version", [])
-            begin.withLock { $0 = clock.now }
+                .connect(host: "127.0.0.1", port: server.port).get()
+            idleChannel.withLock { $0 = client }
+            // Connections are accepted in order, so the server has accepted the idle one once it responds on another.
+            _ = try await server.curl("/version", [])
+            start.withLock { $0 = clock.now }
         }
         // A handshake may take a minute.
-        #expect(begin.withLock { clock.now - $0 } < .seconds(45))
-        try await silent.withLock(\.self)?.closeFuture.get()
+        #expect(start.withLock { clock.now - $0 } < .seconds(45))
+        try await idleChannel.withLock(\.self)?.closeFuture.get()
     }
 }

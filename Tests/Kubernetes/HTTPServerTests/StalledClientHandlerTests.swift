@@ -7,7 +7,7 @@ import Testing
 @Suite("Stalled clients")
 struct StalledClientHandlerTests {
     private func channel() throws -> EmbeddedChannel {
-        let channel = EmbeddedChannel(handler: StalledClientHandler(patience: .seconds(60)))
+        let channel = EmbeddedChannel(handler: StalledClientHandler(timeout: .seconds(60)))
         try channel.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 1)).wait()
         return channel
     }
@@ -18,7 +18,7 @@ struct StalledClientHandlerTests {
     }
 
     @Test("A connection is closed after a client has read nothing for a minute, and not before")
-    func closes() throws {
+    func closesAfterTimeout() throws {
         let channel = try channel()
         setWritable(false, channel)
         channel.embeddedEventLoop.advanceTime(by: .seconds(59))
@@ -28,7 +28,7 @@ struct StalledClientHandlerTests {
     }
 
     @Test("A client that reads occasionally gets the full time again")
-    func slow() throws {
+    func progressRestartsTimeout() throws {
         let channel = try channel()
         for _ in 0..<5 {
             setWritable(false, channel)
@@ -40,7 +40,7 @@ struct StalledClientHandlerTests {
     }
 
     @Test("A connection is closed when its client disconnects")
-    func gone() throws {
+    func closesOnDisconnect() throws {
         let channel = try channel()
         channel.pipeline.fireUserInboundEventTriggered(ChannelEvent.inputClosed)
         #expect(!channel.isActive)

@@ -23,14 +23,14 @@ struct StreamTests {
     }
 
     @Test("A watch delivers ten thousand initial events and the bookmark after them", arguments: ["1.1", "2"])
-    func initialEvents(version: String) async throws {
-        try await RunningFront.with { front in
-            try await Self.fill(front.store, 10_000)
+    func watchDeliversAllInitialEvents(version: String) async throws {
+        try await RunningServer.with { server in
+            try await Self.fill(server.store, 10_000)
             let query =
                 "?watch=true&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true"
                 + "&timeoutSeconds=1"
-            let answer = try await front.curl(Self.maps + query, ["--http\(version)"])
-            let lines = answer.body.split(separator: UInt8(ascii: "\n"))
+            let response = try await server.curl(Self.maps + query, ["--http\(version)"])
+            let lines = response.body.split(separator: UInt8(ascii: "\n"))
             #expect(lines.count == 10_001)
             let last = try lines.last.map { try JSONValue(parsing: $0) }
             #expect(last?["type"] == "BOOKMARK")
@@ -38,31 +38,31 @@ struct StreamTests {
         }
     }
 
-    /// Collects the lengths of the pieces that a response is sent in.
-    private final class Pieces: ResponseChunkWriter {
+    /// Collects the lengths of the chunks that a response is sent in.
+    private final class ChunkRecorder: ResponseChunkWriter {
         private let state = Mutex<[Int]>([])
 
         var lengths: [Int] { state.withLock { $0 } }
 
-        func write(_ piece: ByteBuffer) { state.withLock { $0.append(piece.readableBytes) } }
+        func write(_ chunk: ByteBuffer) { state.withLock { $0.append(chunk.readableBytes) } }
         func whenDisconnected(_ body: @escaping @Sendable () -> Void) {}
     }
 
-    @Test("A long document is sent in pieces, so that a slow client is seen to read")
-    func longDocument() async throws {
-        let pieces = Pieces()
+    @Test("A long document is sent in chunks, so that a slow client is seen to read")
+    func sendsLongDocumentInChunks() async throws {
+        let recorder = ChunkRecorder()
         let document = APIResponse.Document(status: 200, body: [UInt8](repeating: 0, count: 300 << 10))
-        #expect(!document.isOnePiece)
-        try await APIResponse.document(document).sendBody(to: pieces)
-        #expect(pieces.lengths == [128 << 10, 128 << 10, 44 << 10])
+        #expect(!document.isSingleChunk)
+        try await APIResponse.document(document).sendBody(to: recorder)
+        #expect(recorder.lengths == [128 << 10, 128 << 10, 44 << 10])
     }
 
     @Test("A long list arrives whole", arguments: ["1.1", "2"])
-    func longList(version: String) async throws {
-        try await RunningFront.with { front in
-            try await Self.fill(front.store, 10_000)
-            let answer = try await front.curl(Self.maps, ["--http\(version)"])
-            let list = try JSONValue(parsing: answer.body)
+    func deliversLongList(version: String) async throws {
+        try await RunningServer.with { server in
+            try await Self.fill(server.store, 10_000)
+            let response = try await server.curl(Self.maps, ["--http\(version)"])
+            let list = try JSONValue(parsing: response.body)
             #expect(list["items"]?.arrayValue?.count == 10_000)
         }
     }

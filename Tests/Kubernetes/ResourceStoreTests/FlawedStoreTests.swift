@@ -131,9 +131,9 @@ extension MemoryStore {
     fileprivate func putLate(
         _ key: StoreKey, _ value: [UInt8], expecting expectation: StoreExpectation
     ) async throws -> StoreOutcome {
-        let judged = try await get(key)
+        let checked = try await get(key)
         switch expectation {
-        case .revision(let revision) where judged?.revision == revision: break
+        case .revision(let revision) where checked?.revision == revision: break
         default: return try await put(key, value, expecting: expectation)
         }
         await Task.yield()
@@ -145,7 +145,7 @@ extension MemoryStore {
 @Suite("Conformance suite")
 struct FlawedStoreTests {
     @Test("The suite finds every planted bug", .timeLimit(.minutes(4)), arguments: FlawedStore.Flaw.allCases)
-    private func finds(_ flaw: FlawedStore.Flaw) async {
+    private func findsPlantedBugs(_ flaw: FlawedStore.Flaw) async {
         for check in StoreCheck.all {
             do {
                 try await check.run(on: FlawedStore(flaw: flaw, store: MemoryStore(limits: check.limits)))
@@ -165,7 +165,7 @@ struct FlawedStoreTests {
     }
 
     @Test("The names of the checks are unique")
-    func names() {
+    func checkNamesAreUnique() {
         #expect(Set(StoreCheck.all.map(\.name)).count == StoreCheck.all.count)
     }
 }

@@ -19,10 +19,12 @@ struct HistoryCheckerTests {
     }
 
     @Test("Possible histories are accepted", arguments: possible)
-    func accepts(_ example: Case) throws { try example.check() }
+    func acceptsLinearizableHistories(_ example: Case) throws { try example.check() }
 
     @Test("Impossible histories are refused", arguments: impossible)
-    func finds(_ example: Case) { #expect(throws: ConformanceFailure.self) { try example.check() } }
+    func rejectsImpossibleHistories(_ example: Case) {
+        #expect(throws: ConformanceFailure.self) { try example.check() }
+    }
 
     private static let possible: [Case] = [
         Case("an empty history", []),
@@ -36,29 +38,30 @@ struct HistoryCheckerTests {
             "a read concurrent with a write: the new value",
             [create("1", 2, 1...2), update("2", 2, 3, 3...6), get("2", 3, 4...5)]),
         Case(
-            "concurrent writes are answered in any order",
+            "concurrent writes complete in any order",
             [create("1", 3, 1...4), create("1", 2, 2...3, of: "b")]),
         Case(
             "a mismatch reports the current entry",
             [create("1", 2, 1...2), put("2", .absent, .mismatch(current: entry("1", 2)), 3...4)]),
-        Case("an unanswered put that was never applied", [put("1", .absent, nil, 1...2), none(3...4)]),
+        Case("an unacknowledged put that was never applied", [put("1", .absent, nil, 1...2), none(3...4)]),
         Case(
-            "an unanswered put that is applied late", [put("1", .absent, nil, 1...2), none(3...4), get("1", 2, 5...6)]),
+            "an unacknowledged put that is applied late",
+            [put("1", .absent, nil, 1...2), none(3...4), get("1", 2, 5...6)]),
         Case(
-            "an unanswered delete that only the next create reveals",
+            "an unacknowledged delete that only the next create reveals",
             [create("1", 2, 1...2), delete(2, nil, 3...4), get("1", 2, 5...6), create("2", 4, 7...8)]),
         Case(
-            "an unanswered delete at the end, revealed by a read",
+            "an unacknowledged delete at the end, revealed by a read",
             [create("1", 2, 1...2), delete(2, nil, 3...4), get("1", 2, 5...6), none(7...8)]),
         Case(
             "absence before and after",
             [none(1...9), create("1", 2, 2...3), delete(2, .committed(3), 4...5), none(6...7)]),
         Case("a watch", lifetime, watches: [watch([created, updated, deleted])]),
-        Case("a watch that begins later", lifetime, watches: [watch(after: 2, [updated, deleted])]),
+        Case("a watch that starts later", lifetime, watches: [watch(after: 2, [updated, deleted])]),
         Case("a watch that ends earlier", lifetime, watches: [watch([created, updated], through: 3)]),
         Case("a watch of another key", lifetime, watches: [History.Watch("b", after: 1, [], through: 4)]),
         Case(
-            "an unanswered delete that a watch reveals",
+            "an unacknowledged delete that a watch reveals",
             [create("1", 2, 1...2), delete(2, nil, 3...4), create("2", 4, 5...6)],
             watches: [
                 watch([created, .delete(revision: 3, last: entry("1", 2)), .put(entry("2", 4), previous: nil)])
@@ -75,9 +78,11 @@ struct HistoryCheckerTests {
             [create("1", 2, 1...2), update("2", 2, 3, 3...8), get("2", 3, 4...5), get("1", 2, 6...7)]),
         Case("a read of the future", [create("1", 2, 1...2), get("2", 3, 3...4), update("2", 2, 3, 5...6)]),
         Case("a read of a value that was never written", [create("1", 2, 1...2), get("2", 2, 3...4)]),
-        Case("an unanswered put that is applied before its call", [get("1", 2, 1...2), put("1", .absent, nil, 3...4)]),
         Case(
-            "an unanswered put that is applied twice",
+            "an unacknowledged put that is applied before its call",
+            [get("1", 2, 1...2), put("1", .absent, nil, 3...4)]),
+        Case(
+            "an unacknowledged put that is applied twice",
             [put("1", .absent, nil, 1...2), get("1", 2, 3...4), get("1", 3, 5...6)]),
         Case(
             "a read of the absence between two objects, after the second create",
@@ -111,7 +116,7 @@ struct HistoryCheckerTests {
             "a watch that omits the previous entry", lifetime,
             watches: [watch([created, .put(entry("2", 3), previous: nil), deleted])]),
         Case(
-            "a watch that misses an unanswered delete",
+            "a watch that misses an unacknowledged delete",
             [create("1", 2, 1...2), delete(2, nil, 3...4), create("2", 4, 5...6)],
             watches: [watch([created, .put(entry("2", 4), previous: nil)])]),
         Case(

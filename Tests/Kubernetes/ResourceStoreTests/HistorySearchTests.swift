@@ -7,7 +7,7 @@ import Testing
 @Suite("HistoryChecker compared with an exhaustive search")
 struct HistorySearchTests {
     @Test("Both agree on small histories, possible and impossible ones")
-    func agrees() {
+    func agreesWithExhaustiveSearch() {
         var possible = 0
         let count = 3000
         for seed in 0..<count {
@@ -45,11 +45,11 @@ private struct OrderSearch {
 
     var succeeds: Bool { canFollow(State(), history) }
 
-    private func canFollow(_ state: State, _ rest: [History.Operation]) -> Bool {
-        // Writes without a response may never be carried out.
-        if rest.allSatisfy(\.isLost) { return true }
-        for (index, next) in rest.enumerated() where !rest.contains(where: { $0.ended < next.began }) {
-            var others = rest
+    private func canFollow(_ state: State, _ remaining: [History.Operation]) -> Bool {
+        // Writes without a response may never be applied.
+        if remaining.allSatisfy(\.isLost) { return true }
+        for (index, next) in remaining.enumerated() where !remaining.contains(where: { $0.ended < next.started }) {
+            var others = remaining
             others.remove(at: index)
             if states(after: next, in: state).contains(where: { canFollow($0, others) }) { return true }
         }
@@ -79,40 +79,40 @@ private struct OrderSearch {
     }
 }
 
-/// A few operations on one key as a store answers them, in most cases falsified afterwards.
+/// A few operations on one key with the responses of a store, in most cases falsified afterwards.
 private struct RandomHistory {
     private(set) var operations: [History.Operation] = []
-    private var chance: SeededGenerator
+    private var rng: SeededGenerator
     private var entries: [StoreEntry] = []
     private var current: StoreEntry?
     private var revision = StoreRevision.initial
 
     init(seed: UInt64) {
-        chance = SeededGenerator(seed: seed)
-        let count = Int.random(in: 2...6, using: &chance)
-        let steps = Array(1...2 * count).shuffled(using: &chance)
+        rng = SeededGenerator(seed: seed)
+        let count = Int.random(in: 2...6, using: &rng)
+        let steps = Array(1...2 * count).shuffled(using: &rng)
         let spans = (0..<count).map { min(steps[2 * $0], steps[2 * $0 + 1])...max(steps[2 * $0], steps[2 * $0 + 1]) }
-        // The store carries out each operation at some moment between its call and its response.
-        let moments = spans.map { Double.random(in: Double($0.lowerBound)...Double($0.upperBound), using: &chance) }
+        // The store applies each operation at some moment between its call and its response.
+        let moments = spans.map { Double.random(in: Double($0.lowerBound)...Double($0.upperBound), using: &rng) }
         for index in spans.indices.sorted(by: { moments[$0] < moments[$1] }) {
             operations.append(History.Operation("a", act(index), spans[index]))
         }
-        for _ in 0..<Int.random(in: 0...4, using: &chance) { falsify() }
+        for _ in 0..<Int.random(in: 0...4, using: &rng) { falsify() }
     }
 
     private mutating func act(_ index: Int) -> History.Action {
-        let known = Int.random(in: 0..<4, using: &chance) == 0 ? entries.randomElement(using: &chance) : current
-        let isLost = Int.random(in: 0..<5, using: &chance) == 0
-        let isCarriedOut = !isLost || Bool.random(using: &chance)
-        switch Int.random(in: 0..<5, using: &chance) {
+        let known = Int.random(in: 0..<4, using: &rng) == 0 ? entries.randomElement(using: &rng) : current
+        let isLost = Int.random(in: 0..<5, using: &rng) == 0
+        let isApplied = !isLost || Bool.random(using: &rng)
+        switch Int.random(in: 0..<5, using: &rng) {
         case 0..<2: return .get(current)
         case 2:
             guard let known else { return .get(current) }
-            let outcome = isCarriedOut ? write(nil, onto: known) : nil
+            let outcome = isApplied ? write(nil, onto: known) : nil
             return .delete(known.revision, isLost ? nil : outcome)
         default:
             let value = Array("\(index)".utf8)
-            let outcome = isCarriedOut ? write(value, onto: known) : nil
+            let outcome = isApplied ? write(value, onto: known) : nil
             return .put(value, known.map { .revision($0.revision) } ?? .absent, isLost ? nil : outcome)
         }
     }
@@ -127,10 +127,10 @@ private struct RandomHistory {
 
     /// Swaps the times of two operations, or changes the result of a read.
     private mutating func falsify() {
-        let one = Int.random(in: operations.indices, using: &chance)
-        let other = Int.random(in: operations.indices, using: &chance)
+        let one = Int.random(in: operations.indices, using: &rng)
+        let other = Int.random(in: operations.indices, using: &rng)
         if case .get = operations[one].action {
-            operations[one].action = .get(Bool.random(using: &chance) ? nil : entries.randomElement(using: &chance))
+            operations[one].action = .get(Bool.random(using: &rng) ? nil : entries.randomElement(using: &rng))
         } else {
             let span = operations[one].span
             operations[one].span = operations[other].span

@@ -5,7 +5,7 @@ import Testing
 @Suite("MemoryStore")
 struct MemoryStoreTests {
     @Test("The store passes all conformance checks", .timeLimit(.minutes(1)), arguments: StoreCheck.all)
-    func conforms(_ check: StoreCheck) async throws {
+    func passesConformanceChecks(_ check: StoreCheck) async throws {
         try await check.run(on: MemoryStore(limits: check.limits))
     }
 }

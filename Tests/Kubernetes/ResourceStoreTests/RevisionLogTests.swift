@@ -17,7 +17,7 @@ struct RevisionLogTests {
     }
 
     @Test("Changes after a revision, which may lie between two of them")
-    func after() {
+    func returnsChangesAfterRevision() {
         #expect(log.events("/", after: 1).map(\.revision) == [2, 3, 4, 6])
         #expect(log.events("/", after: 4).map(\.revision) == [6])
         #expect(log.events("/", after: 5).map(\.revision) == [6])
@@ -26,14 +26,14 @@ struct RevisionLogTests {
     }
 
     @Test("States of changed keys at an earlier revision")
-    func states() {
+    func returnsEarlierStates() {
         #expect(log.states("/", at: 3) == ["/a": first, "/b": second])
         #expect(log.states("/", at: 2) == ["/a": first, "/b": nil])
         #expect(log.states("/", at: 1) == ["/a": nil, "/b": nil])
     }
 
     @Test("Trimming raises the floor")
-    func trimming() {
+    func trimmingRaisesFloor() {
         var log = log
         log.trim(toCount: 3, bytes: .max)
         #expect(log.floor == 2)
@@ -46,14 +46,14 @@ struct RevisionLogTests {
     }
 
     @Test("The newest change is kept, whatever its size")
-    func oneAlwaysFits() {
+    func keepsNewestChange() {
         var log = log
         log.trim(toCount: 10, bytes: 0)
         #expect(log.count == 1)
     }
 
     @Test("The log stays correct over many changes")
-    func manyChanges() {
+    func staysCorrectOverManyChanges() {
         var log = RevisionLog()
         for revision in 2...5000 {
             log.append(.put(StoreEntry("/a", [0], StoreRevision(Int64(revision))), previous: nil))

@@ -12,7 +12,7 @@ struct WatchBroadcasterTests {
     }
 
     @Test("A watch that is dropped is released")
-    func release() async throws {
+    func releasesDroppedWatch() async throws {
         let broadcaster = WatchBroadcaster(at: 1)
         do {
             let watch = try await broadcaster.watch("/", history: noHistory)
@@ -22,8 +22,8 @@ struct WatchBroadcasterTests {
         #expect(broadcaster.watchCount == 0)
     }
 
-    @Test("A watch that begins ahead of the broadcaster receives nothing up to its revision")
-    func ahead() async throws {
+    @Test("A watch that starts ahead of the broadcaster receives nothing up to its revision")
+    func skipsChangesBeforeStart() async throws {
         let broadcaster = WatchBroadcaster(at: 1)
         let events = try await broadcaster.watch("/", after: 3, history: noHistory).makeAsyncIterator()
         broadcaster.publish([put(2), put(3), put(4)])
@@ -32,7 +32,7 @@ struct WatchBroadcasterTests {
 
     /// Waking a reader while holding a lock that its cancellation needs would deadlock here, and block a thread.
     @Test("A reader can be cancelled at the moment when a change is published")
-    func cancellation() async throws {
+    func cancelsDuringPublish() async throws {
         for _ in 0..<20_000 {
             let broadcaster = WatchBroadcaster(at: 1)
             let watch = try await broadcaster.watch("/", history: noHistory)
@@ -45,7 +45,7 @@ struct WatchBroadcasterTests {
     }
 
     @Test("Ending a watch releases a waiting reader, and a later one")
-    func ending() async throws {
+    func endingResumesReader() async throws {
         let watch = try await WatchBroadcaster(at: 1).watch("/", history: noHistory)
         let reader = Task { try await watch.makeAsyncIterator().next() }
         await Task.yield()
@@ -55,7 +55,7 @@ struct WatchBroadcasterTests {
     }
 
     @Test("A watch that is ended while it reads the history does not join the broadcaster")
-    func endingBeforeItJoins() async throws {
+    func endedWatchNeverJoins() async throws {
         let broadcaster = WatchBroadcaster(at: 5)
         let past = StoreHistory(events: [put(2)], through: 5)
         let watch = try await broadcaster.watch("/", after: 1) { _, _ in past }
@@ -66,8 +66,8 @@ struct WatchBroadcasterTests {
         #expect(broadcaster.watchCount == 0)
     }
 
-    @Test("Waiting events can be taken without suspending")
-    func waiting() async throws {
+    @Test("Waiting events can be read without suspending")
+    func readsQueuedEventsWithoutSuspending() async throws {
         let broadcaster = WatchBroadcaster(at: 1)
         let events = try await broadcaster.watch("/", history: noHistory).makeAsyncIterator()
         #expect(events.nextIfAvailable() == nil)
@@ -78,7 +78,7 @@ struct WatchBroadcasterTests {
     }
 
     @Test("Progress is reported once, after the changes before it")
-    func progress() async throws {
+    func reportsProgressOnce() async throws {
         let broadcaster = WatchBroadcaster(at: 1)
         let watch = try await broadcaster.watch("/", history: noHistory)
         broadcaster.publish([put(2)])
@@ -91,15 +91,15 @@ struct WatchBroadcasterTests {
         #expect(try await events.next() == put(3))
     }
 
-    @Test("Progress of a watch that begins ahead names no older revision")
-    func progressAhead() async throws {
+    @Test("Progress of a watch that starts ahead names no older revision")
+    func progressNeverPrecedesStart() async throws {
         let watch = try await WatchBroadcaster(at: 1).watch("/", after: 9, history: noHistory)
         watch.requestProgress()
         #expect(try await watch.makeAsyncIterator().next() == .progress(9))
     }
 
     @Test("A watch ends when too many bytes are waiting, and one large event always fits")
-    func byteLimit() async throws {
+    func enforcesByteLimit() async throws {
         let broadcaster = WatchBroadcaster(at: 1, limits: WatchLimits(queuedBytes: 100))
         let one = try await broadcaster.watch("/a", history: noHistory).makeAsyncIterator()
         let two = try await broadcaster.watch("/", history: noHistory).makeAsyncIterator()
@@ -111,7 +111,7 @@ struct WatchBroadcasterTests {
     }
 
     @Test("A restart ends every watch with its error, and the broadcaster continues after the new revision")
-    func restart() async throws {
+    func restartEndsAllWatches() async throws {
         let broadcaster = WatchBroadcaster(at: 1)
         let events = try await broadcaster.watch("/", history: noHistory).makeAsyncIterator()
         broadcaster.restart(at: 10, ending: .revisionTooOld())
@@ -124,7 +124,7 @@ struct WatchBroadcasterTests {
     }
 
     @Test("A compaction ahead of the broadcaster applies to new watches, and the changes up to it still arrive")
-    func compactionAhead() async throws {
+    func compactsAheadOfPublishedRevision() async throws {
         let broadcaster = WatchBroadcaster(at: 1)
         let events = try await broadcaster.watch("/", history: noHistory).makeAsyncIterator()
         broadcaster.compact(3)
@@ -134,7 +134,7 @@ struct WatchBroadcasterTests {
     }
 
     @Test("A watch reads the history in parts until it reaches the events in memory")
-    func history() async throws {
+    func readsHistoryInBatches() async throws {
         let broadcaster = WatchBroadcaster(at: 6)
         broadcaster.publish([put(7)])
         let events = try await broadcaster.watch("/", after: 1) { _, position in

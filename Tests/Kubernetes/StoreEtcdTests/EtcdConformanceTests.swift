@@ -6,7 +6,7 @@ import Testing
 @Suite("EtcdStore conformance", .serialized)
 struct EtcdConformanceTests {
     @Test("The store passes all conformance checks", .timeLimit(.minutes(4)), arguments: StoreCheck.all)
-    func conforms(_ check: StoreCheck) async throws {
+    func passesConformanceChecks(_ check: StoreCheck) async throws {
         try await withEtcd { etcd in
             // The cluster has other users, and the store continues from another one that had higher revisions.
             let configuration = EtcdStore.Configuration(

@@ -10,7 +10,7 @@ import Testing
 @Suite("EtcdStore", .serialized, .timeLimit(.minutes(4)))
 struct EtcdStoreTests {
     @Test("A watch survives a crash of etcd, without gaps or repeated events")
-    func crash() async throws {
+    func watchSurvivesCrash() async throws {
         try await withEtcdPlace { directory, port, peerPort in
             let first = try await EtcdProcess(directory: directory, port: port, peerPort: peerPort)
             try await withStore(EtcdStore.Configuration(endpoints: [first.endpoint])) { store in
@@ -28,7 +28,7 @@ struct EtcdStoreTests {
     }
 
     @Test("Servers with the same etcd see each other's writes")
-    func sharing() async throws {
+    func serversSeeEachOthersWrites() async throws {
         try await withEtcd { etcd in
             let configuration = EtcdStore.Configuration(endpoints: [etcd.endpoint])
             try await withStore(configuration) { one in
@@ -43,7 +43,7 @@ struct EtcdStoreTests {
     }
 
     @Test("Compaction waits for the stream, so that a watch still receives every earlier change")
-    func compactionBeforeStream() async throws {
+    func compactionWaitsForStream() async throws {
         try await withEtcd { etcd in
             let configuration = EtcdStore.Configuration(endpoints: [etcd.endpoint])
             let httpClient = try TLSHTTPClient(ClientIdentity())
@@ -63,7 +63,7 @@ struct EtcdStoreTests {
     }
 
     @Test("Changing the fence locks out all stores that write behind it")
-    func fence() async throws {
+    func fenceLocksOutWriters() async throws {
         try await withEtcd { etcd in
             var configuration = EtcdStore.Configuration(endpoints: [etcd.endpoint])
             try await withStore(configuration) { owner in
@@ -85,7 +85,7 @@ struct EtcdStoreTests {
     }
 
     @Test("Keys outside the root are refused")
-    func root() async throws {
+    func rejectsKeysOutsideRoot() async throws {
         try await withEtcd { etcd in
             try await withStore(EtcdStore.Configuration(endpoints: [etcd.endpoint])) { store in
                 for key: StoreKey in ["/other/a", "/corbel", "/corbel/", "/corbel.beacon"] {
@@ -99,7 +99,7 @@ struct EtcdStoreTests {
     }
 
     @Test("The store presents a client certificate to an etcd that requires one")
-    func clientCertificate() async throws {
+    func presentsClientCertificate() async throws {
         try await withEtcdPlace { directory, port, peerPort in
             let pki = try TestPKI(directory: directory)
             let etcd = try await EtcdProcess(
@@ -111,7 +111,7 @@ struct EtcdStoreTests {
                 let event = try await put("/corbel/a", to: store)
                 #expect(try await events.next() == event)
             }
-            let stranger = ClientIdentity(authorities: try pki.identity.authorities)
+            let stranger = ClientIdentity(caBundle: try pki.identity.caBundle)
             await #expect(throws: StatusError.self) { try await withStore(configuration, identity: stranger) { _ in } }
         }
     }
@@ -124,7 +124,7 @@ struct EtcdStoreTests {
     }
 }
 
-/// A certificate authority with certificates for a server on the loopback interface and for a client, made by
+/// A CA with certificates for a server on the loopback interface and for a client, made by
 /// openssl.
 private struct TestPKI {
     private let directory: String
@@ -136,8 +136,8 @@ private struct TestPKI {
             try Data("subjectAltName=IP:127.0.0.1\nextendedKeyUsage=serverAuth,clientAuth\n".utf8)
                 .write(to: url("\(name).ext"))
             try openssl("req -newkey rsa:2048 -nodes -keyout \(name).key -out \(name).csr -subj /CN=\(name)")
-            let authority = "-CA ca.pem -CAkey ca.key -CAcreateserial"
-            try openssl("x509 -req -in \(name).csr \(authority) -out \(name).pem -days 2 -extfile \(name).ext")
+            let caFlags = "-CA ca.pem -CAkey ca.key -CAcreateserial"
+            try openssl("x509 -req -in \(name).csr \(caFlags) -out \(name).pem -days 2 -extfile \(name).ext")
         }
     }
 
@@ -145,7 +145,7 @@ private struct TestPKI {
         get throws {
             func bytes(_ name: String) throws -> [UInt8] { Array(try Data(contentsOf: url(name))) }
             return try ClientIdentity(
-                authorities: bytes("ca.pem"), certificate: bytes("client.pem"), privateKey: bytes("client.key"))
+                caBundle: bytes("ca.pem"), certificate: bytes("client.pem"), privateKey: bytes("client.key"))
         }
     }
 

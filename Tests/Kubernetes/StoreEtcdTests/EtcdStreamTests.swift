@@ -3,22 +3,22 @@ import Effects
 import EffectsLinux
 import Logging
 import ResourceStore
-import TestSupport
 import StoreEtcd
 import Synchronization
+import TestSupport
 import Testing
 
 @Suite("Stream of changes from etcd", .timeLimit(.minutes(1)))
 struct EtcdStreamTests {
-    /// Connects a store that probes its stream after a short silence.
-    private func connect(to etcd: HalfEtcd) async throws -> EtcdStore {
+    /// Connects a store that probes its stream after a short idle time.
+    private func connect(to etcd: FakeEtcd) async throws -> EtcdStore {
         try await EtcdStore.connect(
             .init(endpoints: ["http://etcd"], probeInterval: .milliseconds(300)), httpClient: etcd, time: SystemClock())
     }
 
     /// Runs `body` with a store that follows etcd meanwhile.
     private func withStore(
-        over etcd: HalfEtcd, _ log: RecordedLog = RecordedLog(), _ body: (EtcdStore) async throws -> Void
+        over etcd: FakeEtcd, _ log: RecordedLog = RecordedLog(), _ body: (EtcdStore) async throws -> Void
     ) async throws {
         let store = try await connect(to: etcd)
         try await withThrowingTaskGroup(of: Void.self) { group in
@@ -38,13 +38,13 @@ struct EtcdStreamTests {
     }
 
     @Test(
-        "A store is not ready while etcd opens no streams or silent ones; the log reports this once, and its end",
-        arguments: [HalfEtcd.Streams.refused, .silent])
-    private func unopened(streams: HalfEtcd.Streams) async throws {
-        let (etcd, log) = (HalfEtcd(streams), RecordedLog())
+        "A store is not ready while etcd opens no streams or stalled ones; the log reports this once, and its end",
+        arguments: [FakeEtcd.Streams.refused, .stalled])
+    private func isNotReadyWithoutStream(streams: FakeEtcd.Streams) async throws {
+        let (etcd, log) = (FakeEtcd(streams), RecordedLog())
         try await withStore(over: etcd, log) { store in
             try await until { await !isReady(store) }
-            // Another attempt does not make the store ready, even if it gets a silent stream.
+            // Another attempt does not make the store ready, even if it gets a stalled stream.
             let attempts = etcd.attempts
             var wasReady = false
             try await until {
@@ -63,8 +63,8 @@ struct EtcdStreamTests {
     @Test(
         "A store stops permanently if etcd was restored from a snapshot, even if a proxy keeps the stream open",
         arguments: [true, false])
-    func restored(cutsStreams: Bool) async throws {
-        let etcd = HalfEtcd(.sound)
+    func stopsAfterSnapshotRestore(cutsStreams: Bool) async throws {
+        let etcd = FakeEtcd(.healthy)
         let store = try await connect(to: etcd)
         let events = try await store.watch("/corbel/", after: nil).makeAsyncIterator()
         let end = try await withThrowingTaskGroup(of: Void.self) { group in
@@ -85,11 +85,11 @@ struct EtcdStreamTests {
     }
 }
 
-/// An etcd that answers all requests, and opens streams as a test configures it. Only the writes of the store itself
-/// change it.
-private final class HalfEtcd: HTTPClient {
+/// An etcd that responds to all requests, and opens streams as a test configures it. Only the writes of the store
+/// itself change it.
+private final class FakeEtcd: HTTPClient {
     enum Streams {
-        case refused, silent, sound
+        case refused, stalled, healthy
     }
 
     private struct State {
@@ -106,9 +106,9 @@ private final class HalfEtcd: HTTPClient {
     /// The number of streams that were requested.
     var attempts: Int { state.withLock { $0.attempts } }
 
-    func openStreams() { state.withLock { $0.opening = .sound } }
+    func openStreams() { state.withLock { $0.opening = .healthy } }
 
-    /// Returns to an early revision. The existing streams end, or are silent from then on.
+    /// Returns to an early revision. The existing streams end, or are stalled from then on.
     func restore(cutsStreams: Bool) {
         state.withLock { state in
             state.revision = 10
@@ -133,7 +133,7 @@ private final class HalfEtcd: HTTPClient {
         let (body, stream) = AsyncThrowingStream.makeStream(of: [UInt8].self)
         let isOpen = state.withLock { state in
             state.attempts += 1
-            if state.opening == .sound { state.streams.append(stream) }
+            if state.opening == .healthy { state.streams.append(stream) }
             return state.opening != .refused
         }
         guard isOpen else { throw StatusError(.serviceUnavailable, "no streams today") }

@@ -6,7 +6,7 @@ import Testing
 @Suite("Cache of entries")
 struct EntryCacheTests {
     @Test("An entry that is written often does not displace the others")
-    func rewritten() async throws {
+    func rewritesEvictNothing() async throws {
         let cache = EntryCache(limit: 10_000)
         let quiet = StoreEntry("/quiet", [1], .initial)
         cache.apply([.put(quiet, previous: nil)])

@@ -81,7 +81,7 @@ struct SQLiteArchiveTests {
     }
 
     @Test("A missing file is refused with its path")
-    func missing() async throws {
+    func rejectsMissingFile() async throws {
         try await ScratchDirectory.with { directory in
             let path = directory + "/store.sqlite"
             let unchecked = #expect(throws: StatusError.self) { try SQLiteArchive.check(path) }
@@ -98,7 +98,7 @@ struct SQLiteArchiveTests {
     @Test(
         "A damaged file is refused with its path and the damage",
         arguments: [(true, "malformed"), (false, "overflow list length")])
-    func damaged(isCutOff: Bool, damage: String) async throws {
+    func rejectsDamagedFile(isCutOff: Bool, damage: String) async throws {
         try await ScratchDirectory.with { directory in
             let store = try SQLiteStore(directory: directory)
             // Fills the second half of the file, so that only a check of every page notices the damage.

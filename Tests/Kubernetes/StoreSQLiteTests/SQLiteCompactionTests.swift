@@ -9,7 +9,7 @@ import Testing
 @Suite("SQLiteStore compaction")
 struct SQLiteCompactionTests {
     @Test("Compaction leaves one row for each object, and the newest row")
-    func rows() async throws {
+    func keepsCurrentAndNewestRows() async throws {
         try await ScratchDirectory.with { directory in
             let store = try SQLiteStore(directory: directory)
             let last = try await churn(store, rounds: 300)
@@ -24,7 +24,7 @@ struct SQLiteCompactionTests {
     }
 
     @Test("An interrupted compaction continues with the next one")
-    func interruption() async throws {
+    func resumesInterruptedCompaction() async throws {
         try await ScratchDirectory.with { directory in
             let last = try await interrupted(SQLiteStore(directory: directory))
             let store = try SQLiteStore(directory: directory)
@@ -54,7 +54,7 @@ struct SQLiteCompactionTests {
     }
 
     @Test("The database reuses the room of removed rows, and stops growing")
-    func room() async throws {
+    func reusesFreedPages() async throws {
         try await ScratchDirectory.with { directory in
             let store = try SQLiteStore(directory: directory)
             var revisions: [StoreRevision?] = Array(repeating: nil, count: 50)
@@ -77,7 +77,7 @@ struct SQLiteCompactionTests {
     private func interrupted(_ store: SQLiteStore) async throws -> StoreRevision {
         let last = try await churn(store, rounds: 400)
         try await store.pool.write { db in
-            try db.beginCompaction(last)
+            try db.startCompaction(last)
             _ = try db.compactStep()
         }
         return last

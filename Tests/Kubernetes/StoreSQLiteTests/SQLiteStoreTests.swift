@@ -10,7 +10,7 @@ import Testing
 @Suite("SQLiteStore", .timeLimit(.minutes(5)))
 struct SQLiteStoreTests {
     @Test("Acknowledged writes are there after the store was dropped and opened again")
-    func reopening() async throws {
+    func writesSurviveReopening() async throws {
         try await ScratchDirectory.with { directory in
             let (kept, removal) = try await fill(SQLiteStore(directory: directory))
             let store = try SQLiteStore(directory: directory)
@@ -21,7 +21,7 @@ struct SQLiteStoreTests {
     }
 
     @Test("Only the owner can read the database and its log, whoever may enter the directory")
-    func privacy() async throws {
+    func filesAreOwnerOnly() async throws {
         try await ScratchDirectory.with { directory in
             let store = try SQLiteStore(directory: directory)
             _ = try await fill(store)
@@ -33,7 +33,7 @@ struct SQLiteStoreTests {
     }
 
     @Test("A watch resumes after a restart")
-    func resumption() async throws {
+    func watchResumesAfterRestart() async throws {
         try await ScratchDirectory.with { directory in
             let (kept, removal) = try await fill(SQLiteStore(directory: directory))
             let store = try SQLiteStore(directory: directory)
@@ -46,7 +46,7 @@ struct SQLiteStoreTests {
     }
 
     @Test("A watch that catches up reads about a megabyte at a time, and at least one change")
-    func stretches() async throws {
+    func boundsHistoryBatches() async throws {
         try await ScratchDirectory.with { directory in
             let store = try SQLiteStore(directory: directory)
             for (index, size) in [1_200_000, 400_000, 400_000, 400_000, 400_000].enumerated() {
@@ -56,18 +56,18 @@ struct SQLiteStoreTests {
             var position = StoreRevision.initial
             var counts: [Int] = []
             while position < last {
-                let stretch = try await store.pool.read { [position] in
+                let batch = try await store.pool.read { [position] in
                     try $0.history(KeyRange("/"), after: position)
                 }
-                position = stretch.revision
-                counts.append(stretch.events.count)
+                position = batch.revision
+                counts.append(batch.events.count)
             }
             #expect(counts == [1, 3, 1])
         }
     }
 
     @Test("Opening a database with an older schema sets the current version")
-    func olderSchema() async throws {
+    func migratesOlderSchema() async throws {
         try await ScratchDirectory.with { directory in
             let path = directory + "/store.sqlite"
             let kept: StoreEntry
@@ -87,7 +87,7 @@ struct SQLiteStoreTests {
     }
 
     @Test("A database with a newer schema is refused and left unchanged")
-    func newerSchema() async throws {
+    func rejectsNewerSchema() async throws {
         try await ScratchDirectory.with { directory in
             let path = directory + "/store.sqlite"
             try DatabaseQueue(path: path).write { db in
@@ -103,7 +103,7 @@ struct SQLiteStoreTests {
     }
 
     @Test("A file that is not a database is refused and left unchanged")
-    func noDatabase() async throws {
+    func rejectsNonDatabase() async throws {
         try await ScratchDirectory.with { directory in
             let url = URL(fileURLWithPath: directory + "/store.sqlite")
             let text = Data(String(repeating: "no database at all\n", count: 100).utf8)
@@ -120,7 +120,7 @@ struct SQLiteStoreTests {
             (0..<1, "it has 1 bytes"), (0..<511, "it has 511 bytes"), (0..<4096, "malformed"),
             (0..<12_288, "malformed"),
         ])
-    func damaged(kept: Range<Int>, says part: String) async throws {
+    func rejectsTruncatedDatabase(kept: Range<Int>, says part: String) async throws {
         try await ScratchDirectory.with { directory in
             do {
                 let store = try SQLiteStore(directory: directory)
@@ -141,7 +141,7 @@ struct SQLiteStoreTests {
     }
 
     @Test("A write interrupted before the database was in WAL mode is rolled back, and the store starts again")
-    func journalOfFirstStart() async throws {
+    func rollsBackInterruptedFirstStart() async throws {
         try await ScratchDirectory.with { directory in
             let path = directory + "/store.sqlite"
             let running = directory + "/running.sqlite"
@@ -160,7 +160,7 @@ struct SQLiteStoreTests {
     }
 
     @Test("A second opener gets an error that names the directory in use, and the store once the first has closed it")
-    func secondOpener() async throws {
+    func rejectsSecondOpener() async throws {
         try await ScratchDirectory.with { directory in
             do {
                 let store = try SQLiteStore(directory: directory)
@@ -175,7 +175,7 @@ struct SQLiteStoreTests {
     }
 
     @Test("A closed store is one complete file, even if it is still referenced, and refuses further calls")
-    func closing() async throws {
+    func closeLeavesOneFile() async throws {
         try await ScratchDirectory.with { directory in
             let store = try SQLiteStore(directory: directory)
             let watch = try await store.watch("/", after: nil)
@@ -192,7 +192,7 @@ struct SQLiteStoreTests {
     }
 
     @Test("Commits are flushed to disk")
-    func durability() async throws {
+    func flushesCommits() async throws {
         try await ScratchDirectory.with { directory in
             let store = try SQLiteStore(directory: directory)
             let settings = try await store.pool.writeWithoutTransaction { db in
@@ -206,7 +206,7 @@ struct SQLiteStoreTests {
     }
 
     @Test("Concurrent writes share commits, and each has its own outcome")
-    func groupCommit() async throws {
+    func sharesCommits() async throws {
         try await ScratchDirectory.with { directory in
             let store = try SQLiteStore(directory: directory)
             let outcomes = try await withThrowingTaskGroup(of: StoreOutcome.self) { group in
@@ -222,8 +222,8 @@ struct SQLiteStoreTests {
         }
     }
 
-    @Test("A write that the database cannot carry out fails alone, even if it shares a commit with others")
-    func failedWrite() async throws {
+    @Test("A write that the database cannot apply fails alone, even if it shares a commit with others")
+    func isolatesFailedWrite() async throws {
         try await ScratchDirectory.with { directory in
             let store = try SQLiteStore(directory: directory)
             try await store.pool.writeWithoutTransaction { db in
@@ -252,7 +252,7 @@ struct SQLiteStoreTests {
     }
 
     @Test("On a full disk, writes fail and reads work; writes succeed again once there is space")
-    func diskFull() async throws {
+    func recoversFromFullDisk() async throws {
         try await ScratchDirectory.with { directory in
             let store = try SQLiteStore(directory: directory)
             try await limit(store, pages: 64)

@@ -1,3 +1,4 @@
+import Daemon
 import Testing
 
 @testable import corbel_agent
@@ -12,8 +13,10 @@ struct AgentCommandTests {
             (["run", "--config=a=b"], .run(configuration: "a=b")), (["version"], .version), (["--version"], .version),
             (["help"], .help), (["--help"], .help), (["-h"], .help), (["run", "--help"], .help),
             (["run", "--config", "x", "-h"], .help),
+            (["run", "--log-format", "json", "--config", "x"], .run(configuration: "x", logFormat: .json)),
+            (["run", "--config", "x", "--log-format=text"], .run(configuration: "x", logFormat: .text)),
         ])
-    func understands(words: [String], command: AgentCommand) throws {
+    func parsesValidArguments(words: [String], command: AgentCommand) throws {
         #expect(try AgentCommand(words) == command)
     }
 
@@ -22,10 +25,11 @@ struct AgentCommandTests {
         arguments: [
             ([], "command"), (["start"], "start"), (["run"], "--config"), (["run", "--config"], "--config"),
             (["run", "--config="], "--config"), (["run", "--config", "--verbose"], "--config"),
+            (["run", "--config", "x", "--log-format", "xml"], "xml"),
             (["run", "agent.json"], "agent.json"), (["run", "--configuration", "x"], "--configuration"),
             (["run", "--config", "a", "--config", "b"], "twice"), (["version", "now"], "now"), (["", "x"], "\"\""),
         ])
-    func refuses(words: [String], named: String) throws {
+    func rejectsInvalidArguments(words: [String], named: String) throws {
         let error = try #require(throws: UsageError.self) { try AgentCommand(words) }
         #expect(error.message.contains(named))
     }

@@ -10,11 +10,12 @@ import TestSupport
 import Testing
 
 @testable import CLI
+@testable import Planning
 
 @Suite("corbel apply, get and delete against a hub", .timeLimit(.minutes(5)))
 struct ApplyCommandTests {
     @Test("Objects are created, then unchanged, then configured; get shows them, and delete removes them")
-    func lifecycle() async throws {
+    func appliesGetsAndDeletesObjects() async throws {
         try await TestHub.run { hub in
             try await hub.write("namespace.yaml", "apiVersion: v1\nkind: Namespace\nmetadata: {name: north}\n")
             let created = try await hub.corbel("apply", "-f", "namespace.yaml")
@@ -46,10 +47,10 @@ struct ApplyCommandTests {
             _ = try await hub.corbel("apply", "--no-wait", "-f", "-", input: Samples.cluster)
             func delete(_ words: String..., answer: String) async throws -> CommandLineRun {
                 try await CommandLineRun(
-                    ["delete", "--no-wait"] + words, in: hub.directory, input: answer, canAsk: true)
+                    ["delete", "--no-wait"] + words, in: hub.directory, input: answer, isInteractive: true)
             }
             let kept = try await delete("ec", "site", answer: "\n")
-            #expect(kept.code == 1 && kept.progress.contains("the cluster site was not deleted"), "\(kept)")
+            #expect(kept.code == 1 && kept.progress.contains("cluster site was not deleted"), "\(kept)")
             #expect(kept.progress.contains("resets its hosts: host-1\n"), "\(kept)")
             #expect(try await hub.corbel("get", "ec", "site").code == 0)
             let deleted = try await delete("ec", "site", answer: "y\n")
@@ -58,12 +59,12 @@ struct ApplyCommandTests {
             #expect(try await delete("ec", "site", "--yes", answer: "").code == 0)
             _ = try await hub.client.create(Cluster(namespace: "default", name: "site"), by: "test")
             let same = try await delete("cluster", "site", answer: "\n")
-            #expect(same.code == 1 && same.progress.contains("the cluster site was not deleted"), "\(same)")
+            #expect(same.code == 1 && same.progress.contains("cluster site was not deleted"), "\(same)")
         }
     }
 
-    @Test("An outdated copy of an object, or one under another name, is refused with the fields to remove")
-    func copiedObject() async throws {
+    @Test("An outdated copy of an object, or one under another name, is rejected with the fields to remove")
+    func rejectsOutdatedExport() async throws {
         try await TestHub.run { hub in
             _ = try await hub.corbel("apply", "-f", "-", input: Samples.profile())
             let copy = try await hub.corbel("get", "clusterprofile", "base", "-o", "yaml").results
@@ -76,7 +77,7 @@ struct ApplyCommandTests {
     }
 
     @Test("A dry run stores nothing")
-    func dryRun() async throws {
+    func dryRunStoresNothing() async throws {
         try await TestHub.run { hub in
             let run = try await hub.corbel("apply", "--dry-run", "-f", "-", input: Samples.cluster)
             #expect(run.code == 0 && run.results == "edgecluster.corbel.dev/site created (dry run)\n", "\(run)")
@@ -85,10 +86,8 @@ struct ApplyCommandTests {
     }
 
     @Test("The sample site is a new cluster on the sample profiles, as the first page of the documentation shows")
-    func sampleSite() async throws {
-        let examples =
-            URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-            .deletingLastPathComponent().path + "/examples"
+    func sampleSitePlansAndApplies() async throws {
+        let examples = packageDirectory + "/examples"
         try await TestHub.run { hub in
             let profiles = try await hub.corbel("apply", "-f", "\(examples)/packs", "-f", "\(examples)/profiles")
             #expect(profiles.code == 0, "\(profiles)")
@@ -103,13 +102,13 @@ struct ApplyCommandTests {
             let image = try #require(plan.results.split(separator: "no image sha256:").dropFirst().first?.prefix(64))
             try await LinuxFiles().makeDirectory("\(hub.directory)/images", mode: 0o700)
             try await hub.write("images/\(image)", "a system")
-            let equipped = try await hub.corbel("plan", "shop-1")
-            #expect(!equipped.results.contains("the hub has no image"), "\(equipped)")
+            let withImage = try await hub.corbel("plan", "shop-1")
+            #expect(!withImage.results.contains("the hub has no image"), "\(withImage)")
         }
     }
 
     @Test("Apply waits until the cluster is healthy, and reports what it waits for")
-    func waits() async throws {
+    func waitsUntilClusterIsHealthy() async throws {
         try await TestHub.run { hub in
             async let run = hub.corbel("apply", "-f", "-", "-o", "json", input: Samples.cluster)
             var cluster: EdgeCluster?
@@ -126,12 +125,12 @@ struct ApplyCommandTests {
     }
 
     @Test("A profile that changes a running cluster reports the waiting update once the hub has created it")
-    func changesRunningCluster() async throws {
+    func reportsPendingUpdate() async throws {
         try await TestHub.run { hub in
             func planned() async throws -> (EdgeCluster, ClusterRevision) {
-                let survey = try await PlanSurvey(hub.client, namespaces: ["default"], applied: [])
-                let cluster = try #require(survey.clusters.first)
-                return (cluster, try await survey.basis(of: cluster).plan().revision)
+                let snapshot = try await PlanSnapshot(hub.client, namespaces: ["default"], applied: [])
+                let cluster = try #require(snapshot.clusters.first)
+                return (cluster, try await snapshot.input(for: cluster).plan().revision)
             }
             let all = Samples.profile() + "---\n" + Samples.cluster
             _ = try await hub.corbel("apply", "--no-wait", "-f", "-", input: all)
@@ -154,15 +153,15 @@ struct ApplyCommandTests {
         }
     }
 
-    @Test("A cluster that cannot take a change does not hide the results of the others")
-    func blockedClusters() async throws {
+    @Test("A blocked cluster does not hide the results of the others")
+    func blockedClusterDoesNotHideOthers() async throws {
         try await TestHub.run { hub in
             func planned(_ name: String) async throws -> (EdgeCluster, ClusterRevision) {
-                let survey = try await PlanSurvey(hub.client, namespaces: ["default"], applied: [])
-                let cluster = try #require(survey.clusters.first { $0.name == name })
-                return (cluster, try await survey.basis(of: cluster).plan().revision)
+                let snapshot = try await PlanSnapshot(hub.client, namespaces: ["default"], applied: [])
+                let cluster = try #require(snapshot.clusters.first { $0.name == name })
+                return (cluster, try await snapshot.input(for: cluster).plan().revision)
             }
-            let names = ["held-up", "invalid", "restored", "site"]
+            let names = ["blocked", "invalid", "restored", "site"]
             let clusters = names.map { Samples.cluster.replacing("name: site", with: "name: \($0)") }
             let all = ([Samples.profile()] + clusters).joined(separator: "---\n")
             _ = try await hub.corbel("apply", "--no-wait", "-f", "-", input: all)
@@ -177,7 +176,7 @@ struct ApplyCommandTests {
                 cluster = Samples.healthy(cluster)
                 (cluster.currentRevision, cluster.latestRevision) = (first.name, first.name)
                 if name == "invalid" {
-                    let condition = Condition("SpecValid", .isFalse, reason: "InvalidSpec", message: "two pools")
+                    let condition = Condition(.specValid, .isFalse, reason: "InvalidSpec", message: "two pools")
                     cluster.set(condition, now: Timestamp(seconds: 0))
                 }
                 _ = try await hub.client.updateStatus(cluster, by: "test")
@@ -196,13 +195,13 @@ struct ApplyCommandTests {
             clock.pass(.seconds(5))
             let changed = try await run
             #expect(changed.code == 0 && changed.results.contains("corbel approve \(next.name)"), "\(changed)")
-            #expect(changed.progress.contains("has not processed the change for held-up yet"), "\(changed)")
+            #expect(changed.progress.contains("has not processed the change for blocked yet"), "\(changed)")
             #expect(changed.progress.contains("invalid accepts no changes until its spec is corrected: two pools"))
         }
     }
 
     @Test("If a profile changes several clusters, the result has their number")
-    func manyClusters() {
+    func summarizesSeveralPendingUpdates() {
         let results = ["a", "b"].map {
             ClusterResult(namespace: "default", name: $0, outcome: .pendingApproval(update: "\($0)-1-2-0"))
         }
@@ -212,14 +211,14 @@ struct ApplyCommandTests {
     }
 
     @Test("An aborted update is a failure, and the result suggests reverting it instead of approving it")
-    func abortedUpdate() {
+    func abortedUpdateSuggestsRevert() {
         let result = ClusterResult(namespace: "berlin", name: "a", outcome: .aborted(update: "a-1-2-0"))
         #expect(result.hasFailed && result.json["update"] == "a-1-2-0")
         #expect(result.line.hasSuffix("\n    corbel rollout revert a -n berlin\n"))
     }
 
-    @Test("The time to wait is for all clusters together, and the result has those that became healthy")
-    func fleet() async throws {
+    @Test("All clusters share one timeout, and the result includes the healthy ones")
+    func clustersShareOneTimeout() async throws {
         try await TestHub.run { hub in
             let input = ["a", "b"].map { Samples.cluster.replacing("name: site", with: "name: \($0)") }
                 .joined(separator: "---\n")
@@ -233,18 +232,18 @@ struct ApplyCommandTests {
     }
 
     @Test("If a cluster cannot be created, apply fails with the reason that the reconcilers report")
-    func fails() async throws {
+    func reportsProvisioningFailure() async throws {
         try await TestHub.run(hasControllers: true) { hub in
             let run = try await hub.corbel("apply", "-f", "-", input: Samples.cluster)
             #expect(run.code == 1 && run.results.contains("there is no profile with that name"), "\(run)")
             #expect(run.progress.contains("waiting: no EdgeHost host-1 has registered"), "\(run)")
             let explained = try await hub.corbel("explain", "site")
-            #expect(explained.results.contains("ends when:  the host host-1 registers"), "\(explained)")
+            #expect(explained.results.contains("ends when:  host-1 registers"), "\(explained)")
         }
     }
 
     @Test("A command that times out reports what has not happened yet")
-    func timeout() async throws {
+    func timeoutNamesPendingWork() async throws {
         try await TestHub.run { hub in
             let run = try await hub.corbel("apply", "--timeout", "0s", "-f", "-", input: Samples.cluster)
             #expect(run.code == 1 && run.results.contains("edgecluster.corbel.dev/site is not healthy yet"), "\(run)")
@@ -275,8 +274,8 @@ struct ApplyCommandTests {
         ("", "there are no objects"),
     ]
 
-    @Test("Invalid input gives one line that names the place, a hint, and exit code 1")
-    func badInput() async throws {
+    @Test("Invalid input gives one line with the location, a hint, and exit code 1")
+    func invalidInputErrorsIncludeLocation() async throws {
         try await TestHub.run { hub in
             for (text, expected) in Self.badInput {
                 let run = try await hub.corbel("apply", "-f", "-", input: text)
@@ -287,8 +286,8 @@ struct ApplyCommandTests {
         }
     }
 
-    @Test("An object that the server refuses does not hold up the others, except for clusters, which may depend on it")
-    func refusedObject() async throws {
+    @Test("After a rejected object, apply continues with all objects except clusters")
+    func continuesAfterRejectedObject() async throws {
         try await TestHub.run { hub in
             let maps = [("a", "nowhere"), ("b", "default")].map { name, namespace in
                 "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: \(name), namespace: \(namespace)}\n---\n"
@@ -298,7 +297,7 @@ struct ApplyCommandTests {
             #expect(run.code == 1 && run.progress.contains("the namespace nowhere does not exist"), "\(run)")
             #expect(run.progress.contains("(object 3, EdgeCluster site), which may depend on"), "\(run)")
             #expect(try run.json["objects"]?.arrayValue?.map { $0["name"] } == ["b"], "\(run)")
-            #expect(try run.json["refused"]?.arrayValue?.map { $0["name"] } == ["a"], "\(run)")
+            #expect(try run.json["failed"]?.arrayValue?.map { $0["name"] } == ["a"], "\(run)")
             let clusters = ["A_", "b"].map { Samples.cluster.replacing("name: site", with: "name: \($0)") }
             let both = try await hub.corbel(
                 "apply", "--no-wait", "-f", "-", input: clusters.joined(separator: "---\n"))
@@ -306,7 +305,7 @@ struct ApplyCommandTests {
         }
     }
 
-    /// A server that is overloaded when it gets to the object `b`.
+    /// Rejects the ConfigMap `b` with 429 Too Many Requests.
     private struct Overload: AdmissionPlugin {
         let kinds: Set<GroupKind>? = [GroupKind(APIGroup.core, "ConfigMap")]
 
@@ -316,15 +315,15 @@ struct ApplyCommandTests {
         }
     }
 
-    @Test("If the server fails, the result has what was applied until then, and the object at which it failed")
-    func serverFails() async throws {
+    @Test("If the server fails, the result lists the applied objects and the failed one")
+    func reportsPartialResultOnServerError() async throws {
         try await TestHub.run(plugins: [Overload()]) { hub in
             let input = ["a", "b", "c"].map { "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: \($0)}\n" }
                 .joined(separator: "---\n")
             let run = try await hub.corbel("apply", "-f", "-", "-o", "json", input: input)
             #expect(run.code == 1 && run.progress.contains("error: there are too many requests"), "\(run)")
             #expect(try run.json["objects"]?.arrayValue?.map { $0["name"] } == ["a"], "\(run)")
-            #expect(try run.json["refused"]?.arrayValue?.map { $0["name"] } == ["b"], "\(run)")
+            #expect(try run.json["failed"]?.arrayValue?.map { $0["name"] } == ["b"], "\(run)")
         }
     }
 
@@ -338,13 +337,13 @@ struct ApplyCommandTests {
             ["set-profile", "base", "1.1.0", "site", "-l", "a=b"], ["set-profile", "base", "1.1.0", "-l", ""],
             ["set-profile", "base", "1.1.0"],
         ])
-    func invalidArguments(words: [String]) async throws {
+    func rejectsInvalidArguments(words: [String]) async throws {
         let run = try await CommandLineRun(words, in: "/")
         #expect(run.code == 1 && run.progress.hasPrefix("error: ") && run.progress.contains("hint: "), "\(run)")
     }
 
-    @Test("If the server refuses a deletion, the message says what to do first, and no hint contradicts it")
-    func refusedDeletion() async throws {
+    @Test("If the server rejects a deletion, the message says what to do first, and no hint contradicts it")
+    func rejectedDeletionHasNoHint() async throws {
         try await TestHub.run { hub in
             let all = Samples.profile() + "---\n" + Samples.cluster
             _ = try await hub.corbel("apply", "--no-wait", "-f", "-", input: all)
@@ -371,7 +370,7 @@ struct ApplyCommandTests {
     ]
 
     @Test("The error names whatever does not exist")
-    func missing() async throws {
+    func errorsNameMissingObjects() async throws {
         try await TestHub.run { hub in
             for (words, expected) in Self.missing {
                 let run = try await CommandLineRun(words, in: hub.directory)
@@ -381,7 +380,7 @@ struct ApplyCommandTests {
     }
 
     @Test("An unreachable server has its own message, and check reports it as a result")
-    func unreachable() async throws {
+    func reportsUnreachableServer() async throws {
         try await ScratchDirectory.with { directory in
             let text = ConnectionTests.text.replacing("certificate-authority-data: YWJj", with: "extension: none")
             try await LinuxFiles().writeDurably("\(directory)/admin.kubeconfig", Array(text.utf8), mode: 0o600)

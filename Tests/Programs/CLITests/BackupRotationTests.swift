@@ -4,8 +4,9 @@ import TestSupport
 import Testing
 
 @testable import CLI
+@testable import Hub
 
-@Suite("Backups that replace older ones", .timeLimit(.minutes(1)))
+@Suite("Backup rotation", .timeLimit(.minutes(1)))
 struct BackupRotationTests {
     private let files = LinuxFiles()
     private let clock = ManualClock()
@@ -13,7 +14,7 @@ struct BackupRotationTests {
     /// Creates the data directory of a hub with an empty store.
     private func makeHub(_ directory: String) async throws {
         try await files.makeDirectory(directory + "/pki", mode: 0o700)
-        try await SQLiteStoreArchive().resetHistory(storeOf: directory) { _ in }
+        try await StoreArchive().resetHistory(storeOf: directory) { _ in }
         try await files.writeDurably(directory + "/VERSION", Array("1\n".utf8), mode: 0o600)
         try await files.writeDurably(directory + "/pki/ca.pem", Array(directory.utf8), mode: 0o600)
     }
@@ -32,8 +33,8 @@ struct BackupRotationTests {
         try await files.list(directory + "/backup").map(\.name)
     }
 
-    @Test("The latest backups of a hub stay, and everything that is not one of them")
-    func rotation() async throws {
+    @Test("Rotation keeps the hub's newest backups and all unrelated directories")
+    func keepsNewestAndUnrelatedBackups() async throws {
         try await ScratchDirectory.with { directory in
             for hub in ["ours", "other"] { try await makeHub("\(directory)/\(hub)") }
             let incomplete = "corbel-2026-01-01T00-00-00Z"
@@ -43,8 +44,8 @@ struct BackupRotationTests {
                 try await backUp("ours", to: "backup/before-upgrade", in: directory),
             ]
             for run in others { #expect(run.code == 0, "\(run.progress)") }
-            let rest = ["before-upgrade", incomplete, "corbel-2027-01-15T08-00-00Z"]
-            #expect(try await backups(in: directory) == rest)
+            let unrelated = ["before-upgrade", incomplete, "corbel-2027-01-15T08-00-00Z"]
+            #expect(try await backups(in: directory) == unrelated)
 
             for _ in 0..<3 {
                 pass(days: 1)
@@ -52,20 +53,20 @@ struct BackupRotationTests {
                 #expect(run.code == 0 && run.progress.contains("\(incomplete) stays"), "\(run.progress)")
             }
             let latest = ["corbel-2027-01-17T08-00-00Z", "corbel-2027-01-18T08-00-00Z"]
-            #expect(try await backups(in: directory) == rest + latest)
+            #expect(try await backups(in: directory) == unrelated + latest)
 
             // A clock that was set back makes the new backup look like the oldest.
             pass(days: -10)
             _ = try await backUp("ours", to: "backup", keeping: 1, in: directory)
             let early = "corbel-2027-01-08T08-00-00Z"
-            #expect(try await backups(in: directory) == (rest + [early]).sorted())
+            #expect(try await backups(in: directory) == (unrelated + [early]).sorted())
             let verified = try await CommandLineRun(["backup", "verify", "backup/\(early)"], in: directory)
             #expect(verified.code == 0, "\(verified.progress)")
         }
     }
 
-    @Test("A backup from a clock that was ahead makes room before later ones")
-    func clockAhead() async throws {
+    @Test("A backup with a timestamp in the future is removed first")
+    func removesFutureDatedBackupFirst() async throws {
         try await ScratchDirectory.with { directory in
             try await makeHub(directory + "/ours")
             for days in [100, -99, 1] {
@@ -79,7 +80,7 @@ struct BackupRotationTests {
     }
 
     @Test("A backup that fails removes what it has copied, and no older backup")
-    func failure() async throws {
+    func failedBackupRemovesOnlyItself() async throws {
         try await ScratchDirectory.with { directory in
             try await makeHub(directory + "/ours")
             _ = try await backUp("ours", to: "backup", keeping: 1, in: directory)

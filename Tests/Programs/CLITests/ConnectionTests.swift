@@ -4,6 +4,7 @@ import Effects
 import EffectsLinux
 import Networking
 import PKI
+import Reports
 import TestSupport
 import Testing
 
@@ -55,35 +56,35 @@ struct ConnectionTests {
         """
 
     @Test("A context has a server, a namespace and credentials, embedded or in files")
-    func contexts() throws {
+    func parsesContexts() throws {
         let file = try KubeconfigFile(parsing: Self.text, from: "kubeconfig")
         let one = try file.context(nil)
-        #expect(one.namespace == "north" && one.token == "secret" && one.authority == .data(Array("abc".utf8)))
+        #expect(one.namespace == "north" && one.token == "secret" && one.caBundle == .data(Array("abc".utf8)))
         let two = try file.context("two")
         #expect(two.certificate == .file("a.pem") && two.privateKey == .file("/keys/a.key") && two.namespace == nil)
         #expect(try file.context("slash").server == one.server)
     }
 
-    @Test("An empty field is one that is not set")
-    func emptyFields() throws {
+    @Test("An empty field is treated as unset")
+    func treatsEmptyFieldsAsUnset() throws {
         let blank = try KubeconfigFile(parsing: Self.text, from: "kubeconfig").context("blank")
         #expect(blank.token == nil && blank.tokenFile == nil && blank.namespace == nil)
-        #expect(blank.certificate == .absent && blank.privateKey == .absent && blank.authority == .file("a"))
+        #expect(blank.certificate == .absent && blank.privateKey == .absent && blank.caBundle == .file("a"))
     }
 
-    @Test("A server may be reached through a proxy, and at another place than its certificate names")
-    func routes() throws {
+    @Test("A context may have a proxy-url and a tls-server-name")
+    func parsesProxyAndServerName() throws {
         let file = try KubeconfigFile(parsing: Self.text, from: "kubeconfig")
         let tunnel = try file.context("tunnel")
         #expect(tunnel.server == "https://hub.example:7443" && tunnel.hosts == ["hub.example": "::1"])
-        #expect(tunnel.place == "https://hub.example:7443 at ::1")
+        #expect(tunnel.route == "https://hub.example:7443 at ::1")
         let proxied = try file.context("proxied")
         #expect(proxied.proxy == SocketEndpoint(host: "proxy.example", port: 3128))
-        #expect(proxied.place == "https://hub.example through the proxy proxy.example:3128")
+        #expect(proxied.route == "https://hub.example through the proxy proxy.example:3128")
     }
 
     @Test("Of several files, the first that has an entry or a current context wins, as for kubectl")
-    func merging() throws {
+    func firstFileWinsWhenMerging() throws {
         let first = """
             kind: Config
             current-context: ""
@@ -109,22 +110,23 @@ struct ConnectionTests {
         "The error for an unusable context gives the reason",
         arguments: [
             ("three", "no context \"three\""), ("broken", "\"nobody\", which does not exist"),
-            ("open", "must begin with https://"),
-            ("blind", "skips the verification"), ("garbled", "client-key-data of \"garbled\" is not valid base64"),
+            ("open", "must start with https://"),
+            ("blind", "sets insecure-skip-tls-verify"),
+            ("garbled", "client-key-data of \"garbled\" is not valid base64"),
             ("numeric", "the tls-server-name \"192.0.2.7\", which must be a DNS name"),
             ("nameless", "can verify a server only by a DNS name"), ("nameless6", "only by a DNS name"),
             ("socks", "the proxy-url of the kubeconfig's cluster \"socks\" must be http://host:port"),
             ("basic", "has the field username, which corbel does not support"), ("provider", "the field auth-provider"),
         ])
-    func problems(name: String, expected: String) throws {
+    func rejectsUnusableContexts(name: String, expected: String) throws {
         let file = try KubeconfigFile(parsing: Self.text, from: "kubeconfig")
-        let failure = #expect(throws: CommandFailure.self) { try file.context(name) }
+        let failure = #expect(throws: UserFacingError.self) { try file.context(name) }
         #expect(failure?.message.contains(expected) == true, "\(failure?.message ?? "")")
         #expect(failure?.text.contains("secret") == false)
     }
 
     @Test(
-        "A server is known by the name that the kubeconfig gives it, and reached through its proxy",
+        "Connections use the tls-server-name and the proxy-url",
         arguments: [
             (["tls-server-name": "hub.example"], 0, "kube-system"),
             (
@@ -132,7 +134,7 @@ struct ConnectionTests {
                 "at 127.0.0.1 through the proxy 127.0.0.1:1 cannot be reached"
             ),
         ] as [(JSONValue, Int32, String)])
-    func routedConnection(cluster: JSONValue, code: Int32, expected: String) async throws {
+    func connectsWithServerNameAndProxy(cluster: JSONValue, code: Int32, expected: String) async throws {
         try await TestHub.run(names: ["hub.example"]) { hub in
             let user: JSONValue = ["client-certificate": "pki/admin.pem", "client-key": "pki/admin.key"]
             let text = Samples.kubeconfig(server: hub.url, cluster: cluster, user: user)
@@ -143,7 +145,7 @@ struct ConnectionTests {
     }
 
     @Test("The files of $KUBECONFIG are merged, and the paths in each start at its own directory")
-    func mergedConnection() async throws {
+    func resolvesPathsPerKubeconfig() async throws {
         try await TestHub.run { hub in
             let user: JSONValue = ["client-certificate": "admin.pem", "client-key": "admin.key"]
             let users: JSONValue = ["kind": "Config", "users": [["name": "company", "user": user]]]
@@ -155,8 +157,8 @@ struct ConnectionTests {
         }
     }
 
-    @Test("A token in a file precedes one in the kubeconfig")
-    func tokenFile() async throws {
+    @Test("tokenFile takes precedence over token")
+    func tokenFileTakesPrecedence() async throws {
         try await TestHub.run { hub in
             let issued = try await hub.corbel("token", "--data-dir", hub.directory)
             try await hub.write("token", issued.results)
@@ -167,8 +169,8 @@ struct ConnectionTests {
         }
     }
 
-    @Test("A user that acts as another one has the rights of that one, not its own")
-    func impersonation() async throws {
+    @Test("With impersonation, only the permissions of the impersonated user apply")
+    func impersonationLimitsPermissions() async throws {
         try await TestHub.run { hub in
             var user: JSONValue = ["client-certificate": "pki/admin.pem", "client-key": "pki/admin.key", "as": "ada"]
             try await hub.write("kubeconfig", Samples.kubeconfig(server: hub.url, user: user))
@@ -182,7 +184,7 @@ struct ConnectionTests {
     }
 
     @Test("Every attribute of an impersonated user has its header, with the names and the encoding of client-go")
-    func impersonationHeaders() throws {
+    func sendsImpersonationHeaders() throws {
         let json: JSONValue = [
             "as": "ada", "as-groups": ["one", "two"], "as-uid": "7",
             "as-user-extra": ["acme.com/project": ["a", "b"]],
@@ -198,18 +200,18 @@ struct ConnectionTests {
     }
 
     @Test(
-        "A user is refused if it is unclear whom it acts as",
+        "Invalid impersonation settings are rejected",
         arguments: [
             (["as": 7], "as: Invalid value: 7"), (["as": "ada", "as-groups": "one"], "as-groups: Invalid value"),
             (["as-groups": ["one"]], "but not `as`"),
         ] as [(JSONValue, String)])
-    func unclearImpersonation(json: JSONValue, expected: String) {
-        let failure = #expect(throws: CommandFailure.self) { try ImpersonatedUser(json: json, of: "u") }
+    func rejectsInvalidImpersonation(json: JSONValue, expected: String) {
+        let failure = #expect(throws: UserFacingError.self) { try ImpersonatedUser(json: json, of: "u") }
         #expect(failure?.message.contains(expected) == true, "\(failure?.message ?? "")")
     }
 
     @Test("The option takes precedence over the variables, and those over the working directory")
-    func locations() {
+    func ordersKubeconfigLocations() {
         func paths(_ option: String?, _ environment: [String: String]) -> [[String]] {
             KubeconfigLocation(option: option, environment: environment).candidates.map(\.paths)
         }
@@ -226,43 +228,43 @@ struct ConnectionTests {
     @Test(
         "Each cause of a connection failure has its own message",
         arguments: [
-            (.refused, "nothing is listening there"), (.timedOut, "does not answer"),
+            (.refused, "nothing is listening there"), (.timedOut, "does not respond"),
             (.unknownHost, "its name cannot be resolved"),
-            (.untrustedServer, "not from the kubeconfig's certificate authority"),
+            (.untrustedServer, "not from the kubeconfig's CA"),
             (.expiredCertificate, "it has expired"), (.closed, "closed the connection"),
             (.tls("UNKNOWN_CA"), "the TLS handshake failed: UNKNOWN_CA"),
             (.other("something new"), "cannot be reached: something new"),
         ] as [(StatusError.ConnectionFailure, String)])
-    func diagnoses(cause: StatusError.ConnectionFailure, expected: String) throws {
+    func explainsConnectionFailures(cause: StatusError.ConnectionFailure, expected: String) throws {
         var error = StatusError(.serviceUnavailable, "")
         error.connectionFailure = cause
-        let failure = try #require(ConnectionDiagnosis.diagnose(error, server: "https://a") as? CommandFailure)
+        let failure = try #require(ConnectionDiagnosis.diagnose(error, server: "https://a") as? UserFacingError)
         #expect(failure.message.contains(expected), "\(failure.message)")
         #expect(failure.isAboutConnection && !failure.hint.isEmpty)
     }
 
     @Test("The transport distinguishes the causes of a connection failure")
-    func causes() async throws {
+    func transportClassifiesFailures() async throws {
         try await TestHub.run { hub in
             func read(_ name: String) async throws -> [UInt8] {
                 try await LinuxFiles().read("\(hub.directory)/pki/\(name)", limit: 1 << 20)
             }
-            let authority = try await read("ca.pem")
-            let stranger = try CertificateAuthority.selfSigned(
+            let caBundle = try await read("ca.pem")
+            let otherCA = try CertificateAuthority.selfSigned(
                 commonName: "Somebody else", now: SystemClock().now, random: SystemRandom())
-            let foreign = try stranger.issue(
+            let foreign = try otherCA.issue(
                 .client("ada"), now: SystemClock().now, validity: .seconds(600), random: SystemRandom())
-            let known = ClientIdentity(authorities: authority)
+            let known = ClientIdentity(caBundle: caBundle)
             let refused = ClientIdentity(
-                authorities: authority, certificate: foreign.certificate.bytes,
+                caBundle: caBundle, certificate: foreign.certificate.bytes,
                 privateKey: try foreign.privateKey.pem.bytes)
             let cases: [(String, ClientIdentity, Bool, StatusError.ConnectionFailure)] = [
                 ("https://127.0.0.1:1", known, true, .refused), ("https://nobody.invalid", known, true, .unknownHost),
-                (hub.url, .init(authorities: stranger.certificate.bytes), true, .untrustedServer),
+                (hub.url, .init(caBundle: otherCA.certificate.bytes), true, .untrustedServer),
                 (hub.url, refused, true, .closed), (hub.url, refused, false, .tls("TLSV1_ALERT_UNKNOWN_CA")),
             ]
             for (server, identity, usesHTTP2, expected) in cases {
-                let httpClient = try TLSHTTPClient(identity, usesHTTP2: usesHTTP2, isPatient: false)
+                let httpClient = try TLSHTTPClient(identity, usesHTTP2: usesHTTP2, retriesConnections: false)
                 let error = await #expect(throws: StatusError.self) {
                     try await httpClient.send(HTTPRequest("GET", server + "/version"), limit: 1 << 20)
                 }
@@ -273,15 +275,15 @@ struct ConnectionTests {
     }
 
     @Test("An error from the server itself is not a connection failure")
-    func answers() {
+    func serverErrorIsNotConnectionFailure() {
         let error = StatusError(.serviceUnavailable, "the store is busy")
-        let failure = ConnectionDiagnosis.diagnose(error, server: "https://a") as? CommandFailure
+        let failure = ConnectionDiagnosis.diagnose(error, server: "https://a") as? UserFacingError
         #expect(failure?.message == "the store is busy" && failure?.isAboutConnection == false)
         #expect(failure?.hint.contains("corbel check") == true, "the hint is about the server, not the connection")
     }
 
     @Test("An expired certificate is reported before anything is sent")
-    func expired() {
+    func reportsExpiredCertificate() {
         let now = Timestamp(seconds: 1_000_000)
         let failure = ConnectionDiagnosis.problem(
             ofCertificateUntil: now - .seconds(7200), context: "one", now: now)
@@ -289,15 +291,15 @@ struct ConnectionTests {
         #expect(ConnectionDiagnosis.problem(ofCertificateUntil: now, context: "one", now: now) == nil)
     }
 
-    @Test("A command that still waits when its certificate expires fails, instead of retrying for ever")
-    func expiredMeanwhile() async throws {
+    @Test("A command that still waits when its certificate expires fails, instead of retrying forever")
+    func failsWhenCertificateExpiresDuringWait() async throws {
         try await TestHub.run { hub in
             let clock = ManualClock()
             let context = CommandContext(
                 environment: [:], directory: hub.directory, files: LinuxFiles(), time: clock,
                 random: SystemRandom(), terminal: RecordingTerminal())
             let options = try GlobalOptions.parse([])
-            let failure = await #expect(throws: CommandFailure.self) {
+            let failure = await #expect(throws: UserFacingError.self) {
                 try await context.connected(options) { connection in
                     let request = HTTPRequest("GET", connection.server + "/version")
                     _ = try await connection.httpClient.send(request, limit: 1 << 20)

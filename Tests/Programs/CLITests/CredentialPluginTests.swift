@@ -2,33 +2,33 @@ import CorbelAPI
 import Effects
 import EffectsLinux
 import PKI
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import CLI
 
 @Suite("Credentials from a plugin")
 struct CredentialPluginTests {
-    /// A plugin that notes how it was called, and prints `answer.json`.
+    /// A plugin that records how it was called, and prints `credential.json`.
     private static let plugin: JSONValue = [
         "apiVersion": "client.authentication.k8s.io/v1", "interactiveMode": "IfAvailable", "command": "sh",
-        "args": ["-c", "echo \"$KUBERNETES_EXEC_INFO $0 $WHO\" >> calls; cat answer.json", "login"],
+        "args": ["-c", "echo \"$KUBERNETES_EXEC_INFO $0 $WHO\" >> calls; cat credential.json", "login"],
         "env": [["name": "WHO", "value": "ada"]],
     ]
 
     /// Runs a command at the hub with the credentials that the plugin returns.
     private func getNamespaces(_ hub: TestHub, _ credentials: JSONValue) async throws -> CommandLineRun {
-        let answer: JSONValue = [
+        let credential: JSONValue = [
             "apiVersion": "client.authentication.k8s.io/v1", "kind": "ExecCredential", "status": credentials,
         ]
-        try await hub.write("answer.json", answer.encodedText)
+        try await hub.write("credential.json", credential.encodedText)
         try await hub.write("kubeconfig", Samples.kubeconfig(server: hub.url, user: ["exec": Self.plugin]))
         return try await hub.corbel("get", "namespaces", "--kubeconfig", "kubeconfig")
     }
 
-    @Test("A command asks for a token once, or again when it has expired", arguments: ["2999", "2001"])
-    func tokens(year: String) async throws {
+    @Test("A command runs the plugin once, and again when the token has expired", arguments: ["2999", "2001"])
+    func runsPluginOncePerExpiry(year: String) async throws {
         try await TestHub.run { hub in
             let issued = try await hub.corbel("token", "--data-dir", hub.directory, "-o", "json")
             let token = try #require(try issued.json["token"])
@@ -46,8 +46,8 @@ struct CredentialPluginTests {
         }
     }
 
-    @Test("Requests that are sent at the same time ask for a token once")
-    func together() async throws {
+    @Test("Concurrent requests renew the token once")
+    func concurrentRequestsRenewOnce() async throws {
         let expired = Credentials(token: "old", certificate: [], privateKey: [], expiry: Timestamp(seconds: 0))
         let renewed = Credentials(token: "new", certificate: [], privateKey: [])
         let renewals = Mutex(0)
@@ -56,7 +56,7 @@ struct CredentialPluginTests {
             server
         } renewing: {
             renewals.withLock { $0 += 1 }
-            // Leaves the other request the time to ask as well.
+            // Give the other request time to find the token expired too.
             for _ in 0..<1000 { await Task.yield() }
             return renewed
         }
@@ -67,8 +67,8 @@ struct CredentialPluginTests {
         #expect(server.calls.map(\.headers) == Array(repeating: [.init("Authorization", "Bearer new")], count: 2))
     }
 
-    @Test("When the server refuses a token, the next request has another one")
-    func refusedToken() async throws {
+    @Test("After a 401 response, the next request renews the token")
+    func renewsRejectedToken() async throws {
         let server = ScriptedHTTPClient { request in
             HTTPResponse(status: request.headers == [.init("Authorization", "Bearer new")] ? 200 : 401)
         }
@@ -84,7 +84,7 @@ struct CredentialPluginTests {
     }
 
     @Test("When a certificate has expired, requests use the one that the plugin returns next")
-    func renewedCertificate() async throws {
+    func usesRenewedCertificate() async throws {
         let expired = Credentials(certificate: [1], privateKey: [1], expiry: Timestamp(seconds: 0))
         let renewed = Credentials(certificate: [2], privateKey: [2])
         let presented = Mutex<[[UInt8]]>([])
@@ -99,8 +99,8 @@ struct CredentialPluginTests {
         #expect(presented.withLock { $0 } == [[2]])
     }
 
-    @Test("A plugin may return a client certificate, followed by those of its authorities")
-    func certificate() async throws {
+    @Test("A plugin may return a client certificate, followed by those of its CAs")
+    func acceptsCertificateChain() async throws {
         try await TestHub.run { hub in
             func pem(_ name: String) async throws -> String {
                 let bytes = try await LinuxFiles().read("\(hub.directory)/pki/\(name)", limit: 1 << 16)
@@ -119,40 +119,40 @@ struct CredentialPluginTests {
     }
 
     @Test("A certificate is renewed when it expires, even if the plugin names no time or a later one")
-    func certificateExpiry() throws {
+    func expiryIsLimitedByCertificate() throws {
         let now = Timestamp(seconds: 1_800_000_000)
-        let authority = try CertificateAuthority.selfSigned(commonName: "company", now: now, random: SystemRandom())
-        let issued = try authority.issue(.client("ada"), now: now, validity: .seconds(600), random: SystemRandom())
+        let ca = try CertificateAuthority.selfSigned(commonName: "company", now: now, random: SystemRandom())
+        let issued = try ca.issue(.client("ada"), now: now, validity: .seconds(600), random: SystemRandom())
         let end = try CertificateInfo(pem: issued.certificate).validity.notAfter
         let plugin = try CredentialPlugin(json: Self.plugin, of: "company")
         for (time, expected) in [(nil, end), (end + .seconds(60), end), (now, now)] as [(Timestamp?, Timestamp)] {
-            var answer: JSONValue = [
+            var credential: JSONValue = [
                 "apiVersion": "client.authentication.k8s.io/v1",
                 "status": [
                     "clientCertificateData": .string(issued.certificate.text),
                     "clientKeyData": .string(try issued.privateKey.pem.text),
                 ],
             ]
-            answer["status", "expirationTimestamp"] = time.map { .string($0.rfc3339) }
-            #expect(plugin.credentials(in: answer.encoded)?.expiry == expected)
+            credential["status", "expirationTimestamp"] = time.map { .string($0.rfc3339) }
+            #expect(plugin.credentials(in: credential.encoded)?.expiry == expected)
         }
     }
 
     @Test(
-        "A plugin that cannot be used is reported, with the kubeconfig's advice if it is missing",
+        "A plugin that cannot be used is reported, with the installHint if it is missing",
         arguments: [
             (
                 ["command": "no-such-plugin", "installHint": "see example.com"],
                 "\"no-such-plugin\" is not installed\nhint: see example.com"
             ),
             (["command": "./no-such-plugin"], "\"./no-such-plugin\" is not installed"),
-            (["args": ["-c", "echo wrong password >&2; exit 1"]], "\"sh\" has failed: wrong password"),
+            (["args": ["-c", "echo wrong password >&2; exit 1"]], "\"sh\" failed: wrong password"),
             (["args": ["-c", "echo {}"]], "neither a token nor a certificate"),
             (["interactiveMode": "Always"], "this is not a terminal"),
             (["apiVersion": "client.authentication.k8s.io/v1alpha1"], "v1alpha1\"\nhint: name a command"),
             (["command": ""], "the command \"\""),
         ] as [(JSONValue, String)])
-    func failures(changes: JSONValue, message: String) async throws {
+    func reportsPluginFailures(changes: JSONValue, message: String) async throws {
         var plugin = Self.plugin
         for field in changes.objectValue ?? [:] { plugin[field.key] = field.value }
         let kubeconfig = Samples.kubeconfig(server: "https://127.0.0.1:1", user: ["exec": plugin])

@@ -10,20 +10,20 @@ struct DurationArgumentTests {
         arguments: [
             ("90s", 90), ("5m", 300), ("1h30m", 5400), ("7d", 604_800), ("0s", 0),
         ])
-    func reads(text: String, seconds: Int) throws {
+    func parsesValidDurations(text: String, seconds: Int) throws {
         #expect(try DurationArgument(text).duration == .seconds(seconds))
     }
 
-    @Test("Anything else is refused", arguments: ["", "5", "m", "5x", "-5m", "1h 30m", "99999999999s", "٣m"])
-    func refuses(text: String) {
+    @Test("Anything else is rejected", arguments: ["", "5", "m", "5x", "-5m", "1h 30m", "99999999999s", "٣m"])
+    func rejectsInvalidDurations(text: String) {
         let error = #expect(throws: ValidationError.self) { try DurationArgument(text) }
         #expect(error?.message.contains("such as 5s") == true)
     }
 
     @Test(
         "Output uses the largest unit that fits",
-        arguments: [("3600s", "1h"), ("90s", "90s"), ("48h", "2d"), ("0h", "0s")])
-    func shows(text: String, shown: String) throws {
+        arguments: [("3600s", "1h"), ("90s", "1m30s"), ("48h", "2d"), ("0h", "0s")])
+    func formatsDurations(text: String, shown: String) throws {
         #expect(try DurationArgument(text).description == shown)
     }
 }

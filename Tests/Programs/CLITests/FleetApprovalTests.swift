@@ -10,7 +10,7 @@ import Testing
 
 @Suite("corbel approve --waves against a hub", .timeLimit(.minutes(5)))
 struct FleetApprovalTests {
-    /// Lets the sites work whenever the command waits for them.
+    /// Runs `work`, which fakes the progress of the sites, instead of sleeping.
     private struct SiteTime: TimeSource {
         let work: @Sendable () async throws -> Void
 
@@ -30,7 +30,9 @@ struct FleetApprovalTests {
                 var update = Samples.update()
                 update.name = "\(name)-1-2-0123456789"
                 (update.clusterName, update.toRevision) = (name, update.name)
-                update.forecast = ["toRevision": .string(update.name), "safe": true, "ending": "Completes"]
+                update.json["spec", "forecast"] = [
+                    "toRevision": .string(update.name), "safe": true, "ending": "Completes",
+                ]
                 _ = try await hub.client.create(update, by: "test")
                 let status: JSONValue = [
                     "phase": "Running", "health": ["level": "Green"], "latestRevision": .string(update.name),
@@ -87,7 +89,7 @@ struct FleetApprovalTests {
     private let north = ["approve", "--selector", "region=north", "--waves", "1,100%", "--soak", "0s"]
 
     @Test("The selected clusters are updated in waves")
-    func waves() async throws {
+    func updatesClustersInWaves() async throws {
         try await withFleet { hub in
             let time = SiteTime { try await report(["phase": "Completed"], onApprovedOf: hub) }
             let run = try await CommandLineRun(north + ["-o", "json"], in: hub.directory, time: time)
@@ -102,12 +104,12 @@ struct FleetApprovalTests {
     }
 
     @Test("A failure stops the rollout, also when the command is repeated")
-    func stops() async throws {
+    func failureStopsRollout() async throws {
         try await withFleet { hub in
             let time = SiteTime { try await report(Self.halted, onApprovedOf: hub) }
-            // A user is not asked to approve what would not be approved.
-            for canAsk in [false, true] {
-                let run = try await CommandLineRun(north, in: hub.directory, canAsk: canAsk, time: time)
+            // The command does not prompt if it would approve nothing.
+            for isInteractive in [false, true] {
+                let run = try await CommandLineRun(north, in: hub.directory, isInteractive: isInteractive, time: time)
                 #expect(run.code == 1 && run.progress.contains("stopped because of a (Failed: no boot)"), "\(run)")
                 #expect(try await approved(hub) == ["a"])
             }
@@ -115,7 +117,7 @@ struct FleetApprovalTests {
     }
 
     @Test("Without waiting, each run approves the wave that is due")
-    func repeated() async throws {
+    func noWaitApprovesOneWavePerRun() async throws {
         try await withFleet { hub in
             for _ in 1...2 {
                 let run = try await CommandLineRun(north + ["--no-wait"], in: hub.directory)
@@ -129,8 +131,8 @@ struct FleetApprovalTests {
         }
     }
 
-    @Test("An update that has changed since it was shown is left out")
-    func changed() async throws {
+    @Test("An update that has changed since it was shown is skipped")
+    func skipsModifiedUpdate() async throws {
         try await withFleet { hub in
             let time = SiteTime {
                 try await report(["phase": "Completed"], onApprovedOf: hub)
@@ -143,8 +145,8 @@ struct FleetApprovalTests {
         }
     }
 
-    @Test("A cluster that gets another change stays in its wave, and the change is left out")
-    func changedAgain() async throws {
+    @Test("A cluster that gets another change stays in its wave, and the change is skipped")
+    func skipsNewerUpdate() async throws {
         try await withFleet { hub in
             let time = SiteTime {
                 try await report(["phase": "Completed"], onApprovedOf: hub)
@@ -157,8 +159,8 @@ struct FleetApprovalTests {
         }
     }
 
-    @Test("A cluster that is unwell since its update holds up the others, even if another change is to repair it")
-    func repair() async throws {
+    @Test("A cluster that is unhealthy after its update blocks the next wave, even if a fix is pending")
+    func unhealthyClusterBlocksNextWave() async throws {
         try await withFleet { hub in
             #expect(try await CommandLineRun(north + ["--no-wait"], in: hub.directory).code == 0)
             try await report(["phase": "Completed"], onApprovedOf: hub)
@@ -173,7 +175,7 @@ struct FleetApprovalTests {
     }
 
     @Test("If an update has not been rehearsed yet, the command says to repeat it")
-    func early() async throws {
+    func suggestsRetryWithoutForecast() async throws {
         try await withFleet { hub in
             let key = ClusterUpdate.key(namespace: "default", name: "a-1-2-0123456789")
             _ = try await hub.client.amend(key, by: "test") { _ in ["spec": ["forecast": .null]] }
@@ -184,7 +186,7 @@ struct FleetApprovalTests {
     }
 
     @Test("An update that somebody else has approved counts too")
-    func approvedElsewhere() async throws {
+    func countsUpdatesApprovedElsewhere() async throws {
         try await withFleet { hub in
             let time = SiteTime {
                 try await report(["phase": "Completed"], onApprovedOf: hub)
@@ -198,7 +200,7 @@ struct FleetApprovalTests {
     }
 
     @Test("A named cluster that is deleted during the rollout does not stop it")
-    func deleted() async throws {
+    func ignoresDeletedCluster() async throws {
         try await withFleet { hub in
             let time = SiteTime {
                 try await report(["phase": "Completed"], onApprovedOf: hub)
@@ -213,12 +215,12 @@ struct FleetApprovalTests {
     }
 
     @Test("On a terminal, the command asks first. Clusters that are named are updated in that order")
-    func asks() async throws {
+    func promptsAndKeepsNamedOrder() async throws {
         try await withFleet { hub in
             func approve(answer: String) async throws -> CommandLineRun {
                 try await CommandLineRun(
                     ["approve", "d", "a", "--waves", "1,2", "--no-wait"], in: hub.directory, input: answer,
-                    canAsk: true)
+                    isInteractive: true)
             }
             let refused = try await approve(answer: "no\n")
             #expect(refused.code == 1 && refused.progress.contains("one wave after the other? [y/N]"), "\(refused)")
@@ -229,14 +231,15 @@ struct FleetApprovalTests {
     }
 
     @Test(
-        "Arguments that do not fit together are refused",
+        "Conflicting arguments are rejected",
         arguments: [
             ([], "name one update or cluster"), (["a", "b"], "with --waves"),
             (["a", "--soak", "1m"], "require --waves"),
             (["a", "-A", "--waves", "1"], "cannot be combined with names"),
-            (["--waves", "10,1"], "must be rising numbers"), (["--waves", "1"], "name the clusters, or select them"),
+            (["--waves", "10,1"], "must be increasing numbers"),
+            (["--waves", "1"], "name the clusters, or select them"),
         ])
-    func arguments(words: [String], message: String) async throws {
+    func rejectsConflictingArguments(words: [String], message: String) async throws {
         let run = try await CommandLineRun(["approve"] + words, in: "/")
         #expect(run.code == 1 && run.progress.contains(message), "\(run)")
     }

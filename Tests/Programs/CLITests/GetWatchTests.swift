@@ -10,11 +10,11 @@ import Testing
 
 @Suite("Watching with `corbel get`", .timeLimit(.minutes(1)))
 struct GetWatchTests {
-    /// Watches an empty list. The server sends these events, ends the watch, and refuses the next one.
+    /// Watches an empty list. The server sends these events, ends the watch, and rejects the next one.
     ///
-    /// - Parameter losesReader: Whether the reader leaves after the first result, which ends the command.
+    /// - Parameter closesOutput: Whether standard output is closed after the first result, which ends the command.
     private func watch(
-        _ events: String..., format: [String] = [], losesReader: Bool = false
+        _ events: String..., format: [String] = [], closesOutput: Bool = false
     ) async throws -> (ScriptedHTTPClient, results: String) {
         let server = ScriptedHTTPClient { call in
             if !call.url.contains("watch=true") {
@@ -24,7 +24,7 @@ struct GetWatchTests {
             return HTTPResponse(status: 200, body: Array(events.map { $0 + "\n" }.joined().utf8))
         }
         let time = ManualClock()
-        let terminal = RecordingTerminal(losesReader: losesReader)
+        let terminal = RecordingTerminal(closesOutput: closesOutput)
         let context = CommandContext(
             environment: [:], directory: "/", files: LinuxFiles(), time: time, random: SystemRandom(),
             terminal: terminal)
@@ -32,7 +32,7 @@ struct GetWatchTests {
         let query = GetQuery(client: client, definition: Namespace.definition, selector: "")
         let command = try Get.parse(["namespaces", "--watch"] + format)
         async let _ = time.advance(by: .seconds(1))
-        if losesReader {
+        if closesOutput {
             try await command.show([query], context)
         } else {
             await #expect(throws: StatusError.self) { try await command.show([query], context) }
@@ -43,7 +43,7 @@ struct GetWatchTests {
     @Test(
         "A watch that the server has ended resumes where it stopped",
         arguments: [[], ["-o", "json"], ["-o", "yaml"]])
-    func endedWatch(format: [String]) async throws {
+    func resumesEndedWatch(format: [String]) async throws {
         let bookmark = #"{"type":"BOOKMARK","object":{"metadata":{"resourceVersion":"9"},"rows":[{"cells":[""]}]}}"#
         let (server, results) = try await watch(bookmark, format: format)
         #expect(server.calls.last?.url.contains("resourceVersion=9") == true)
@@ -51,22 +51,22 @@ struct GetWatchTests {
     }
 
     @Test("The header is printed once, even if there is no object at first")
-    func header() async throws {
+    func printsHeaderOnce() async throws {
         let first = #"{"type":"ADDED","object":{"columnDefinitions":[{"name":"Name"}],"rows":[{"cells":["a"]}]}}"#
         let last = #"{"type":"ADDED","object":{"metadata":{"resourceVersion":"9"},"rows":[{"cells":["b"]}]}}"#
         let (_, results) = try await watch(first, last)
         #expect(results == "NAME\na\nb\n")
     }
 
-    @Test("A watch ends once nobody reads its results, as in `corbel get ec -w | grep -m 1 Green`")
-    func lostReader() async throws {
+    @Test("A watch ends when its output is closed, as in `corbel get ec -w | grep -m 1 Green`")
+    func endsWhenOutputIsClosed() async throws {
         func event(_ name: String) -> String {
             #"{"type":"ADDED","object":{"columnDefinitions":[{"name":"Name"}],"rows":[{"cells":["\#(name)"]}]}}"#
         }
-        let (_, results) = try await watch(event("a"), event("b"), losesReader: true)
+        let (_, results) = try await watch(event("a"), event("b"), closesOutput: true)
         #expect(results == "NAME\na\n")
         let object = #"{"type":"ADDED","object":{"metadata":{"name":"a","resourceVersion":"6"}}}"#
-        let (_, objects) = try await watch(object, object, format: ["-o", "json"], losesReader: true)
+        let (_, objects) = try await watch(object, object, format: ["-o", "json"], closesOutput: true)
         #expect(objects.count(where: \.isNewline) == 1)
     }
 }

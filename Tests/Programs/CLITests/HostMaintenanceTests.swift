@@ -8,16 +8,16 @@ import Testing
 
 @Suite("corbel host maintain against a hub")
 struct HostMaintenanceTests {
-    @Test("Maintenance begins and ends for several hosts, and a missing one does not hold up the others")
-    func hosts() async throws {
+    @Test("Maintenance starts and ends for several hosts, even if one is missing")
+    func startsAndEndsMaintenance() async throws {
         try await TestHub.run { hub in
             for name in ["a", "b"] {
                 _ = try await hub.client.create(EdgeHost(namespace: "default", name: name), by: "test")
             }
-            let begun = try await hub.corbel("host", "maintain", "a", "missing", "b")
+            let started = try await hub.corbel("host", "maintain", "a", "missing", "b")
             let lines = "edgehost.corbel.dev/a in maintenance\nedgehost.corbel.dev/b in maintenance\n"
-            #expect(begun.code == 1 && begun.results == lines, "\(begun)")
-            #expect(begun.progress.contains("\"missing\" not found"), "\(begun)")
+            #expect(started.code == 1 && started.results == lines, "\(started)")
+            #expect(started.progress.contains("\"missing\" not found"), "\(started)")
             for _ in 0..<2 {
                 let ended = try await hub.corbel("host", "maintain", "a", "--end", "-o", "json")
                 #expect(ended.code == 0 && ended.progress.isEmpty, "\(ended)")
@@ -28,8 +28,8 @@ struct HostMaintenanceTests {
         }
     }
 
-    @Test("An update that may have begun on the host is named, and so is a site that cannot learn of the maintenance")
-    func consequences() async throws {
+    @Test("The command warns about an update in progress and about an unreachable site")
+    func warnsAboutUpdateAndUnreachableSite() async throws {
         try await TestHub.run { hub in
             func report(_ status: JSONValue, on key: ObjectKey) async throws {
                 _ = try await hub.client.patch(
@@ -42,13 +42,14 @@ struct HostMaintenanceTests {
             _ = try await hub.client.create(host, by: "test")
             let update = try await hub.client.create(Samples.update(), by: "test")
             let cluster = EdgeCluster.key(namespace: "default", name: "site")
-            try await report(["openUpdates": [.string(update.name)], "plane": "Site"], on: cluster)
+            try await report(["openUpdates": [.string(update.name)], "owner": "Site"], on: cluster)
 
             let pending = try await hub.corbel("host", "maintain", "a")
             #expect(pending.code == 0 && pending.progress.isEmpty, "nobody has approved the update: \(pending)")
             try await report(["phase": "Progressing"], on: update.key)
             let running = try await hub.corbel("host", "maintain", "a")
-            #expect(running.code == 0 && running.progress.contains("\(update.name) leaves a alone"), "\(running)")
+            #expect(
+                running.code == 0 && running.progress.contains("\(update.name) may have started on a;"), "\(running)")
             #expect(!running.progress.contains("unreachable"), "\(running)")
 
             try await report(["health": ["level": "Unknown", "reasons": [["reason": "SiteUnreachable"]]]], on: cluster)

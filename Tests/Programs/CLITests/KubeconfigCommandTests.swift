@@ -1,81 +1,83 @@
-import Networking
 import CorbelAPI
 import Effects
 import EffectsLinux
 import Foundation
 import KubeClient
+import Networking
 import PKI
+import Reports
 import ResourceClient
 import Synchronization
 import Testing
 
 @testable import CLI
+@testable import Planning
 
-@Suite("corbel kubeconfig and connect with a hub and a site that answers", .timeLimit(.minutes(5)))
+@Suite("corbel kubeconfig and connect with a hub and a fake site", .timeLimit(.minutes(5)))
 struct KubeconfigCommandTests {
-    private static let authority: CertificateAuthority? = try? .selfSigned(
+    private static let ca: CertificateAuthority? = try? .selfSigned(
         commonName: "kubernetes", now: SystemClock().now, random: SystemRandom())
 
     /// How a site handles a request.
     private enum Site: Sendable {
-        case signs, signsForAnotherKey, refuses, staysSilent
+        case signs, signsForAnotherKey, rejects, ignoresRequests
     }
 
-    /// Runs `body` with a hub that has the cluster `site`, whose site answers requests.
+    /// Runs `body` with a hub that has the cluster `site`, and a fake site that handles signing requests.
     private func withSite(
         _ site: Site, status: JSONValue = ["endpoints": ["192.0.2.1:6443", "192.0.2.2:6443"]],
         _ body: @escaping @Sendable (TestHub, CertificateAuthority) async throws -> Void
     ) async throws {
-        let authority = try #require(Self.authority)
+        let ca = try #require(Self.ca)
         try await TestHub.run { hub in
             let applied = try await hub.corbel("apply", "--no-wait", "-f", "-", input: Samples.cluster)
             try #require(applied.code == 0, "\(applied)")
             let found = try await hub.client.find(EdgeCluster.self, namespace: "default", name: "site")
             var cluster = try #require(found)
             cluster.json["status", "site"] = status
-            cluster.json["status", "site", "authority"] = .string(authority.certificate.text)
+            cluster.json["status", "site", "caBundle"] = .string(ca.certificate.text)
             _ = try await hub.client.updateStatus(cluster, by: "test")
             let isDone = Flag()
-            // The site ends by itself, since a server does not tolerate the cancellation of a request in progress.
-            async let answers: Void = answer(as: site, authority, hub, until: isDone)
+            // Stop the site with a flag, because cancelling it would abort a request in flight.
+            async let responder: Void = respond(as: site, ca, hub, until: isDone)
             do {
-                try await body(hub, authority)
+                try await body(hub, ca)
                 isDone.raise()
             } catch {
                 isDone.raise()
                 throw error
             }
-            try await answers
+            try await responder
         }
     }
 
-    private func answer(
-        as site: Site, _ authority: CertificateAuthority, _ hub: TestHub, until isDone: Flag
+    private func respond(
+        as site: Site, _ ca: CertificateAuthority, _ hub: TestHub, until isDone: Flag
     ) async throws {
         while !isDone.isRaised {
             for request in try await hub.client.list(CertificateSigningRequest.self) where !request.isFinished {
-                var answered = request
+                var updated = request
                 let csr = try SigningRequest(pem: PEM(bytes: request.request))
                 let profile = CertificateProfile(csr.claimedSubject, [.clientAuthentication])
                 let (now, random) = (SystemClock().now, SystemRandom())
                 switch site {
-                case .staysSilent: break
-                case .refuses:
-                    answered.set(Condition("Failed", .isTrue, reason: "SiteRefuses", message: "not today"), now: now)
+                case .ignoresRequests: break
+                case .rejects:
+                    updated.set(Condition(.failed, .isTrue, reason: "RefusedBySite", message: "not today"), now: now)
                 case .signs:
-                    answered.certificate = try authority.sign(
+                    updated.certificate = try ca.sign(
                         csr, as: profile, now: now, validity: request.expiration ?? .zero, random: random
                     ).bytes
                 case .signsForAnotherKey:
-                    answered.certificate = try authority.issue(
+                    updated.certificate = try ca.issue(
                         profile, now: now, validity: .seconds(600), random: random
                     ).certificate.bytes
                 }
-                guard answered != request else { continue }
+                guard updated != request else { continue }
                 do {
-                    _ = try await hub.client.updateStatus(answered, by: "test")
+                    _ = try await hub.client.updateStatus(updated, by: "test")
                 } catch let error as StatusError where [.notFound, .conflict].contains(error.reason) {
-                    // The command has given up in the meantime.
+                    // The command has timed out and deleted the request.
                     continue
                 }
             }
@@ -84,15 +86,15 @@ struct KubeconfigCommandTests {
     }
 
     @Test("The calling user gets a kubeconfig with a key that the hub never sees")
-    func issues() async throws {
-        try await withSite(.signs) { hub, authority in
+    func issuesKubeconfig() async throws {
+        try await withSite(.signs) { hub, ca in
             let run = try await hub.corbel("kubeconfig", "site", "--ttl", "1h", "-o", "json")
             #expect(run.code == 0, "\(run)")
             #expect(try run.json["server"] == "https://192.0.2.1:6443")
             let text = try #require(try run.json["kubeconfig"]?.stringValue)
             let context = try KubeconfigFile(parsing: text, from: "kubeconfig").context(nil)
             #expect(context.server == "https://192.0.2.1:6443" && context.userName == "site-admin")
-            #expect(context.authority == .data(authority.certificate.bytes))
+            #expect(context.caBundle == .data(ca.certificate.bytes))
             guard case .data(let certificate) = context.certificate, case .data(let key) = context.privateKey else {
                 Issue.record("\(text)")
                 return
@@ -108,7 +110,7 @@ struct KubeconfigCommandTests {
     }
 
     @Test("With a token, the certificate is for the user that the hub knows, not for the kubeconfig's name")
-    func tokenUser() async throws {
+    func usesAuthenticatedUserName() async throws {
         try await withSite(.signs) { hub, _ in
             let issued = try await hub.corbel("token", "--data-dir", hub.directory, "-o", "json")
             let user: JSONValue = ["token": try #require(try issued.json["token"])]
@@ -118,8 +120,8 @@ struct KubeconfigCommandTests {
         }
     }
 
-    @Test("Beside a role in the project, a user needs the ClusterRole site-access, and is told so")
-    func permissions() async throws {
+    @Test("Besides a role in the project, a user needs the ClusterRole site-access, and is told so")
+    func requiresSiteAccessRole() async throws {
         try await withSite(.signs) { hub, _ in
             let issued = try await hub.corbel("token", "--data-dir", hub.directory, "--user", "ada", "-o", "json")
             let user: JSONValue = ["token": try #require(try issued.json["token"])]
@@ -152,7 +154,7 @@ struct KubeconfigCommandTests {
     }
 
     @Test("The options determine the role and the file, which only its owner can read")
-    func options() async throws {
+    func honorsRoleAndOutputFile() async throws {
         let status: JSONValue = ["endpoints": ["192.0.2.1:6443"]]
         try await withSite(.signs, status: status) { hub, _ in
             let run = try await hub.corbel("kubeconfig", "site", "--role", "view", "--out", "site.kubeconfig")
@@ -172,34 +174,34 @@ struct KubeconfigCommandTests {
         }
     }
 
-    @Test("A refusal by the site is reported, and no request is left behind")
-    func refusals() async throws {
-        try await withSite(.refuses) { hub, _ in
+    @Test("A rejection by the site is reported, and no request is left behind")
+    func reportsRejectedRequest() async throws {
+        try await withSite(.rejects) { hub, _ in
             let run = try await hub.corbel("kubeconfig", "site")
             #expect(run.code == 1 && run.progress.contains("did not issue a certificate: not today"), "\(run)")
             #expect(try await hub.client.list(CertificateSigningRequest.self).isEmpty)
         }
     }
 
-    @Test("A certificate for another key is refused")
-    func otherKey() async throws {
+    @Test("A certificate for another key is rejected")
+    func rejectsCertificateForOtherKey() async throws {
         try await withSite(.signsForAnotherKey) { hub, _ in
             let run = try await hub.corbel("kubeconfig", "site")
             #expect(run.code == 1 && run.results.isEmpty && run.progress.contains("for another key"), "\(run)")
         }
     }
 
-    @Test("The command gives up if the site does not answer")
-    func silence() async throws {
-        try await withSite(.staysSilent) { hub, _ in
+    @Test("The command times out if the site does not respond")
+    func timesOutForUnresponsiveSite() async throws {
+        try await withSite(.ignoresRequests) { hub, _ in
             let run = try await hub.corbel("kubeconfig", "site", "--timeout", "1s")
-            #expect(run.code == 1 && run.progress.contains("has not answered within 1s"), "\(run)")
+            #expect(run.code == 1 && run.progress.contains("has not responded within 1s"), "\(run)")
             #expect(try await hub.client.list(CertificateSigningRequest.self).isEmpty)
         }
     }
 
     @Test("A command reaches a site's API server over connections that the site's host dials out for")
-    func connects() async throws {
+    func connectTunnelsToSite() async throws {
         try await withSite(.signs) { hub, _ in
             var host = EdgeHost(namespace: "default", name: "host-1")
             host.isApproved = true
@@ -210,11 +212,11 @@ struct KubeconfigCommandTests {
             cluster.controlPlaneMembers = [host.name]
             _ = try await hub.client.updateStatus(cluster, by: "test")
             let (key, agent) = (cluster.key, hub.agent(of: host))
-            let answer = "\(hub.directory)/answer"
-            // The hub's own port stands in for the site's API server.
+            let output = "\(hub.directory)/output"
+            // The hub's own port acts as the site's API server.
             let script = """
                 server=$(grep -o 'https://127.0.0.1:[0-9]*' "$KUBECONFIG") &&
-                curl -sS --cacert '\(hub.directory)/pki/ca.pem' -o '\(answer)' "$server/version" && exit 3
+                curl -sS --cacert '\(hub.directory)/pki/ca.pem' -o '\(output)' "$server/version" && exit 3
                 """
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask { try await serve(key, as: agent, from: hub.url) }
@@ -222,7 +224,7 @@ struct KubeconfigCommandTests {
                 #expect(run.code == 3 && run.progress.isEmpty, "only the command writes anything: \(run)")
                 group.cancelAll()
             }
-            let version = try JSONValue(parsing: try await LinuxFiles().read(answer, limit: 1 << 20))
+            let version = try JSONValue(parsing: try await LinuxFiles().read(output, limit: 1 << 20))
             #expect(version["gitVersion"] != nil)
         }
     }
@@ -247,43 +249,44 @@ struct KubeconfigCommandTests {
             (["--ttl", "5m"], "not between 10m and 1d"), (["--ttl", "2d"], "not between 10m and 1d"),
             (["--role", "god"], "admin"),
         ])
-    func arguments(words: [String], message: String) async throws {
+    func validatesArguments(words: [String], message: String) async throws {
         let run = try await CommandLineRun(["kubeconfig", "site"] + words, in: "/nowhere")
         #expect(run.code == 1 && run.progress.contains(message), "\(run)")
     }
 
     @Test("The server of a site is its endpoint, or the first address that the site reports")
-    func access() throws {
+    func prefersControlPlaneEndpoint() throws {
         func cluster(_ endpoint: JSONValue?, _ site: JSONValue) -> EdgeCluster {
             var cluster = Samples.runningCluster(["site": site])
             cluster.json["spec", "network", "controlPlaneEndpoint"] = endpoint
             return cluster
         }
-        let site: JSONValue = ["authority": "PEM", "endpoints": ["192.0.2.1:6443"]]
-        #expect(try SiteAccess(of: cluster(nil, site)).server == "https://192.0.2.1:6443")
+        let site: JSONValue = ["caBundle": "PEM", "endpoints": ["192.0.2.1:6443"]]
+        #expect(try SiteEndpoint(of: cluster(nil, site)).server == "https://192.0.2.1:6443")
         #expect(
-            try SiteAccess(of: cluster(["host": "api.example", "port": 443], site)).server == "https://api.example:443")
-        #expect(try SiteAccess(of: cluster(["host": "2001:db8::1"], site)).server == "https://[2001:db8::1]:6443")
-        for unknown: JSONValue in [[:], ["authority": "PEM"], ["endpoints": ["192.0.2.1:6443"]]] {
-            let error = #expect(throws: CommandFailure.self) { try SiteAccess(of: cluster(nil, unknown)) }
+            try SiteEndpoint(of: cluster(["host": "api.example", "port": 443], site)).server
+                == "https://api.example:443")
+        #expect(try SiteEndpoint(of: cluster(["host": "2001:db8::1"], site)).server == "https://[2001:db8::1]:6443")
+        for unknown: JSONValue in [[:], ["caBundle": "PEM"], ["endpoints": ["192.0.2.1:6443"]]] {
+            let error = #expect(throws: UserFacingError.self) { try SiteEndpoint(of: cluster(nil, unknown)) }
             #expect(error?.message.contains("has no known API server yet") == true)
         }
     }
 
     @Test(
-        "A site whose endpoint is not an address is refused",
+        "A site whose endpoint is not an address is rejected",
         arguments: [
             "192.0.2.1:6443\nusers:\n- name: x\n  user: {exec: {command: sh}}", "192.0.2.1:6443\n", "192.0.2.1",
             "a b:1",
             "u@192.0.2.1:1", "192.0.2.1:1/#", "\u{1B}[2J:1", "-a:1", "2001:db8::1:6443", "",
         ])
-    func noAddress(endpoint: String) throws {
-        let cluster = Samples.runningCluster(["site": ["authority": "PEM", "endpoints": [.string(endpoint)]]])
-        let error = #expect(throws: CommandFailure.self) { try SiteAccess(of: cluster) }
+    func rejectsInvalidEndpoint(endpoint: String) throws {
+        let cluster = Samples.runningCluster(["site": ["caBundle": "PEM", "endpoints": [.string(endpoint)]]])
+        let error = #expect(throws: UserFacingError.self) { try SiteEndpoint(of: cluster) }
         #expect(error?.message.contains("cannot be reached") == true)
-        var named = Samples.runningCluster(["site": ["authority": "PEM", "endpoints": ["192.0.2.1:6443"]]])
+        var named = Samples.runningCluster(["site": ["caBundle": "PEM", "endpoints": ["192.0.2.1:6443"]]])
         named.json["spec", "network", "controlPlaneEndpoint"] = ["host": "a\nb"]
-        #expect(throws: CommandFailure.self) { try SiteAccess(of: named) }
+        #expect(throws: UserFacingError.self) { try SiteEndpoint(of: named) }
     }
 }
 

@@ -14,7 +14,7 @@ struct LocalFailureTests {
             (["backup", "--data-dir", "none", "--to", "new"], "no hub has served from it"),
             (["restore", "--from", "none", "--data-dir", "new"], "is not a backup"),
         ])
-    func failures(words: [String], expected: String) async throws {
+    func fileErrorsHaveNoServerHints(words: [String], expected: String) async throws {
         try await ScratchDirectory.with { directory in
             let run = try await CommandLineRun(words, in: directory)
             #expect(run.code == 1 && run.progress.contains(expected), "\(run.progress)")
@@ -23,7 +23,7 @@ struct LocalFailureTests {
     }
 
     @Test("A token cannot be for a user name that the hub reserves")
-    func reservedUser() async throws {
+    func rejectsReservedUserName() async throws {
         let run = try await CommandLineRun(["token", "--data-dir", "none", "--user", "system:admin"], in: "/")
         #expect(run.code == 1 && run.progress.contains("system: or corbel:"), "\(run.progress)")
     }

@@ -20,7 +20,7 @@ struct PackCommandTests {
     }
 
     @Test("A pack contains what a chart installs, in the namespace of the release")
-    func chart() async throws {
+    func packsRenderedChart() async throws {
         let run = try await pack(
             ChartOutput.text(version: "1.4.0"), "--target-namespace", "shop", "--create-namespace")
         try #require(run.code == 0, "\(run)")
@@ -44,7 +44,7 @@ struct PackCommandTests {
     }
 
     @Test("Cluster-scoped objects get no namespace, and neither do those whose kind the manifests define as such")
-    func scopes() async throws {
+    func clusterScopedObjectsGetNoNamespace() async throws {
         let input = """
             apiVersion: apiextensions.k8s.io/v1
             kind: CustomResourceDefinition
@@ -66,27 +66,27 @@ struct PackCommandTests {
     }
 
     @Test("A macro in a Secret is found, although the chart has encoded it")
-    func secretMacro() async throws {
+    func decodesMacrosInSecrets() async throws {
         let run = try await pack(ChartOutput.text(version: "1.4.0"))
         let secret = try objects(in: run).first { $0.name == "shop-database" }
         #expect(secret?.json["stringData", "password"] == "{{ .corbel.var.password }}", "\(run)")
         #expect(secret?.json["data", "password"] == nil)
     }
 
-    @Test("The command names what behaves differently than under Helm")
-    func notes() async throws {
+    @Test("The command warns about differences from Helm")
+    func warnsAboutDifferencesFromHelm() async throws {
         let run = try await pack(ChartOutput.text(version: "1.4.0"), "--target-namespace", "shop")
-        for note in [
-            "not for an installation: Job shop-test (test), Job shop-cleanup (pre-delete)\n",
+        for warning in [
+            "do not run on install: Job shop-test (test), Job shop-cleanup (pre-delete)\n",
             "not before or after them: Job shop-migrate (pre-install,pre-upgrade)\n",
             "use sensitive variables for their values: Secret shop-tls\n", "pass --create-namespace: Namespace shop\n",
         ] {
-            #expect(run.progress.contains(note), "\(note) in \(run.progress)")
+            #expect(run.progress.contains(warning), "\(warning) in \(run.progress)")
         }
     }
 
     @Test(
-        "What a site or the hub would refuse is an error",
+        "Invalid and duplicate objects are rejected",
         arguments: [
             (["{apiVersion: v1, kind: ConfigMap, metadata: {name: a, labels: {version: 1.10}}}"], "metadata.labels"),
             (["{apiVersion: v1, kind: ConfigMap, metadata: {name: A_}}"], "(object 1, ConfigMap A_): metadata.name"),
@@ -95,21 +95,21 @@ struct PackCommandTests {
                 "(object 2, ConfigMap a): the same object as standard input:1 (object 1, ConfigMap a)"
             ),
         ])
-    func refused(documents: [String], message: String) async throws {
+    func rejectsInvalidObjects(documents: [String], message: String) async throws {
         let run = try await pack(documents.joined(separator: "\n---\n"))
         #expect(run.code == 1 && run.results.isEmpty && run.progress.contains(message), "\(run)")
         #expect(run.progress.contains("\nhint: "), "\(run)")
     }
 
     @Test("The name of the pack is checked too")
-    func invalidName() async throws {
+    func rejectsInvalidPackName() async throws {
         let object = "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}"
         let run = try await CommandLineRun(["pack", "Shop", "1.4.0", "-f", "-"], in: "/", input: object)
         #expect(run.code == 1 && run.progress.contains("error: spec.name: "), "\(run)")
     }
 
-    @Test("Long descriptions in definitions do not count, and other long texts are divided until the pack is too large")
-    func sizes() async throws {
+    @Test("CRD descriptions do not count towards the size limit, and long manifests are split")
+    func enforcesSizeLimits() async throws {
         let long = String(repeating: "a", count: 4 << 20)
         let definition = ChartOutput.text(version: "1.4.0").replacing("What the shop offers.", with: long)
         #expect(try await pack(definition).code == 0)
@@ -124,15 +124,16 @@ struct PackCommandTests {
         let names = try Pack(json: JSONValue(yaml: two.results)).manifests.map(\.name)
         #expect(names == ["objects", "objects-2"])
         let three = try await pack(maps(3))
-        #expect(three.code == 1 && three.progress.contains("only 1480000 are allowed\nhint: make several packs"))
+        #expect(
+            three.code == 1 && three.progress.contains("only 1480000 are allowed\nhint: split it into several packs"))
     }
 
     @Test(
-        "A directory that has to be rendered first is refused with the command for that",
+        "An unrendered directory is rejected, with the command that renders it",
         arguments: [
             ("Chart.yaml", "`helm template NAME app`"), ("kustomization.yaml", "`kubectl kustomize app`"),
         ])
-    func sources(file: String, command: String) async throws {
+    func rejectsUnrenderedDirectory(file: String, command: String) async throws {
         try await ScratchDirectory.with { directory in
             try await LinuxFiles().makeDirectory("\(directory)/app", mode: 0o700)
             try await LinuxFiles().writeDurably("\(directory)/app/\(file)", [], mode: 0o600)

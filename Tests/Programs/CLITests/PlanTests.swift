@@ -9,6 +9,7 @@ import TestSupport
 import Testing
 
 @testable import CLI
+@testable import Planning
 
 @Suite("corbel plan")
 struct PlanTests {
@@ -21,9 +22,9 @@ struct PlanTests {
             let applied = try await hub.corbel(
                 "apply", "--no-wait", "-f", "-", input: profile + "---\n" + Samples.cluster)
             try #require(applied.code == 0, "\(applied)")
-            let survey = try await PlanSurvey(hub.client, namespaces: ["default"], applied: [])
-            let found = try #require(survey.clusters.first)
-            let plan = try await survey.basis(of: found).plan()
+            let snapshot = try await PlanSnapshot(hub.client, namespaces: ["default"], applied: [])
+            let found = try #require(snapshot.clusters.first)
+            let plan = try await snapshot.input(for: found).plan()
             let revision = try await hub.client.create(plan.revision, by: "test")
             var cluster = Samples.healthy(found)
             cluster.currentRevision = revision.name
@@ -33,7 +34,7 @@ struct PlanTests {
     }
 
     @Test("The plan of a new cluster shows all layers and hosts, and exits with 2")
-    func newCluster() async throws {
+    func plansNewCluster() async throws {
         try await TestHub.run { hub in
             try await hub.write("all.yaml", Samples.profile() + "---\n" + Samples.cluster)
             let run = try await hub.corbel("plan", "-f", "all.yaml")
@@ -44,18 +45,18 @@ struct PlanTests {
             ] {
                 #expect(run.results.contains(part), "\(part) in \(run.results)")
             }
-            #expect(run.results.contains("Before its hosts can join:\n    blocks: no EdgeHost has the name host-1"))
+            #expect(run.results.contains("Before its hosts can join:\n    blocks: host-1 is not registered"))
             var host = EdgeHost(namespace: "default", name: "host-1")
             host.consumerCluster = "other"
             _ = try await hub.client.create(host, by: "test")
-            let taken = try await hub.corbel("plan", "-f", "all.yaml", "--rehearse")
-            #expect(taken.results.contains("host-1 belongs to the EdgeCluster other"), "\(taken)")
-            #expect(taken.progress.contains("site does not exist yet"), "\(taken)")
+            let claimed = try await hub.corbel("plan", "-f", "all.yaml", "--rehearse")
+            #expect(claimed.results.contains("host-1 belongs to the EdgeCluster other"), "\(claimed)")
+            #expect(claimed.progress.contains("site does not exist yet"), "\(claimed)")
         }
     }
 
     @Test("The plan of a cluster that is still being created says so")
-    func provisioning() async throws {
+    func reportsProvisioningCluster() async throws {
         try await withCluster { hub, cluster in
             var provisioning = cluster
             provisioning.phase = .provisioning
@@ -64,12 +65,12 @@ struct PlanTests {
             _ = try await hub.client.updateStatus(provisioning, by: "test")
             let run = try await hub.corbel("plan", "site")
             #expect(run.code == 0 && run.results.contains("still being created: 0 of 1 hosts are ready"), "\(run)")
-            #expect(run.results.contains("blocks: no EdgeHost has the name host-1"), "\(run)")
+            #expect(run.results.contains("blocks: host-1 is not registered"), "\(run)")
         }
     }
 
     @Test("A plan predicts the conflicts that its apply would meet")
-    func conflicts() async throws {
+    func predictsFieldConflicts() async throws {
         try await withCluster { hub, cluster in
             _ = try await hub.client.patch(
                 cluster.key, .merge, ["spec": ["paused": true]], subresource: nil, .init(fieldManager: "other"))
@@ -82,7 +83,7 @@ struct PlanTests {
     }
 
     @Test("A plan exits with 0 if nothing changes, and otherwise with 2 and the impact, rule and hosts")
-    func changes() async throws {
+    func exitCodeReflectsChanges() async throws {
         try await withCluster { hub, _ in
             let same = try await hub.corbel("plan", "-f", "-", input: Samples.profile())
             #expect(same.code == 0 && same.results == "No changes.\n", "\(same)")
@@ -96,9 +97,9 @@ struct PlanTests {
             #expect(change?["path"]?.stringValue?.contains("maxPods") == true)
             #expect(change?["hosts"] == ["host-1"])
             #expect(change?["rule", "id"]?.stringValue?.isEmpty == false)
-            #expect(plan["findings"]?.arrayValue?.map { $0["reason"] } == ["HostUnknown"], "\(plan)")
+            #expect(plan["findings"]?.arrayValue?.map { $0["reason"] } == ["HostNotRegistered"], "\(plan)")
             let text = try await hub.corbel("plan", "-f", "-", input: Samples.profile(maxPods: 200))
-            #expect(text.results.contains("Before you approve:\n    risk: no EdgeHost has the name host-1"))
+            #expect(text.results.contains("Before you approve:\n    risk: host-1 is not registered"))
             #expect(try await hub.corbel("plan").code == 0, "a plan changes nothing")
         }
     }
@@ -115,7 +116,7 @@ struct PlanTests {
     }
 
     @Test("A chart becomes a layer, and the plan shows what its next version changes")
-    func chart() async throws {
+    func plansChartUpgrade() async throws {
         let next = try await profile(withChart: "1.5.0")
         try await withCluster(of: profile(withChart: "1.4.0")) { hub, cluster in
             let name = try #require(cluster.currentRevision)
@@ -136,7 +137,7 @@ struct PlanTests {
     }
 
     @Test("A rehearsal uses the cluster's own revisions, and shows that the loss of a lone host stops the cluster")
-    func rehearsed() async throws {
+    func rehearsesSingleHostCluster() async throws {
         try await withCluster { hub, _ in
             let input = Samples.profile(kubernetes: "1.33.7")
             let run = try await hub.corbel("plan", "-f", "-", "--rehearse", "-o", "json", input: input)
@@ -145,8 +146,8 @@ struct PlanTests {
             #expect(forecast["ending"] == "Completes")
             #expect(forecast["hosts"]?.arrayValue?.map { $0["name"] } == ["host-1"])
             #expect((forecast["totalSeconds", "typical"]?.intValue ?? 0) > 10)
-            let away = forecast["mishaps"]?.arrayValue?.first { $0["mishap"] == "HostStaysAway" }
-            #expect(away?["host"] == "host-1" && away?["clusterAnswers"] == false, "\(forecast)")
+            let unavailable = forecast["faultScenarios"]?.arrayValue?.first { $0["scenario"] == "HostStaysDown" }
+            #expect(unavailable?["host"] == "host-1" && unavailable?["apiAvailable"] == false, "\(forecast)")
             #expect(forecast["safe"] == false)
             let text = try await hub.corbel("plan", "-f", "-", "--rehearse", input: input)
             #expect(text.results.contains("host-1 does not come back: waits"), "\(text.results)")
@@ -154,8 +155,8 @@ struct PlanTests {
         }
     }
 
-    @Test("A probe of a storage system does not hold up a rehearsal, and is listed as not rehearsed")
-    func unansweredProbe() async throws {
+    @Test("A probe of a storage system does not block a rehearsal, and is listed as not rehearsed")
+    func listsProbeAsNotRehearsed() async throws {
         let pack = "pack: {name: cni-cilium-oss, version: 1.18.4}"
         let volume = "{apiVersion: longhorn.io/v1beta2, kind: Volume, namespace: storage, name: data}"
         let probe = "{name: resynced, object: \(volume), path: status.robustness, equals: healthy}"
@@ -176,7 +177,7 @@ struct PlanTests {
     }
 
     @Test("A cluster that cannot be rehearsed keeps its plan, and the command says why and fails")
-    func unrehearsable() async throws {
+    func keepsPlanIfRehearsalFails() async throws {
         // The cluster has one host, on which only one of the pods finds its port free.
         let pod = "{containers: [{name: web, image: web, ports: [{containerPort: 80, hostPort: 80}]}]}"
         let template = "{metadata: {labels: {app: web}}, spec: \(pod)}"
@@ -190,34 +191,34 @@ struct PlanTests {
             #expect(run.code == 1 && run.progress.contains("does not come up in the simulation"), "\(run)")
             let plan = try #require(try run.json["clusters"]?.arrayValue?.first)
             #expect(plan["cluster"] == "site" && plan["forecast"] == nil, "\(plan)")
-            #expect(try run.json["refused"]?.arrayValue?.map { $0["name"] } == ["site"])
+            #expect(try run.json["failed"]?.arrayValue?.map { $0["name"] } == ["site"])
         }
     }
 
     @Test("Hosts that join are part of a plan")
-    func membership() async throws {
+    func includesJoiningHosts() async throws {
         try await withCluster { hub, _ in
             let worker = "  - {name: workers, role: worker, hosts: [host-2]}\n"
             let run = try await hub.corbel("plan", "-f", "-", input: Samples.cluster + worker)
-            #expect(run.code == 2 && run.results.contains("+ host-2 joins the pool workers"), "\(run)")
+            #expect(run.code == 2 && run.results.contains("+ host-2 joins pool workers"), "\(run)")
         }
     }
 
     @Test("A change that cannot be resolved is an error, with the reason")
-    func refused() async throws {
+    func failsForUnresolvableChange() async throws {
         try await withCluster { hub, _ in
             let run = try await hub.corbel("plan", "-f", "-", input: Samples.profile(kubernetes: "1.36.0"))
             #expect(run.code == 1 && run.progress.contains("one minor version at a time"), "\(run)")
         }
     }
 
-    @Test("A cluster that was refused before does not prevent the plan of another one")
-    func refusedBefore() async throws {
+    @Test("An invalid cluster does not prevent the plan of another one")
+    func invalidClusterDoesNotBlockOthers() async throws {
         try await withCluster { hub, cluster in
             var refused = cluster
             refused.json["spec", "profiles"] = [["name": "gone", "version": "1.0.0"]]
             refused = try await hub.client.update(refused, by: "test")
-            let condition = Condition("ProfilesResolved", .isFalse, reason: "ProfileNotFound", message: "no profile")
+            let condition = Condition(.profilesResolved, .isFalse, reason: "ProfileNotFound", message: "no profile")
             refused.set(condition, now: Timestamp(seconds: 0))
             _ = try await hub.client.updateStatus(refused, by: "test")
             let other = Samples.cluster.replacing("name: site", with: "name: other")
@@ -225,23 +226,23 @@ struct PlanTests {
             #expect(plan.code == 2 && plan.results.contains("Cluster other: "), "\(plan)")
             _ = try await hub.corbel("apply", "--no-wait", "-f", "-", input: other)
             let all = try await hub.corbel("plan", "--out", "plan.json", "-o", "json")
-            #expect(all.code == 1 && all.progress.contains("the cluster site cannot be planned"), "\(all)")
+            #expect(all.code == 1 && all.progress.contains("site cannot be planned"), "\(all)")
             #expect(all.progress.contains("the plan was not saved"), "\(all)")
             #expect(try all.json["clusters"]?.arrayValue?.map { $0["cluster"] } == ["other"])
-            #expect(try all.json["refused"]?.arrayValue?.map { $0["name"] } == ["site"])
+            #expect(try all.json["failed"]?.arrayValue?.map { $0["name"] } == ["site"])
             let named = try await hub.corbel("plan", "site")
             #expect(named.code == 1 && named.results.isEmpty, "\(named)")
         }
     }
 
     @Test("A plan leaves out clusters whose updates have nothing to do with the change")
-    func unaffected() async throws {
+    func omitsUnaffectedClusters() async throws {
         try await withCluster { hub, cluster in
             _ = try await hub.corbel("apply", "--no-wait", "-f", "-", input: Samples.profile(maxPods: 200))
-            let survey = try await PlanSurvey(hub.client, namespaces: ["default"], applied: [])
+            let snapshot = try await PlanSnapshot(hub.client, namespaces: ["default"], applied: [])
             var waiting = cluster
             waiting.latestRevision = try await hub.client.create(
-                try await survey.basis(of: cluster).plan().revision, by: "test"
+                try await snapshot.input(for: cluster).plan().revision, by: "test"
             ).name
             _ = try await hub.client.updateStatus(waiting, by: "test")
             let other = Samples.cluster.replacing("name: site", with: "name: other")
@@ -262,17 +263,17 @@ struct PlanTests {
     }
 
     @Test("Without files, a plan shows what is pending or was aborted, and how to continue")
-    func pending() async throws {
+    func showsPendingAndAbortedChanges() async throws {
         try await withCluster { hub, cluster in
             _ = try await hub.corbel("apply", "--no-wait", "-f", "-", input: Samples.profile(maxPods: 200))
-            let survey = try await PlanSurvey(hub.client, namespaces: ["default"], applied: [])
-            let next = try await hub.client.create(try await survey.basis(of: cluster).plan().revision, by: "test")
+            let snapshot = try await PlanSnapshot(hub.client, namespaces: ["default"], applied: [])
+            let next = try await hub.client.create(try await snapshot.input(for: cluster).plan().revision, by: "test")
             var waiting = cluster
             waiting.latestRevision = next.name
             _ = try await hub.client.updateStatus(waiting, by: "test")
             var update = Samples.update()
             (update.name, update.toRevision) = (next.name, next.name)
-            update.forecast = ["toRevision": .string(next.name), "safe": true, "ending": "Completes"]
+            update.json["spec", "forecast"] = ["toRevision": .string(next.name), "safe": true, "ending": "Completes"]
             _ = try await hub.client.create(update, by: "test")
             let run = try await hub.corbel("plan")
             #expect(run.code == 2 && run.results.contains("\n    corbel approve \(next.name) -n default\n"), "\(run)")
@@ -287,12 +288,12 @@ struct PlanTests {
     }
 
     @Test("A plan reads the history of its cluster, and not that of the whole project")
-    func history() async throws {
+    func readsOnlyOwnHistory() async throws {
         let server = ScriptedHTTPClient { _ in HTTPResponse(status: 200, body: Array("{}".utf8)) }
         let client = KubeClient(server: "https://hub", httpClient: server, registry: .hub)
-        let survey = try await PlanSurvey(client, namespaces: ["default"], applied: [])
+        let snapshot = try await PlanSnapshot(client, namespaces: ["default"], applied: [])
         let cluster = EdgeCluster(namespace: "default", name: "site")
-        _ = try await survey.basis(of: cluster, withRevisions: ["site-1-1-0123456789"])
+        _ = try await snapshot.input(for: cluster, withRevisions: ["site-1-1-0123456789"])
         let read = server.calls.map(\.url).filter { $0.contains("/clusterrevisions") || $0.contains("/clusterupdates") }
         #expect(
             read.map { $0.split(separator: "/").last } == [
@@ -302,7 +303,7 @@ struct PlanTests {
     }
 
     @Test("A saved plan is applied exactly")
-    func saved() async throws {
+    func appliesSavedPlan() async throws {
         try await withCluster { hub, _ in
             let plan = try await hub.corbel(
                 "plan", "-f", "-", "--out", "plan.json", input: Samples.profile(maxPods: 200))
@@ -318,8 +319,8 @@ struct PlanTests {
         }
     }
 
-    @Test("A saved plan is refused if its basis has changed, but not if only a status was reported")
-    func staleBasis() async throws {
+    @Test("A saved plan is rejected if its input has changed, but not if only a status was reported")
+    func rejectsStalePlan() async throws {
         try await withCluster { hub, cluster in
             _ = try await hub.corbel("plan", "-f", "-", "--out", "plan.json", input: Samples.profile(maxPods: 200))
             var reported = cluster
@@ -331,13 +332,13 @@ struct PlanTests {
             _ = try await hub.corbel("apply", "--no-wait", "-f", "-", input: Samples.cluster + worker)
             let refused = try await hub.corbel("apply", "--plan", "plan.json", "--no-wait")
             #expect(
-                refused.code == 1 && refused.progress.contains("EdgeCluster.corbel.dev default/site has changed since"),
+                refused.code == 1 && refused.progress.contains("EdgeCluster.corbel.dev default/site has changed"),
                 "\(refused)")
         }
     }
 
-    @Test("A plan that was edited, and a file that is not a plan, are refused")
-    func edited() async throws {
+    @Test("A plan that was edited, and a file that is not a plan, are rejected")
+    func rejectsEditedPlan() async throws {
         try await withCluster { hub, _ in
             _ = try await hub.corbel("plan", "-f", "-", "--out", "plan.json", input: Samples.profile(maxPods: 200))
             let bytes = try await LinuxFiles().read("\(hub.directory)/plan.json", limit: 1 << 20)
@@ -350,19 +351,5 @@ struct PlanTests {
                     "is not a plan saved by this version"))
             #expect(try await hub.corbel("apply", "--plan", "nowhere.json").code == 1)
         }
-    }
-
-    @Test("Changes of membership are listed pool by pool")
-    func membershipChanges() {
-        func pool(_ name: String, _ hosts: [String], _ replicas: Int) -> HostPool {
-            HostPool(json: ["name": .string(name), "hosts": JSONValue(hosts), "replicas": JSONValue(replicas)])
-        }
-        let changes = MembershipChange.changes(
-            from: [pool("a", ["h1", "h2"], 2), pool("b", ["h3"], 1)],
-            to: [pool("a", ["h1", "h2"], 1), pool("c", ["h3"], 1)])
-        #expect(
-            changes.map(\.line) == [
-                "    + h3 joins the pool c", "    - h2 leaves the pool a", "    - h3 leaves the pool b",
-            ])
     }
 }

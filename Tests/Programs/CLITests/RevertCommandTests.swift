@@ -1,10 +1,12 @@
 import APIMachinery
 import CorbelAPI
 import KubeClient
+import Reports
 import ResourceClient
 import Testing
 
 @testable import CLI
+@testable import Planning
 
 @Suite("corbel rollout revert against a hub", .timeLimit(.minutes(5)))
 struct RevertCommandTests {
@@ -28,11 +30,11 @@ struct RevertCommandTests {
             key, .merge, ["status": status], subresource: .status, WriteOptions(fieldManager: "test"))
     }
 
-    /// Does what the hub's reconcilers do with a new intent.
+    /// Creates the revision for the current spec, as the hub's controllers do.
     private func resolve(_ hub: TestHub, runs: Bool = false) async throws -> ClusterRevision {
-        let survey = try await PlanSurvey(hub.client, namespaces: ["default"], applied: [])
-        let cluster = try #require(survey.clusters.first)
-        let revision = try await hub.client.create(try await survey.basis(of: cluster).plan().revision, by: "test")
+        let snapshot = try await PlanSnapshot(hub.client, namespaces: ["default"], applied: [])
+        let cluster = try #require(snapshot.clusters.first)
+        let revision = try await hub.client.create(try await snapshot.input(for: cluster).plan().revision, by: "test")
         var resolved = Samples.healthy(cluster)
         resolved.latestRevision = revision.name
         if runs { resolved.currentRevision = revision.name }
@@ -46,8 +48,8 @@ struct RevertCommandTests {
         return update
     }
 
-    @Test("An approved change that never began is taken back, and its user can continue to apply the cluster")
-    func cancelled() async throws {
+    @Test("Reverting an unstarted change cancels it, and causes no conflict for the next apply")
+    func cancelsUnstartedChange() async throws {
         try await TestHub.run { hub in
             let input = Self.profiles + "---\n" + Self.cluster("1.0.0")
             let made = try await hub.corbel("apply", "--no-wait", "-f", "-", input: input)
@@ -92,15 +94,15 @@ struct RevertCommandTests {
         return second
     }
 
-    /// Reverts and approves the update of the cluster. The hub's update back concerns these hosts.
+    /// Reverts and approves the update of the cluster. The plan of the resulting update contains `hosts`.
     private func revert(
-        _ hub: TestHub, from running: ClusterRevision, concerning hosts: [JSONValue]
+        _ hub: TestHub, from running: ClusterRevision, affecting hosts: [JSONValue]
     ) async throws -> (CommandLineRun, ClusterUpdate) {
         async let run = hub.corbel("rollout", "revert", "site", "--approve", "--downtime", "--no-wait")
         var reads = 0
         while reads < 10_000, try await version(hub) == "1.1.0" { reads += 1 }
         var back = update(from: running, to: try await resolve(hub))
-        back.plan["hosts"] = .array(hosts)
+        back.plan.json["hosts"] = .array(hosts)
         back = try await hub.client.create(back, by: "test")
         return (try await run, ClusterUpdate(try await hub.client.get(back.key)))
     }
@@ -112,8 +114,8 @@ struct RevertCommandTests {
         ]
     }
 
-    @Test("A revert is approved with its downtime, or refused before anything is written")
-    func downtime() async throws {
+    @Test("A revert is approved with its downtime, or rejected before anything is written")
+    func requiresDowntimeApproval() async throws {
         try await TestHub.run { hub in
             let running = try await updateCluster(hub)
             let refused = try await hub.corbel("rollout", "revert", "site", "--approve", "--timeout", "0s")
@@ -121,37 +123,37 @@ struct RevertCommandTests {
             #expect(try await version(hub) == "1.1.0")
 
             let (run, back) = try await revert(
-                hub, from: running, concerning: [host("host-1", running: running)])
+                hub, from: running, affecting: [host("host-1", running: running)])
             #expect(run.code == 0 && back.isApproved, "\(run)")
         }
     }
 
-    @Test("An update back that also changes a host which the user has not seen awaits another approval")
-    func unseenHost() async throws {
+    @Test("A revert is not approved if it affects a host that the plan did not show")
+    func doesNotApproveUnreviewedHosts() async throws {
         try await TestHub.run { hub in
             let running = try await updateCluster(hub)
             let (run, back) = try await revert(
                 hub, from: running,
-                concerning: ["host-1", "host-2"].map { host($0, running: running) })
+                affecting: ["host-1", "host-2"].map { host($0, running: running) })
             #expect(run.code == 1 && !back.isApproved, "\(run)")
-            #expect(run.progress.contains("what it does to host-2 was not in the plan"), "\(run)")
+            #expect(run.progress.contains("the plan did not show its changes to host-2"), "\(run)")
         }
     }
 
-    @Test("The update to revert is the newest one that has touched a host or is still requested")
-    func subject() throws {
+    @Test("The update to revert is the newest one that has started or is still requested")
+    func choosesUpdateToRevert() throws {
         func update(_ revision: String, status: JSONValue) -> ClusterUpdate {
             var update = Samples.update()
             update.json["status"] = status
             update.toRevision = revision
             return update
         }
-        let begun = update("r2", status: ["phase": "Completed", "startedAt": "2026-01-01T00:00:00Z"])
+        let started = update("r2", status: ["phase": "Completed", "startedAt": "2026-01-01T00:00:00Z"])
         let untouched = update("r3", status: ["phase": "Aborted"])
         let requested = Samples.runningCluster(["latestRevision": "r3"])
         let changed = Samples.runningCluster(["latestRevision": "r4"])
-        #expect(try Reversion.subject(among: [untouched, begun], of: requested) == untouched)
-        #expect(try Reversion.subject(among: [untouched, begun], of: changed) == begun)
-        #expect(throws: CommandFailure.self) { try Reversion.subject(among: [untouched], of: changed) }
+        #expect(try RevertRequest.updateToRevert(among: [untouched, started], of: requested) == untouched)
+        #expect(try RevertRequest.updateToRevert(among: [untouched, started], of: changed) == started)
+        #expect(throws: UserFacingError.self) { try RevertRequest.updateToRevert(among: [untouched], of: changed) }
     }
 }

@@ -6,8 +6,9 @@ import TestSupport
 import Testing
 
 @testable import CLI
+@testable import Planning
 
-@Suite("corbel approve, rollout, token, host, check and version against a hub", .timeLimit(.minutes(5)))
+@Suite("corbel approve, rollout and explain against a hub", .timeLimit(.minutes(5)))
 struct RolloutCommandTests {
     private func withUpdate(
         _ update: ClusterUpdate, _ body: @escaping @Sendable (TestHub, ClusterUpdate) async throws -> Void
@@ -28,7 +29,7 @@ struct RolloutCommandTests {
     }
 
     @Test("Approve approves exactly the update of the cluster, and records the user")
-    func approve() async throws {
+    func approveRecordsUser() async throws {
         try await withUpdate(Samples.update()) { hub, update in
             let run = try await hub.corbel("approve", "site", "--no-wait", "-o", "json")
             #expect(run.code == 0, "\(run)")
@@ -40,11 +41,11 @@ struct RolloutCommandTests {
     }
 
     @Test("On a terminal, approve shows the update and asks, and approves it only if the answer is yes")
-    func asks() async throws {
+    func approvePromptsOnTerminal() async throws {
         try await withUpdate(Samples.update()) { hub, update in
             func approve(_ words: [String], answer: String) async throws -> (CommandLineRun, Bool) {
                 let run = try await CommandLineRun(
-                    ["approve", "site", "--no-wait"] + words, in: hub.directory, input: answer, canAsk: true)
+                    ["approve", "site", "--no-wait"] + words, in: hub.directory, input: answer, isInteractive: true)
                 let found = try await hub.client.find(ClusterUpdate.self, namespace: "default", name: update.name)
                 return (run, found?.isApproved == true)
             }
@@ -62,13 +63,13 @@ struct RolloutCommandTests {
         }
         try await withUpdate(Samples.update()) { hub, _ in
             let run = try await CommandLineRun(
-                ["approve", "site", "--yes", "--no-wait"], in: hub.directory, canAsk: true)
+                ["approve", "site", "--yes", "--no-wait"], in: hub.directory, isInteractive: true)
             #expect(run.code == 0 && !run.progress.contains("[y/N]"), "\(run)")
         }
     }
 
     @Test("Downtime needs an approval of its own")
-    func downtime() async throws {
+    func downtimeRequiresApproval() async throws {
         try await withUpdate(Samples.update(plan: ["downtime": "the API server is down"])) { hub, _ in
             let refused = try await hub.corbel("approve", "site")
             #expect(refused.code == 1 && refused.progress.contains("the API server is down"), "\(refused)")
@@ -94,7 +95,7 @@ struct RolloutCommandTests {
             (halted, 1, "has halted: host-2 rolled back\nhint: an operator retries it"),
             (["phase": "Superseded"], 1, "was superseded"),
         ] as [(JSONValue, Int32, String)])
-    func status(status: JSONValue, code: Int32, part: String) async throws {
+    func statusFollowsUpdateToEnd(status: JSONValue, code: Int32, part: String) async throws {
         try await withUpdate(Samples.update()) { hub, update in
             #expect(try await hub.corbel("rollout", "status", "site").results.contains("PendingApproval"))
             _ = try await hub.corbel("approve", "site", "--no-wait")
@@ -106,7 +107,7 @@ struct RolloutCommandTests {
     }
 
     @Test("A watch lasts until the update ends, however many days that takes, unless it has a timeout")
-    func longWatch() async throws {
+    func watchHasNoDefaultTimeout() async throws {
         try await withUpdate(Samples.update()) { hub, update in
             let (clock, watch) = (ManualClock(), ["rollout", "status", "site", "--watch"])
             async let limited = CommandLineRun(watch + ["--timeout", "2h"], in: hub.directory, time: clock)
@@ -124,7 +125,7 @@ struct RolloutCommandTests {
     }
 
     @Test("An update that waits for a maintenance window ends the command, which says once when that opens")
-    func closedWindow() async throws {
+    func statusReturnsOutsideWindow() async throws {
         try await withUpdate(Samples.update()) { hub, update in
             _ = try await hub.corbel("approve", "site", "--no-wait")
             let text = "the next one opens on Sun 2026-11-29 at 02:00 (Europe/Berlin)"
@@ -140,7 +141,7 @@ struct RolloutCommandTests {
     }
 
     @Test("A host that an update does not touch does not count, even before the update starts")
-    func counts() {
+    func totalExcludesUnaffectedHosts() {
         let hosts: [JSONValue] = [("a", "Reboot"), ("b", "NoOp")].map { name, impact in
             ["name": .string(name), "pool": "workers", "role": "worker", "impact": .string(impact)]
         }
@@ -150,7 +151,7 @@ struct RolloutCommandTests {
     }
 
     @Test("Pause, resume and abort each write their own request")
-    func requests() async throws {
+    func pauseResumeAndAbortPatchUpdate() async throws {
         try await withUpdate(Samples.update()) { hub, update in
             func spec() async throws -> JSONValue? {
                 try await hub.client.find(ClusterUpdate.self, namespace: "default", name: update.name)?.spec
@@ -176,7 +177,7 @@ struct RolloutCommandTests {
     }
 
     @Test("A resumed update is shown as resuming until its site reports again", arguments: ["Halted", "Paused"])
-    func resuming(phase: String) async throws {
+    func showsResumingUntilSiteReports(phase: String) async throws {
         try await withUpdate(Samples.update()) { hub, update in
             _ = try await hub.corbel("rollout", "pause", "site", "--no-wait")
             let wait: JSONValue = ["reason": .string(phase), "message": "it has stopped"]
@@ -188,15 +189,15 @@ struct RolloutCommandTests {
         }
     }
 
-    @Test("A decision about an update of an unreachable site comes with the remark that it takes effect later")
-    func silentSite() async throws {
+    @Test("Commands on an update warn if its site is unreachable")
+    func warnsAboutUnreachableSite() async throws {
         try await withUpdate(Samples.update()) { hub, _ in
-            let heard = try await hub.corbel("approve", "site", "--no-wait")
-            #expect(heard.code == 0 && !heard.progress.contains("the site of site"), "\(heard)")
-            let silent: JSONValue = ["level": "Unknown", "reasons": [["reason": "SiteUnreachable"]]]
+            let reachable = try await hub.corbel("approve", "site", "--no-wait")
+            #expect(reachable.code == 0 && !reachable.progress.contains("the site of site"), "\(reachable)")
+            let unreachable: JSONValue = ["level": "Unknown", "reasons": [["reason": "SiteUnreachable"]]]
             _ = try await hub.client.patch(
                 EdgeCluster.key(namespace: "default", name: "site"), .merge,
-                ["status": ["plane": "Site", "health": silent]], subresource: .status,
+                ["status": ["owner": "Site", "health": unreachable]], subresource: .status,
                 WriteOptions(fieldManager: "test"))
             let paused = try await hub.corbel("rollout", "pause", "site", "--no-wait")
             #expect(paused.code == 0 && paused.progress.contains("the site of site is unreachable"), "\(paused)")
@@ -204,7 +205,7 @@ struct RolloutCommandTests {
     }
 
     @Test("The cluster's name stands for the update that has halted or runs, even if a newer one awaits approval")
-    func newerUpdate() async throws {
+    func prefersActiveUpdateOverPendingOne() async throws {
         try await withUpdate(Samples.update()) { hub, running in
             var newer = Samples.update()
             newer.name = "site-1-3-0123456789"
@@ -224,14 +225,14 @@ struct RolloutCommandTests {
         }
     }
 
-    @Test("Revert leads back to the previous revision, and is refused if the profiles have changed since")
-    func revert() async throws {
+    @Test("Revert leads back to the previous revision, and is rejected if the profiles have changed since")
+    func revertRestoresPreviousSpec() async throws {
         try await TestHub.run { hub in
             let all = Samples.profile() + "---\n" + Samples.cluster
             _ = try await hub.corbel("apply", "--no-wait", "-f", "-", input: all)
-            let survey = try await PlanSurvey(hub.client, namespaces: ["default"], applied: [])
-            let cluster = try #require(survey.clusters.first)
-            let first = try await hub.client.create(try await survey.basis(of: cluster).plan().revision, by: "test")
+            let snapshot = try await PlanSnapshot(hub.client, namespaces: ["default"], applied: [])
+            let cluster = try #require(snapshot.clusters.first)
+            let first = try await hub.client.create(try await snapshot.input(for: cluster).plan().revision, by: "test")
             var update = Samples.update()
             update.fromRevision = first.name
             update = try await hub.client.create(update, by: "test")
@@ -239,7 +240,7 @@ struct RolloutCommandTests {
             #expect(untouched.code == 1 && untouched.progress.contains("nothing to revert"), "\(untouched)")
             try await report(["phase": "Halted", "startedAt": "2026-01-01T00:00:00Z"], on: update, hub)
             let back = try await hub.corbel("rollout", "revert", "site", "--yes", "--no-wait")
-            #expect(back.code == 0 && back.results.contains("restored the previous intent"), "\(back)")
+            #expect(back.code == 0 && back.results.contains("restored the previous spec"), "\(back)")
             _ = try await hub.corbel("apply", "-f", "-", input: Samples.profile(maxPods: 200))
             let refused = try await hub.corbel("rollout", "revert", "site", "--no-wait")
             #expect(refused.code == 1 && refused.progress.contains("layers that differ: k8s"), "\(refused)")
@@ -247,7 +248,7 @@ struct RolloutCommandTests {
     }
 
     @Test("A cluster or an update may follow its kind, and nothing else may")
-    func kinds() async throws {
+    func acceptsKindBeforeName() async throws {
         try await withUpdate(Samples.update()) { hub, update in
             let targets = [
                 ["edgecluster.corbel.dev/site"], ["cu/\(update.name)"], ["edgecluster", "site"], ["cluster/site"],
@@ -266,7 +267,7 @@ struct RolloutCommandTests {
     }
 
     @Test("Explain takes a name alone, after its kind, or with a slash")
-    func explain() async throws {
+    func explainAcceptsAllNameForms() async throws {
         try await withUpdate(Samples.update()) { hub, update in
             let targets = [
                 ["site"], ["ec", "site"], ["edgecluster/site"], ["cluster", "site"], [update.name],
@@ -279,86 +280,5 @@ struct RolloutCommandTests {
             let host = try await hub.corbel("explain", "edgehost", "a")
             #expect(host.code == 1 && host.progress.contains("supports clusters and updates"), "\(host)")
         }
-    }
-
-    @Test("A token is shown once, listed without its secret, and revoked")
-    func tokens() async throws {
-        try await TestHub.run { hub in
-            let created = try await hub.corbel(
-                "token", "create", "--ttl", "1h", "--max-uses", "2", "--label", "region=north", "-o", "json")
-            let text = try #require(try created.json["token"]?.stringValue)
-            let secret = try #require(text.split(separator: ".").last.map(String.init))
-            let id = String(text.prefix(6))
-            let listed = try await hub.corbel("token", "list")
-            #expect(listed.results.contains(id) && !listed.results.contains(secret), "\(listed)")
-            let stored = try await hub.corbel("token", "list", "-o", "yaml")
-            #expect(!stored.results.contains(secret) && stored.results.contains("region: north"), "\(stored)")
-            #expect(try await hub.corbel("token", "revoke", text).code == 0)
-            let token = try await hub.client.find(RegistrationToken.self, namespace: "default", name: id)
-            #expect(token?.isRevoked == true)
-        }
-    }
-
-    @Test("Approving a host waits for its certificate")
-    func hosts() async throws {
-        try await TestHub.run { hub in
-            var host = try await hub.client.create(EdgeHost(namespace: "default", name: "a"), by: "test")
-            async let run = hub.corbel("host", "approve", "a")
-            while !host.isApproved {
-                host = try #require(try await hub.client.find(EdgeHost.self, namespace: "default", name: "a"))
-            }
-            // The hub writes the host, too, so this patch sets the certificate whatever the version.
-            _ = try await hub.client.patch(
-                host.key, .merge, ["status": ["certificateExpires": "2100-01-01T00:00:00Z"]], subresource: .status,
-                WriteOptions(fieldManager: "test"))
-            #expect(try await run.code == 0)
-            #expect(try await hub.corbel("host", "list").results.contains("Ready"))
-            #expect(try await hub.corbel("host", "revoke", "a").code == 0)
-            #expect(try await hub.corbel("host", "list").results.contains("Revoked"))
-        }
-    }
-
-    @Test("Check passes for a healthy server, and fails for a cluster that does not run")
-    func check() async throws {
-        try await TestHub.run { hub in
-            let empty = try await hub.corbel("check")
-            #expect(empty.code == 0 && empty.results.contains("√ the server answers"), "\(empty)")
-            let pre = try await hub.corbel("check", "--pre")
-            #expect(pre.code == 1 && pre.results.contains("× hosts have registered"), "\(pre)")
-            _ = try await hub.corbel("apply", "--no-wait", "-f", "-", input: Samples.cluster)
-            let cluster = try await hub.corbel("check", "site")
-            #expect(cluster.code == 1 && cluster.results.contains("× the cluster is running"), "\(cluster)")
-            let intent = try await hub.corbel("check", "--pre", "site")
-            #expect(intent.results.contains("√ the pools are valid"), "\(intent)")
-            #expect(intent.results.contains("× the profiles resolve to a revision"), "\(intent)")
-            #expect(intent.results.contains("× the host host-1 is available to the cluster"), "\(intent)")
-        }
-    }
-
-    @Test("Check reads one namespace, and says so, or with -A all of them")
-    func checkEverywhere() async throws {
-        try await TestHub.run { hub in
-            let namespace = "apiVersion: v1\nkind: Namespace\nmetadata: {name: north}\n---\n"
-            _ = try await hub.corbel(
-                "apply", "--no-wait", "-n", "north", "-f", "-", input: namespace + Samples.cluster)
-            _ = try await hub.client.create(EdgeHost(namespace: "default", name: "host-1"), by: "test")
-            let one = try await hub.corbel("check")
-            #expect(one.code == 0 && one.results.contains("there are none in the namespace default"), "\(one)")
-            let all = try await hub.corbel("check", "-A")
-            #expect(all.code == 1 && all.results.contains("    1 in all namespaces\n"), "\(all)")
-            #expect(all.results.contains("cluster north/site\n"), "\(all)")
-            #expect(!all.results.contains("host-1"), "the host of that name is in another namespace: \(all)")
-        }
-    }
-
-    @Test("Version reports both the client and the server")
-    func version() async throws {
-        try await TestHub.run { hub in
-            let run = try await hub.corbel("version", "-o", "json")
-            #expect(try run.json["client", "version"] == .string(CorbelVersion.current))
-            #expect(try run.json["server", "gitVersion"]?.stringValue?.contains("corbel") == true)
-        }
-        let alone = try await CommandLineRun(["version", "--client"], in: "/")
-        #expect(alone.code == 0 && alone.results == "client: corbel \(CorbelVersion.current)\n")
     }
 }

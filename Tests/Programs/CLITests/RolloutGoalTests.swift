@@ -13,15 +13,15 @@ struct RolloutGoalTests {
             (.abort, .aborted, true), (.completion, .outsideWindow, true), (.abort, .outsideWindow, false),
             (.abort, .completed, false), (.end, .completed, true), (.end, .halted(""), false),
         ])
-    func goals(goal: RolloutGoal, outcome: RolloutOutcome, isMet: Bool) {
+    func successDependsOnGoal(goal: RolloutGoal, outcome: RolloutOutcome, isMet: Bool) {
         #expect(goal.isMet(by: outcome) == isMet)
     }
 
     @Test("A watch also lasts while the update waits for a decision or a maintenance window")
-    func watch() {
+    func watchContinuesWhileUpdateWaits() {
         for outcome in [RolloutOutcome.paused, .pendingApproval, .outsideWindow] {
-            #expect(RolloutGoal.completion.isEnd(outcome) && !RolloutGoal.end.isEnd(outcome))
+            #expect(RolloutGoal.completion.stopsWaiting(at: outcome) && !RolloutGoal.end.stopsWaiting(at: outcome))
         }
-        #expect(RolloutGoal.end.isEnd(.completed) && RolloutGoal.end.isEnd(.halted("")))
+        #expect(RolloutGoal.end.stopsWaiting(at: .completed) && RolloutGoal.end.stopsWaiting(at: .halted("")))
     }
 }

@@ -34,10 +34,10 @@ struct SetProfileTests {
     }
 
     @Test("The selected clusters that use another version get this one, and the next command is named")
-    func selected() async throws {
+    func updatesSelectedClusters() async throws {
         try await withFleet { hub in
             let words = ["set-profile", "base", "1.1.0", "--selector", "region=north"]
-            let declined = try await CommandLineRun(words, in: hub.directory, canAsk: true)
+            let declined = try await CommandLineRun(words, in: hub.directory, isInteractive: true)
             #expect(declined.code == 1 && declined.progress.contains("nothing was changed"), "\(declined)")
             #expect(try await versions(hub) == ["1.0.0", "1.0.0", "1.1.0", "1.0.0", "1.0.0"])
 
@@ -57,8 +57,8 @@ struct SetProfileTests {
         }
     }
 
-    @Test("Whoever applies a changed cluster can continue to do so")
-    func nextApply() async throws {
+    @Test("The next apply of a changed cluster does not conflict")
+    func nextApplyDoesNotConflict() async throws {
         try await withFleet { hub in
             #expect(try await hub.corbel("set-profile", "base", "1.1.0", "a").code == 0)
             let old = Self.cluster("a", in: "north", of: "base, version: 1.0.0")
@@ -67,8 +67,8 @@ struct SetProfileTests {
         }
     }
 
-    @Test("A version that does not exist is refused")
-    func missing() async throws {
+    @Test("A version that does not exist is rejected")
+    func rejectsUnknownVersion() async throws {
         try await withFleet { hub in
             let version = try await hub.corbel("set-profile", "base", "1.2.0", "--all")
             #expect(version.code == 1 && version.progress.contains("only 1.0.0, 1.1.0"), "\(version)")
@@ -76,18 +76,5 @@ struct SetProfileTests {
             #expect(profile.code == 1 && profile.progress.contains("there is no profile \"bse\""), "\(profile)")
             #expect(try await versions(hub) == ["1.0.0", "1.0.0", "1.1.0", "1.0.0", "1.0.0"])
         }
-    }
-
-    @Test("Nothing but the version of the profile changes")
-    func patch() {
-        var cluster = EdgeCluster(namespace: "default", name: "a")
-        func profiles(_ version: JSONValue) -> JSONValue {
-            [["name": "apps", "version": "1.0.0"], ["name": "base", "version": version, "later": true]]
-        }
-        cluster.spec = ["profiles": profiles("1.0.0"), "paused": false]
-        let expected: JSONValue = ["spec": ["profiles": profiles("1.1.0")]]
-        #expect(ProfileChange(profile: "base", version: "1.1.0").patch(cluster) == expected)
-        #expect(ProfileChange(profile: "base", version: "1.0.0").patch(cluster) == nil)
-        #expect(ProfileChange(profile: "other", version: "1.1.0").patch(cluster) == nil)
     }
 }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import CorbelAPI
 import EffectsLinux
+import Reports
 import Testing
 import YAML
 
@@ -9,8 +10,8 @@ import YAML
 @Suite("Progress and tables")
 struct TerminalTests {
     @Test("A pipe gets one line per event, and no status")
-    func pipe() {
-        var text = ProgressText(isLive: false, columns: 80)
+    func pipeGetsNoStatusLine() {
+        var text = ProgressText(isTTY: false, columns: 80)
         #expect(text.status("working") == "")
         #expect(text.event("one") == "one\n")
         #expect(text.event("one") == "", "a repeated event is not written")
@@ -19,8 +20,8 @@ struct TerminalTests {
     }
 
     @Test("On a terminal, the next status or event replaces the status line")
-    func terminal() {
-        var text = ProgressText(isLive: true, columns: 10)
+    func statusLineIsOverwritten() {
+        var text = ProgressText(isTTY: true, columns: 10)
         #expect(text.status("working") == "working")
         #expect(text.status("a long status") == "\r\u{1B}[2Ka long s…")
         #expect(text.event("done") == "\r\u{1B}[2Kdone\n")
@@ -28,21 +29,21 @@ struct TerminalTests {
     }
 
     @Test("Columns are as wide as their longest cell, and no line ends with spaces")
-    func table() {
+    func alignsColumns() {
         let table = TextTable(["Name", "Phase"], [["a", "Running"], ["longer", ""]])
         #expect(table.text == "NAME     PHASE\na        Running\nlonger\n")
         #expect(TextTable(["Name", "Phase"], [["b", "Pending"]]).rows(below: table) == "b        Pending\n")
     }
 
     @Test("A line break in a cell does not add a row")
-    func forgedRow() {
+    func cellCannotForgeRow() {
         let table = TextTable(["Name", "Phase"], [["a\nb   Running", "Lost"]])
         #expect(table.text == "NAME                 PHASE\na\\u000ab   Running   Lost\n")
     }
 
     @Test("Control characters are escaped, except for the program's own cursor movements")
-    func controlCharacters() {
-        let terminal = RecordingTerminal(isLive: true)
+    func escapesControlCharacters() {
+        let terminal = RecordingTerminal(isTTY: true)
         terminal.writeResult("a\u{1B}]0;b\u{7}\r\nc\td\u{7F}\u{9B}2J \u{202E}ü\u{2069}")
         #expect(terminal.results == "a\\u001b]0;b\\u0007\\u000d\nc\td\\u007f\\u009b2J \\u202eü\\u2069")
         terminal.writeProgress("\u{1B}c\n")
@@ -53,7 +54,7 @@ struct TerminalTests {
     }
 
     @Test("Structured output escapes control characters without loss", arguments: [OutputFormat.json, .yaml])
-    func documents(format: OutputFormat) throws {
+    func structuredOutputRoundTrips(format: OutputFormat) throws {
         let json: JSONValue = [
             "message": "a\u{1B}[2J\u{7F}\u{9B}\\\u{9B}\r\n\u{202E}b", "\u{9B}": "two\nlines\u{2066}\n",
         ]
@@ -65,32 +66,32 @@ struct TerminalTests {
     }
 
     @Test("A server's table shows its wide columns on demand, and nulls as kubectl does")
-    func rows() {
+    func rendersServerTable() {
         let json: JSONValue = [
             "columnDefinitions": [
-                ["name": "Name", "priority": 0], ["name": "Hosts", "priority": 0], ["name": "Plane", "priority": 1],
+                ["name": "Name", "priority": 0], ["name": "Hosts", "priority": 0], ["name": "Owner", "priority": 1],
             ],
             "rows": [["cells": ["site", .null, "Site"], "object": ["metadata": ["namespace": "north"]]]],
         ]
         var narrow = TableRows(isWide: false, showsNamespace: true)
         #expect(narrow.table(json).rows == [["north", "site", "<none>"]])
         var wide = TableRows(isWide: true, showsNamespace: false)
-        #expect(wide.table(json).header == ["Name", "Hosts", "Plane"])
+        #expect(wide.table(json).header == ["Name", "Hosts", "Owner"])
         #expect(wide.table(["rows": [["cells": ["b", 2, "Hub"]]]]).rows == [["b", "2", "Hub"]])
     }
 
     /// A command that was interrupted by Ctrl-C.
     private struct Ended: TerminalCommand {
-        func run(in context: CommandContext) async throws -> Int32 { throw CommandFailure.interrupted }
+        func run(in context: CommandContext) async throws -> Int32 { throw UserFacingError.interrupted }
     }
 
     private struct EndedWatch: TerminalCommand {
         var endsByInterrupt: Bool { true }
-        func run(in context: CommandContext) async throws -> Int32 { throw CommandFailure.interrupted }
+        func run(in context: CommandContext) async throws -> Int32 { throw UserFacingError.interrupted }
     }
 
     @Test("Ctrl-C is the normal end of a watch, and interrupts any other command")
-    func interrupts() async throws {
+    func interruptEndsWatchNormally() async throws {
         #expect(try Get.parse(["ec", "--watch"]).endsByInterrupt)
         #expect(try !Get.parse(["ec"]).endsByInterrupt)
         let terminal = RecordingTerminal()

@@ -13,7 +13,7 @@ struct AdministrationTests {
     private static let log = "audit/audit-000000000001.log"
 
     @Test("The administrator can create tokens, and detect changes to the audit log")
-    func tokenAndAudit() async throws {
+    func issuesTokensAndVerifiesAuditLog() async throws {
         try await ScratchDirectory.with { directory in
             let data = directory + "/data"
             let early = try await Corbel.run(["token", "--data-dir", data], in: directory)

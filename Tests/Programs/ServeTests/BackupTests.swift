@@ -5,41 +5,42 @@ import Glibc
 import KubeClient
 import ResourceClient
 import ResourceStore
-import TestSupport
 import StoreSQLite
+import TestSupport
 import Testing
 
 /// `corbel backup` and `corbel restore` with a running server.
 @Suite("Backup and restore", .timeLimit(.minutes(4)))
 struct BackupTests {
-    private static let mark = "corbel.dev/restored"
+    private static let restoredAnnotation = "corbel.dev/restored"
 
-    /// The acknowledged objects: those until the backup began, those requested before it had ended, and later ones.
+    /// The acknowledged objects: `saved` before the backup started, `before` were requested before it finished, and
+    /// `after` later.
     private actor Ledger {
         private(set) var saved: Set<String> = []
         private(set) var before: Set<String> = []
         private(set) var after: Set<String> = []
         private(set) var revision = ""
         private(set) var isBackedUp = false
-        private(set) var isOver = false
+        private(set) var isStopped = false
 
         func created(_ name: String, later: Bool) { if later { after.insert(name) } else { before.insert(name) } }
-        func backsUp() { saved = before }
-        func hasBackedUp() { isBackedUp = true }
-        func end(at revision: String) {
-            isOver = true
+        func backupStarted() { saved = before }
+        func backupFinished() { isBackedUp = true }
+        func stop(at revision: String) {
+            isStopped = true
             self.revision = revision
         }
     }
 
     @Test("A backup made under load restores every object as it was")
-    func roundTrip() async throws {
+    func restoresBackupMadeUnderLoad() async throws {
         try await ScratchDirectory.with { directory in
             let (data, backup, new) = (directory + "/data", directory + "/backup", directory + "/new")
             let ledger = Ledger()
             try await ServeProcess.run(in: data) { server in
                 try await makeCluster(server)
-                try await work(ledger, server, backup, in: directory)
+                try await backUpUnderLoad(ledger, server, backup, in: directory)
                 server.send(SIGTERM)
             }
             let verified = try await Corbel.run(["backup", "verify", backup, "-o", "json"], in: directory)
@@ -76,13 +77,15 @@ struct BackupTests {
     }
 
     /// Runs four writers, and makes a backup while they write. They continue after it.
-    private func work(_ ledger: Ledger, _ server: ServeProcess, _ backup: String, in directory: String) async throws {
+    private func backUpUnderLoad(
+        _ ledger: Ledger, _ server: ServeProcess, _ backup: String, in directory: String
+    ) async throws {
         let client = try await server.client()
         try await withThrowingTaskGroup(of: Void.self) { group in
             for writer in 0..<4 {
                 group.addTask {
                     var number = 0
-                    while await !ledger.isOver {
+                    while await !ledger.isStopped {
                         let name = "w\(writer)-\(number)"
                         let isLater = await ledger.isBackedUp
                         _ = try await client.create(ConfigMap(namespace: "default", name: name), by: "test")
@@ -93,24 +96,24 @@ struct BackupTests {
             }
             group.addTask {
                 _ = try await eventually("objects exist") { await ledger.before.count > 100 ? true : nil }
-                await ledger.backsUp()
+                await ledger.backupStarted()
                 let made = try await Corbel.run(
                     ["backup", "--data-dir", server.dataDirectory, "--to", backup], in: directory)
                 #expect(made.termination == .exited(0), "\(made.errors)")
-                await ledger.hasBackedUp()
+                await ledger.backupFinished()
                 _ = try await eventually("writes continue after the backup") {
                     await ledger.after.count > 100 ? true : nil
                 }
                 try await client.delete(EdgeCluster.key(namespace: "default", name: "edge"))
                 let list = try await client.list(ConfigMap.groupKind, ListOptions(namespace: "default"))
-                await ledger.end(at: list.resourceVersion)
+                await ledger.stop(at: list.resourceVersion)
             }
             try await group.waitForAll()
         }
     }
 
-    /// Expects every object to be restored byte for byte, except for the mark and the managed fields of marked
-    /// ones, and the status of the cluster, which says from the start that it waits for its site.
+    /// Expects every object to be restored byte for byte, except for the annotation and managed fields of objects that
+    /// are marked as restored, and the cluster's status, which records the wait for its site.
     private func compare(_ backup: String, with restored: String, in directory: String) async throws {
         let files = LinuxFiles()
         let copy = directory + "/copy"
@@ -123,8 +126,8 @@ struct BackupTests {
         for (before, after) in zip(old, new) where before.value != after.value {
             var json = try JSONValue(parsing: after.value)
             var former = try JSONValue(parsing: before.value)
-            #expect(json["metadata", "annotations", Self.mark] != nil, "\(before.key) has changed")
-            json["metadata", "annotations", Self.mark] = nil
+            #expect(json["metadata", "annotations", Self.restoredAnnotation] != nil, "\(before.key) has changed")
+            json["metadata", "annotations", Self.restoredAnnotation] = nil
             if json["metadata", "annotations"] == [:] { json["metadata", "annotations"] = nil }
             json["metadata", "managedFields"] = nil
             former["metadata", "managedFields"] = nil
@@ -172,7 +175,7 @@ struct BackupTests {
 
     @Test(
         "A backup with a missing or damaged file is refused", arguments: ["backup.json", "pki/ca.key"], [true, false])
-    func refusesDamage(file: String, isMissing: Bool) async throws {
+    func rejectsDamagedBackup(file: String, isMissing: Bool) async throws {
         try await ScratchDirectory.with { directory in
             let (data, backup) = (directory + "/data", directory + "/backup")
             try await ServeProcess.run(in: data) { $0.send(SIGTERM) }
@@ -191,7 +194,7 @@ struct BackupTests {
     }
 
     @Test("A restore can revoke a host before the hub serves")
-    func revokes() async throws {
+    func revokesHostDuringRestore() async throws {
         try await ScratchDirectory.with { directory in
             let (data, backup, new) = (directory + "/data", directory + "/backup", directory + "/new")
             try await ServeProcess.run(in: data) { server in
@@ -212,7 +215,7 @@ struct BackupTests {
     @Test(
         "A restore killed at any moment leaves nothing that can be served, and can be repeated",
         arguments: ["restoring", "pki/ca.key", "VERSION", "store.sqlite.restored"])
-    func killedRestore(file: String) async throws {
+    func killedRestoreCanBeRepeated(file: String) async throws {
         try await ScratchDirectory.with { directory in
             let (data, backup, new) = (directory + "/data", directory + "/backup", directory + "/new")
             try await ServeProcess.run(in: data) { $0.send(SIGTERM) }

@@ -4,11 +4,11 @@ import EffectsLinux
 import Glibc
 import KubeClient
 import ResourceClient
-import TestSupport
 import TestKubernetes
+import TestSupport
 import Testing
 
-/// Common mistakes, all sent to one server. `corbel` and kubectl name the place, and nothing is written.
+/// Common mistakes, all sent to one server. `corbel` and kubectl name the location, and nothing is written.
 @Suite("Bad input", .timeLimit(.minutes(4)))
 struct BadInputTests {
     struct Mistake: Sendable {
@@ -62,9 +62,9 @@ struct BadInputTests {
         "apiVersion: corbel.dev/v1alpha1\nkind: EdgeHost\nmetadata: {name: x, namespace: default}\n\(spec)\n"
     }
 
-    @Test("Mistakes in a file are reported with their place by corbel and kubectl, and nothing is written")
-    func files() async throws {
-        try await serving { directory, kubeconfig, server in
+    @Test("Mistakes in a file are reported with their location by corbel and kubectl, and nothing is written")
+    func reportsMistakesInFiles() async throws {
+        try await withServer { directory, kubeconfig, server in
             let file = ["-f", "input.yaml", "--kubeconfig", kubeconfig]
             for mistake in Self.mistakes {
                 try await LinuxFiles().writeDurably(directory + "/input.yaml", Array(mistake.text.utf8), mode: 0o600)
@@ -83,8 +83,8 @@ struct BadInputTests {
     }
 
     @Test("Mistakes in arguments are reported with the argument")
-    func words() async throws {
-        try await serving { directory, kubeconfig, _ in
+    func reportsMistakesInArguments() async throws {
+        try await withServer { directory, kubeconfig, _ in
             let files = LinuxFiles()
             try await files.writeDurably(directory + "/plan.json", Array("{\"kind\": ".utf8), mode: 0o600)
             try await files.writeDurably(directory + "/other.json", Array("{\"kind\": \"List\"}".utf8), mode: 0o600)
@@ -100,15 +100,15 @@ struct BadInputTests {
                 (["apply", "-f", "long.yaml"], ["long.yaml", "\(16 << 20)"]),
                 (["get", "edgehots"], ["edgehots", "did you mean edgehosts?"]),
             ]
-            for (words, parts) in cases {
-                let result = try await Corbel.run(words + ["--kubeconfig", kubeconfig], in: directory)
-                expect(result, ["error: "] + parts, about: words.joined(separator: " "))
+            for (arguments, parts) in cases {
+                let result = try await Corbel.run(arguments + ["--kubeconfig", kubeconfig], in: directory)
+                expect(result, ["error: "] + parts, about: arguments.joined(separator: " "))
             }
         }
     }
 
     /// Runs `body` with a server of its own, which is stopped afterwards.
-    private func serving(
+    private func withServer(
         _ body: @escaping @Sendable (_ directory: String, _ kubeconfig: String, ServeProcess) async throws -> Void
     ) async throws {
         try await ScratchDirectory.with { directory in
@@ -126,7 +126,7 @@ struct BadInputTests {
     }
 
     @Test("The error for an invalid or missing kubeconfig names the file", arguments: ["garbage", nil])
-    func kubeconfig(content: String?) async throws {
+    func reportsInvalidKubeconfig(content: String?) async throws {
         try await ScratchDirectory.with { directory in
             if let content {
                 try await LinuxFiles().writeDurably(directory + "/config", Array(content.utf8), mode: 0o600)

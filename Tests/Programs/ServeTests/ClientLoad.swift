@@ -7,15 +7,15 @@ import Testing
 
 /// Clients that write and watch all the time. Like stock clients, they retry only requests that got no response.
 actor ClientLoad {
-    /// How long a request may be retried. An election among etcd's members takes a few seconds on a busy machine, and a
-    /// request without a response half a minute.
+    /// How long a request is retried. On a busy machine, an etcd election takes a few seconds, and a request times out
+    /// after 30 s.
     private static let retryLimit = Duration.seconds(120)
     private static let writers = 6
 
     private let client: KubeClient
     private let watch = ResumedWatch()
     private var written: Set<String> = []
-    private var isOver = false
+    private var isStopped = false
 
     init(_ client: KubeClient) { self.client = client }
 
@@ -34,7 +34,7 @@ actor ClientLoad {
                     for writer in 0..<Self.writers { group.addTask { try await self.write(as: writer) } }
                     group.addTask {
                         try await body()
-                        await self.end()
+                        await self.stop()
                     }
                     try await group.waitForAll()
                 }
@@ -44,13 +44,13 @@ actor ClientLoad {
         }
     }
 
-    /// Returns once 200 more writes have been answered.
+    /// Returns once 200 more writes have been acknowledged.
     nonisolated func waitForWrites() async throws {
-        let count = await answered + 200
-        _ = try await eventually("200 more writes are answered") { await answered >= count ? true : nil }
+        let count = await acknowledged + 200
+        _ = try await eventually("200 more writes are acknowledged") { await acknowledged >= count ? true : nil }
     }
 
-    private var answered: Int { written.count }
+    private var acknowledged: Int { written.count }
 
     /// Expects every acknowledged write to be stored, and the watch to have seen each change once and in order.
     func check() async throws {
@@ -62,14 +62,14 @@ actor ClientLoad {
         #expect((seen == stored) == true, "the watch saw \(seen.count) objects, and \(stored.count) are there")
     }
 
-    private func end() { isOver = true }
+    private func stop() { isStopped = true }
 
     private func write(as writer: Int) async throws {
         var number = 0
-        while !isOver {
+        while !isStopped {
             let name = "w\(writer)-\(number)"
             let start = SystemClock().uptime
-            try await repeating(since: start) {
+            try await retrying(since: start) {
                 do {
                     _ = try await client.create(ConfigMap(namespace: "default", name: name), by: "test")
                 } catch let error as StatusError where error.reason == .alreadyExists {
@@ -83,7 +83,7 @@ actor ClientLoad {
 
     private func follow() async throws {
         while true {
-            let events = try await repeating(since: SystemClock().uptime) { try await watch.open(client) }
+            let events = try await retrying(since: SystemClock().uptime) { try await watch.open(client) }
             do {
                 try await watch.follow(events)
             } catch let error as StatusError where error.isTransient && !Task.isCancelled {
@@ -92,9 +92,9 @@ actor ClientLoad {
         }
     }
 
-    private func repeating<Answer: Sendable>(
-        since start: Duration, _ request: () async throws -> Answer
-    ) async throws -> Answer {
+    private func retrying<Value: Sendable>(
+        since start: Duration, _ request: () async throws -> Value
+    ) async throws -> Value {
         while true {
             do {
                 return try await request()

@@ -11,7 +11,7 @@ enum Corbel {
         return folder + "/corbel"
     }()
 
-    /// Longer than any test takes: what ends a program that hangs is the time limit of its suite.
+    /// Longer than any test takes. The suite's time limit ends a program that hangs.
     static let timeout = Duration.seconds(3600)
 
     /// The output of a command, and how it ended.
@@ -48,12 +48,12 @@ enum Corbel {
     }
 }
 
-/// Waits until `attempt` returns a value, for some minutes at most.
-func eventually<Answer>(
-    _ what: String, minutes: Int = 1, _ attempt: () async throws -> Answer?
-) async throws -> Answer {
+/// Polls `attempt` until it returns a value, for at most `minutes`.
+func eventually<Value>(
+    _ what: String, minutes: Int = 1, _ attempt: () async throws -> Value?
+) async throws -> Value {
     for _ in 0..<6000 * minutes {
-        if let answer = try await attempt() { return answer }
+        if let value = try await attempt() { return value }
         try await SystemClock().sleep(for: .milliseconds(10))
     }
     throw EffectError(.timeout, "\(what): not within \(minutes) min")

@@ -4,8 +4,8 @@ import EffectsLinux
 import Foundation
 import Networking
 import ResourceStore
-import TestSupport
 import StoreEtcd
+import TestSupport
 
 /// A cluster of real etcd servers on the loopback interface.
 final class EtcdMembers: Sendable {
@@ -50,7 +50,7 @@ final class EtcdMembers: Sendable {
     }
 
     private func waitUntilServing() async throws {
-        _ = try await eventually("etcd serves") { try? await self.store() }
+        _ = try await eventually("etcd is available") { try? await self.store() }
     }
 
     /// Returns the store as a hub accesses it.
@@ -58,17 +58,18 @@ final class EtcdMembers: Sendable {
         let endpoints = clientPorts.map { "http://127.0.0.1:\($0)" }
         return try await EtcdStore.connect(
             .init(endpoints: endpoints, prefix: "/corbel", root: "/", ahead: ahead),
-            httpClient: TLSHTTPClient(.init(), usesHTTP2: false, isPatient: false), time: SystemClock())
+            httpClient: TLSHTTPClient(.init(), usesHTTP2: false, retriesConnections: false), time: SystemClock())
     }
 
     /// Kills the leader, as a crash would. That is the worst failure of a single member out of three.
     func killLeader() async throws {
         let httpClient = try TLSHTTPClient(.init(), usesHTTP2: false)
-        // During an election, none leads.
+        // During an election, there is no leader.
         let leader = try await eventually("a member of etcd leads") { () -> Process? in
             for (port, process) in zip(clientPorts, processes) where process.isRunning {
-                let call = HTTPRequest("POST", "http://127.0.0.1:\(port)/v3/maintenance/status", body: Array("{}".utf8))
-                let status = try JSONValue(parsing: try await httpClient.send(call, limit: 1 << 16).body)
+                let request = HTTPRequest(
+                    "POST", "http://127.0.0.1:\(port)/v3/maintenance/status", body: Array("{}".utf8))
+                let status = try JSONValue(parsing: try await httpClient.send(request, limit: 1 << 16).body)
                 if status["leader"] == status["header", "member_id"] { return process }
             }
             return nil

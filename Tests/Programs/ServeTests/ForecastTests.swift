@@ -29,8 +29,8 @@ struct ForecastTests {
             Self.revision(of: name, 1, kubernetes: "1.33.6"), Self.revision(of: name, 2, kubernetes: "1.33.7")
         )
         for revision in [from, to] { _ = try await client.create(revision, by: "test") }
-        let masters = ["m1", "m2", "m3"].map { RolloutHost(name: $0, pool: "masters", role: .controlPlane) }
-        let tills = (0..<workers).map { RolloutHost(name: "t\($0)", pool: "tills", role: .worker) }
+        let masters = ["m1", "m2", "m3"].map { PlannedHost(name: $0, pool: "masters", role: .controlPlane) }
+        let tills = (0..<workers).map { PlannedHost(name: "t\($0)", pool: "tills", role: .worker) }
         var cluster = EdgeCluster(namespace: "default", name: name)
         // Paused, since it has no site that runs the first revision: its updates would be superseded.
         cluster.json["spec"] = [
@@ -44,7 +44,7 @@ struct ForecastTests {
         var update = ClusterUpdate(namespace: "default", name: to.name)
         update.clusterName = name
         (update.fromRevision, update.toRevision) = (from.name, to.name)
-        update.plan = UpdatePlan(from: from, to: to, hosts: masters + tills, pools: ["masters", "tills"]).json
+        update.plan = UpdatePlan(from: from, to: to, hosts: masters + tills, pools: ["masters", "tills"]).record
         _ = try await client.create(update, by: "test")
     }
 
@@ -60,7 +60,7 @@ struct ForecastTests {
     }
 
     @Test("An update gets a forecast; the rehearsal ends with the server, and the next server repeats it")
-    func forecasts() async throws {
+    func forecastSurvivesServerRestart() async throws {
         try await ScratchDirectory.with { directory in
             let killed = try await ServeProcess.run(in: directory + "/data") { server in
                 let client = try await server.reconcilingClient()
@@ -83,10 +83,10 @@ struct ForecastTests {
                 // At the lowest priority, a rehearsal takes long while other programs are busy.
                 let forecast = try await eventually("a forecast", minutes: 15) {
                     try await client.list(ClusterUpdate.self, namespace: "default")
-                        .first { $0.clusterName == "shop" }?.forecast
+                        .first { $0.clusterName == "shop" }?.forecast?.json
                 }
                 #expect(forecast["ending"] == "Completes", "\(forecast)")
-                let unknown = forecast["findings"]?.arrayValue?.filter { $0["reason"] == "HostUnknown" }
+                let unknown = forecast["findings"]?.arrayValue?.filter { $0["reason"] == "HostNotRegistered" }
                 #expect(unknown?.count == 3 && forecast["safe"] == false, "\(forecast)")
                 #expect(forecast["hosts"]?.arrayValue?.count == 3)
                 server.send(SIGTERM)

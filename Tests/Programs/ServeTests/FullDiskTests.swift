@@ -13,7 +13,7 @@ struct FullDiskTests {
     private static let limit = "trap '' XFSZ; ulimit -f 2048"
 
     @Test("Writes fail with a reason, existing objects are still served, and writes work once there is room again")
-    func fillsUp() async throws {
+    func writesFailAndRecover() async throws {
         try await ScratchDirectory.with { directory in
             let data = directory + "/data"
             let ended = try await ServeProcess.run(in: data, shell: Self.limit) { server in
@@ -36,7 +36,7 @@ struct FullDiskTests {
     }
 
     @Test("A full disk at the start makes the server exit with a reason, and does not affect the next start")
-    func fromTheStart() async throws {
+    func startFailsAndRecovers() async throws {
         try await ScratchDirectory.with { directory in
             let data = directory + "/data"
             let ended = try await ServeProcess.run(in: data, shell: "trap '' XFSZ; ulimit -f 8") { $0.send(SIGKILL) }
@@ -49,7 +49,7 @@ struct FullDiskTests {
     }
 
     @Test("A command fails if its results cannot be written")
-    func results() async throws {
+    func commandFailsIfOutputIsLost() async throws {
         let line = #""$0" version --client > /dev/full"#
         let command = Command("/bin/bash", ["-c", line, Corbel.path], timeout: .seconds(60))
         let run = Corbel.CommandOutput(try await SubprocessRunner().run(command))

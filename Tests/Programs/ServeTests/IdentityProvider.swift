@@ -8,7 +8,7 @@ import Logging
 import PKI
 import Synchronization
 
-/// An OpenID Connect provider with a single key, on a port of its own.
+/// A fake OpenID Connect provider with a single key, on a port of its own.
 final class IdentityProvider: RequestHandler, Authenticator {
     private let key = P256.Signing.PrivateKey()
     private let port = Mutex(0)
@@ -17,25 +17,25 @@ final class IdentityProvider: RequestHandler, Authenticator {
 
     /// Serves while `body` runs.
     ///
-    /// - Parameter authorityFile: The file to write the certificate of the provider's authority to.
+    /// - Parameter caFile: The file to write the certificate of the provider's CA to.
     static func with(
-        authorityFile: String, _ body: @escaping @Sendable (IdentityProvider) async throws -> Void
+        caFile: String, _ body: @escaping @Sendable (IdentityProvider) async throws -> Void
     ) async throws {
         let (now, random) = (SystemClock().now, SystemRandom())
-        let authority = try CertificateAuthority.selfSigned(commonName: "provider", now: now, random: random)
-        try await LinuxFiles().writeDurably(authorityFile, authority.certificate.bytes, mode: 0o600)
-        let server = try authority.issue(
+        let ca = try CertificateAuthority.selfSigned(commonName: "provider", now: now, random: random)
+        try await LinuxFiles().writeDurably(caFile, ca.certificate.bytes, mode: 0o600)
+        let server = try ca.issue(
             .server("provider", reachedAs: ["127.0.0.1"]), now: now, validity: .seconds(3600), random: random)
         let provider = IdentityProvider()
         let (ports, listening) = AsyncStream.makeStream(of: Int.self)
-        let front = try HTTPServer(
+        let httpServer = try HTTPServer(
             .init(
                 host: "127.0.0.1", port: 0, certificate: server.certificate.bytes,
-                privateKey: server.privateKey.pem.bytes, clientAuthorities: [authority.certificate.bytes]),
+                privateKey: server.privateKey.pem.bytes, clientCAs: [ca.certificate.bytes]),
             handler: provider, authenticator: provider, logger: Logger(label: "test"),
             onListening: { listening.yield($0) })
         try await runTogether([
-            front.run,
+            httpServer.run,
             {
                 for await port in ports {
                     provider.port.withLock { $0 = port }

@@ -15,9 +15,9 @@ struct IdentityProviderTests {
 
         init(_ server: ServeProcess) async throws {
             url = server.url
-            let authority = try await LinuxFiles().read(server.dataDirectory + "/pki/ca.pem", limit: 1 << 16)
+            let caBundle = try await LinuxFiles().read(server.dataDirectory + "/pki/ca.pem", limit: 1 << 16)
             httpClient = try TLSHTTPClient(
-                ClientIdentity(authorities: authority), connectTimeout: ServeProcess.startTimeout)
+                ClientIdentity(caBundle: caBundle), connectTimeout: ServeProcess.startTimeout)
         }
 
         func send(
@@ -35,13 +35,13 @@ struct IdentityProviderTests {
     /// Runs `corbel get secrets` with a token that a plugin provides, as kubelogin does.
     private func getSecrets(_ server: ServeProcess, token: String, in directory: String) async throws -> String {
         let version: JSONValue = "client.authentication.k8s.io/v1"
-        let answer: JSONValue = [
+        let execCredential: JSONValue = [
             "apiVersion": version, "kind": "ExecCredential", "status": ["token": .string(token)],
         ]
         let plugin: JSONValue = [
             "apiVersion": version, "interactiveMode": "IfAvailable", "command": "sh",
-            "args": ["-c", "echo Open a browser >&2; echo \"$ANSWER\""],
-            "env": [["name": "ANSWER", "value": .string(answer.encodedText)]],
+            "args": ["-c", "echo Open a browser >&2; echo \"$CREDENTIAL\""],
+            "env": [["name": "CREDENTIAL", "value": .string(execCredential.encodedText)]],
         ]
         let hub: JSONValue = [
             "server": .string(server.url), "certificate-authority": .string(server.dataDirectory + "/pki/ca.pem"),
@@ -58,13 +58,13 @@ struct IdentityProviderTests {
     private static let review = #"{"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview"}"#
 
     @Test("An ID token identifies a user and their groups to the API, the console and the audit log")
-    func idToken() async throws {
+    func idTokenAuthenticatesUser() async throws {
         try await ScratchDirectory.with { directory in
-            let authorityFile = directory + "/provider.pem"
-            try await IdentityProvider.with(authorityFile: authorityFile) { provider in
+            let caFile = directory + "/provider.pem"
+            try await IdentityProvider.with(caFile: caFile) { provider in
                 let options = [
                     "--oidc-issuer-url", provider.url, "--oidc-client-id", "corbel", "--oidc-groups-claim", "groups",
-                    "--oidc-groups-prefix", "oidc:", "--oidc-ca-file", authorityFile,
+                    "--oidc-groups-prefix", "oidc:", "--oidc-ca-file", caFile,
                 ]
                 let name = JSONValue(provider.url + "#ada")
                 let ended = try await ServeProcess.run(in: directory + "/data", options: options) { server in
@@ -103,14 +103,14 @@ struct IdentityProviderTests {
     }
 
     @Test("A browser signs in at the provider's page, and no credential appears in the log")
-    func browser() async throws {
+    func browserSignsInWithoutLeakingCredentials() async throws {
         try await ScratchDirectory.with { directory in
-            let (authorityFile, secretFile) = (directory + "/provider.pem", directory + "/secret")
+            let (caFile, secretFile) = (directory + "/provider.pem", directory + "/secret")
             try await LinuxFiles().writeDurably(secretFile, Array("secret\n".utf8), mode: 0o600)
-            try await IdentityProvider.with(authorityFile: authorityFile) { provider in
+            try await IdentityProvider.with(caFile: caFile) { provider in
                 let hub = "https://hub.example.com"
                 let options = [
-                    "--oidc-issuer-url", provider.url, "--oidc-client-id", "corbel", "--oidc-ca-file", authorityFile,
+                    "--oidc-issuer-url", provider.url, "--oidc-client-id", "corbel", "--oidc-ca-file", caFile,
                     "--oidc-redirect-url", hub + "/console/session/oidc/callback",
                     "--oidc-client-secret-file", secretFile, "--log-level", "trace",
                 ]
@@ -118,8 +118,8 @@ struct IdentityProviderTests {
                     let client = try await Client(server)
                     let start = try await client.send("GET", "/console/session/oidc?to=/console/hosts")
                     let page = HTTPRequest("GET", try #require(start.header("Location")))
-                    let authority = try await LinuxFiles().read(authorityFile, limit: 1 << 16)
-                    let signedIn = try await TLSHTTPClient(ClientIdentity(authorities: authority))
+                    let caBundle = try await LinuxFiles().read(caFile, limit: 1 << 16)
+                    let signedIn = try await TLSHTTPClient(ClientIdentity(caBundle: caBundle))
                         .send(page, limit: 1 << 16)
                     let callback = try #require(signedIn.header("Location"))
                     #expect(callback.hasPrefix(hub + "/console/session/oidc/callback?"))
@@ -135,7 +135,7 @@ struct IdentityProviderTests {
                 }
                 let output = Corbel.CommandOutput(ended)
                 #expect(ended.termination == .exited(0), "\(output.errors)")
-                // The beginning of every ID token, the cookie with the secret, and an address with a code.
+                // The prefix of every ID token, the sign-in cookie, and a callback URL with its code.
                 for credential in ["eyJhbGci", "corbel-sign-in=", "callback?"] {
                     #expect(!(output.output + output.errors).contains(credential), "\(credential)")
                 }

@@ -10,10 +10,9 @@ import Testing
 struct ImageTests {
     private static let files = LinuxFiles()
 
-    /// A host's disk is slower than its network. Images that piled up in between once used all memory of a
-    /// machine.
+    /// A host's disk is slower than its network, so without backpressure a download would fill its memory.
     @Test("An image that is read slowly stays at the server, and does not fill the memory of the host")
-    func slowReader() async throws {
+    func slowReaderAppliesBackpressure() async throws {
         try await ScratchDirectory.with { directory in
             let images = directory + "/data/images"
             let digest = String(repeating: "0", count: 64)
@@ -22,14 +21,14 @@ struct ImageTests {
             try #require(made.isSuccess)
             try await ServeProcess.run(in: directory + "/data") { server in
                 defer { server.send(SIGTERM) }
-                let call = HTTPRequest("GET", server.url + "/images/v1/sha256:\(digest)", isBulk: true)
-                let stream = try await server.httpClient().open(call)
+                let request = HTTPRequest("GET", server.url + "/images/v1/sha256:\(digest)", isBulk: true)
+                let stream = try await server.httpClient().open(request)
                 #expect(stream.status == 200)
                 let before = try await Self.memory()
                 var (received, growth) = (0, Int.max)
                 for try await bytes in stream.body {
                     received += bytes.count
-                    // Other tests of this process need memory for moments, so the lowest of many readings counts.
+                    // Concurrent tests allocate memory briefly, so use the lowest of many samples.
                     if received > 2 << 20 { growth = min(growth, try await Self.memory() - before) }
                     if received > 4 << 20 { break }
                     try await SystemClock().sleep(for: .milliseconds(10))

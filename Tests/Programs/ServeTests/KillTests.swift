@@ -24,21 +24,21 @@ struct KillTests {
     private actor Ledger {
         private(set) var present: Set<String> = []
         private(set) var gone: Set<String> = []
-        private var answers = 0
+        private var acknowledged = 0
 
         /// Records a created object, and returns the number of writes acknowledged so far.
         func created(_ name: String) -> Int {
             present.insert(name)
-            answers += 1
-            return answers
+            acknowledged += 1
+            return acknowledged
         }
 
         func willDelete(_ name: String) { present.remove(name) }
 
         func deleted(_ name: String) -> Int {
             gone.insert(name)
-            answers += 1
-            return answers
+            acknowledged += 1
+            return acknowledged
         }
     }
 
@@ -46,7 +46,7 @@ struct KillTests {
     @Test(
         "Every acknowledged write survives, and watches that resume see each change once",
         arguments: 0..<3)
-    func writes(directoryNumber: Int) async throws {
+    func acknowledgedWritesSurvive(directoryNumber: Int) async throws {
         try await ScratchDirectory.with { directory in
             let ledger = Ledger()
             let watch = ResumedWatch()
@@ -145,7 +145,7 @@ struct KillTests {
     @Test(
         "A server killed at any moment of its first start continues from there",
         arguments: ["lock", "VERSION", "store.sqlite", "pki/ca.key", "pki/ca.pem", "pki/server.key", "pki/admin.pem"])
-    func firstStart(file: String) async throws {
+    func recoversFromKillDuringFirstStart(file: String) async throws {
         try await ScratchDirectory.with { directory in
             let data = directory + "/data"
             async let killed = ServeProcess.run(in: data) { $0.send(SIGKILL) }

@@ -5,9 +5,9 @@ import Glibc
 import KubeClient
 import ResourceClient
 import ResourceStore
-import TestSupport
 import StoreEtcd
 import StoreSQLite
+import TestSupport
 import Testing
 
 /// `corbel migrate` with real programs.
@@ -17,7 +17,7 @@ struct MigrateTests {
     private static let objects = 4000
 
     @Test("Migrations to etcd and back, each killed on the way, preserve every object")
-    func roundTrip() async throws {
+    func interruptedMigrationsPreserveObjects() async throws {
         try await EtcdMembers.with(1) { etcd in
             try await ScratchDirectory.with { directory in
                 let (old, new) = (directory + "/old", directory + "/new")
@@ -32,7 +32,7 @@ struct MigrateTests {
                 try await finish(there, in: directory)
                 let moved = try await store.list("/").entries.filter { $0.key != "/.hub" }
                 expectSame(before, moved)
-                try await refuses(in: old, [], says: "were moved to etcd://")
+                try await expectStartFails(in: old, [], with: "were moved to etcd://")
 
                 let served = try await ServeProcess.run(in: old, options: ["--store", etcd.address]) { server in
                     try await expectLater(server, than: revision)
@@ -49,7 +49,7 @@ struct MigrateTests {
                 }
                 try await finish(back, in: directory)
                 expectSame(last, try await entries(of: new))
-                try await refuses(in: old, ["--store", etcd.address], says: "were moved to sqlite:")
+                try await expectStartFails(in: old, ["--store", etcd.address], with: "were moved to sqlite:")
                 let ended = try await ServeProcess.run(in: new) { server in
                     try await expectLater(server, than: revision)
                     server.send(SIGTERM)
@@ -63,29 +63,29 @@ struct MigrateTests {
     private actor Ledger {
         private(set) var names: Set<String> = []
 
-        func note(_ name: String) { names.insert(name) }
+        func record(_ name: String) { names.insert(name) }
     }
 
     /// Records whether a task has finished.
-    private actor End {
-        private(set) var isReached = false
+    private actor Completion {
+        private(set) var isFinished = false
 
-        func reached<Answer: Sendable>(_ body: @Sendable () async throws -> Answer) async rethrows -> Answer {
-            defer { isReached = true }
+        func track<Value: Sendable>(_ body: @Sendable () async throws -> Value) async rethrows -> Value {
+            defer { isFinished = true }
             return try await body()
         }
     }
 
     @Test("A migration away from a running hub loses no acknowledged write")
-    func forgotten() async throws {
+    func migrationFencesRunningHub() async throws {
         try await EtcdMembers.with(1) { etcd in
             try await ScratchDirectory.with { directory in
                 let (data, new) = (directory + "/data", directory + "/new")
-                let answered = Ledger()
+                let acknowledged = Ledger()
                 let ended = try await ServeProcess.run(in: data, options: ["--store", etcd.address]) { server in
                     let client = try await server.client()
                     async let migrated: Void = {
-                        _ = try await eventually("a write is answered") { await answered.names.first }
+                        _ = try await eventually("a write is acknowledged") { await acknowledged.names.first }
                         try await finish(["migrate", "--from", etcd.address, "--to", "sqlite:\(new)"], in: directory)
                     }()
                     await withTaskGroup { group in
@@ -94,9 +94,9 @@ struct MigrateTests {
                                 for number in 0... {
                                     let name = "w\(writer)-\(number)"
                                     let map = ConfigMap(namespace: "default", name: name)
-                                    // Stop at the first refusal, since the server is about to exit.
+                                    // Stop at the first error, since the server is about to exit.
                                     guard (try? await client.create(map, by: "test")) != nil else { return }
-                                    await answered.note(name)
+                                    await acknowledged.record(name)
                                 }
                             }
                         }
@@ -106,15 +106,15 @@ struct MigrateTests {
                 let result = Corbel.CommandOutput(ended)
                 #expect(result.termination == .exited(1) && result.errors.contains("were moved to"), "\(result.errors)")
                 let names = Set(try await entries(of: new).map { String($0.key.text.split(separator: "/").last ?? "") })
-                let count = await answered.names.count
-                let lost = await answered.names.subtracting(names)
+                let count = await acknowledged.names.count
+                let lost = await acknowledged.names.subtracting(names)
                 #expect(count > 0 && lost.isEmpty, "\(lost.count) of \(count) writes are lost")
             }
         }
     }
 
     @Test("A migration into a store with other contents is refused")
-    func refusesMixture() async throws {
+    func rejectsNonEmptyTarget() async throws {
         try await EtcdMembers.with(1) { etcd in
             try await ScratchDirectory.with { directory in
                 let (one, two) = (directory + "/one", directory + "/two")
@@ -166,7 +166,7 @@ struct MigrateTests {
         #expect(isSame, "\(before.count) objects became \(after.count) others", sourceLocation: sourceLocation)
     }
 
-    /// Expects revisions to continue, and a watch from an old one to be told to list again.
+    /// Expects revisions to continue, and a watch from an old one to expire.
     private func expectLater(_ server: ServeProcess, than revision: String) async throws {
         let client = try await server.client()
         let name = "later-\(SystemRandom().uuid())"
@@ -180,7 +180,7 @@ struct MigrateTests {
         #expect(error?.reason == .expired)
     }
 
-    private func refuses(in path: String, _ options: [String], says text: String) async throws {
+    private func expectStartFails(in path: String, _ options: [String], with text: String) async throws {
         let result = Corbel.CommandOutput(try await ServeProcess.run(in: path, options: options) { $0.send(SIGKILL) })
         #expect(result.termination == .exited(1) && result.errors.contains(text), "\(result.errors)")
     }
@@ -194,15 +194,15 @@ struct MigrateTests {
     private func kill(
         _ arguments: [String], in directory: String, when isDue: @escaping @Sendable () async throws -> Bool
     ) async throws {
-        let end = End()
-        async let killed = end.reached { try await Corbel.run(arguments, in: directory) }
-        let pid = try await eventually("the migration begins, or has already finished") { () -> Int32?? in
+        let completion = Completion()
+        async let killed = completion.track { try await Corbel.run(arguments, in: directory) }
+        let pid = try await eventually("the migration starts, or has already finished") { () -> Int32?? in
             let found = try await Corbel.processes(naming: "migrate", directory).first
-            return if let found { .some(found) } else if await end.isReached { .some(nil) } else { nil }
+            return if let found { .some(found) } else if await completion.isFinished { .some(nil) } else { nil }
         }
         if let pid {
             _ = try await eventually("it has reached this point, or has finished") { () -> Bool? in
-                if await end.isReached { return true }
+                if await completion.isFinished { return true }
                 return try await isDue() ? true : nil
             }
             _ = Glibc.kill(pid, SIGKILL)

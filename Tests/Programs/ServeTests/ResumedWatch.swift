@@ -7,7 +7,7 @@ import Testing
 actor ResumedWatch {
     private static let namespace = "default"
 
-    /// The revision where the next watch begins; empty before the list.
+    /// The revision where the next watch starts; empty before the list.
     private var revision = ""
     private(set) var present: Set<String> = []
     private(set) var gone: Set<String> = []
@@ -29,7 +29,7 @@ actor ResumedWatch {
     /// Follows a watch until the server is gone, or until an object of this name exists.
     func follow(_ events: AsyncThrowingStream<WatchEvent, any Error>, until name: String? = nil) async throws {
         for try await event in events {
-            note(event)
+            record(event)
             if let name, present.contains(name) { return }
         }
     }
@@ -41,7 +41,7 @@ actor ResumedWatch {
         try await follow(events, until: "end")
     }
 
-    private func note(_ event: WatchEvent) {
+    private func record(_ event: WatchEvent) {
         switch event {
         case .added(let object):
             advance(to: object.resourceVersion)

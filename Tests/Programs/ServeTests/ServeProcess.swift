@@ -2,8 +2,8 @@ import CorbelAPI
 import Effects
 import EffectsLinux
 import Glibc
-import Networking
 import KubeClient
+import Networking
 import TestSupport
 import Testing
 
@@ -33,34 +33,34 @@ struct ServeProcess: Sendable {
         let arguments = ["serve", "--data-dir", dataDirectory, "--listen", "127.0.0.1:0"] + options
         let command = Command(
             "/bin/bash", ["-c", "\(shell); exec \"$0\" \"$@\"", Corbel.path] + arguments, timeout: Corbel.timeout)
-        let ending = Ending()
+        let processExit = Exit()
         try await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask { await ending.note(try await SubprocessRunner().run(command)) }
+            group.addTask { await processExit.record(try await SubprocessRunner().run(command)) }
             group.addTask {
                 let state = try await eventually("the server is ready or exits") { () -> State? in
-                    if let process = try await serving(dataDirectory) { return .serves(process) }
-                    return await ending.result == nil ? nil : .ended
+                    if let process = try await serving(dataDirectory) { return .ready(process) }
+                    return await processExit.result == nil ? nil : .ended
                 }
-                if case .serves(let process) = state { try await body(process) }
+                if case .ready(let process) = state { try await body(process) }
             }
             // An error cancels the other tasks, which kills a server that nothing else stops.
             try await group.waitForAll()
         }
-        return try #require(await ending.result)
+        return try #require(await processExit.result)
     }
 
     private enum State {
-        case serves(ServeProcess)
+        case ready(ServeProcess)
         case ended
     }
 
-    private actor Ending {
+    private actor Exit {
         private(set) var result: CommandResult?
 
-        func note(_ result: CommandResult) { self.result = result }
+        func record(_ result: CommandResult) { self.result = result }
     }
 
-    /// Returns the process that serves from a directory, or `nil`. It writes its number first, and the kubeconfig
+    /// Returns the process that serves from a directory, or `nil`. It writes its PID first, and the kubeconfig
     /// when ready.
     private static func serving(_ dataDirectory: String) async throws -> ServeProcess? {
         let path = dataDirectory + "/admin.kubeconfig"
@@ -71,7 +71,7 @@ struct ServeProcess: Sendable {
             pid: try #require(await holder(of: dataDirectory)))
     }
 
-    /// Returns the process that has locked a data directory, or `nil` if it has not yet written its number.
+    /// Returns the process that has locked a data directory, or `nil` if it has not yet written its PID.
     static func holder(of dataDirectory: String) async throws -> Int32? {
         Int32(try await text(dataDirectory + "/lock").prefix { $0.isNumber })
     }
@@ -87,17 +87,18 @@ struct ServeProcess: Sendable {
         KubeClient(server: url ?? self.url, httpClient: try await httpClient(), registry: .hub)
     }
 
-    /// Returns a client that the server takes for its own reconcilers, so that a test can do their work.
+    /// Returns a client that impersonates the hub's controllers, so that a test can write what only they may.
     func reconcilingClient() async throws -> KubeClient {
         KubeClient(
-            server: url, httpClient: ImpersonatingHTTPClient(try await httpClient(), user: "system:corbel"), registry: .hub)
+            server: url, httpClient: ImpersonatingHTTPClient(try await httpClient(), user: "system:corbel"),
+            registry: .hub)
     }
 
     /// Returns a client with the administrator's certificate.
     func httpClient() async throws -> TLSHTTPClient {
         let pki = dataDirectory + "/pki"
         let identity = ClientIdentity(
-            authorities: try await Self.files.read("\(pki)/ca.pem", limit: 1 << 16),
+            caBundle: try await Self.files.read("\(pki)/ca.pem", limit: 1 << 16),
             certificate: try await Self.files.read("\(pki)/admin.pem", limit: 1 << 16),
             privateKey: try await Self.files.read("\(pki)/admin.key", limit: 1 << 16))
         return try TLSHTTPClient(identity, connectTimeout: Self.startTimeout)

@@ -1,13 +1,14 @@
-import Networking
 import CorbelAPI
+import Digests
 import Effects
 import EffectsLinux
 import Glibc
 import KubeClient
+import Networking
 import PKI
 import ResourceClient
-import TestSupport
 import Synchronization
+import TestSupport
 import Testing
 
 /// Several `corbel serve` processes with one etcd cluster.
@@ -16,7 +17,7 @@ struct SharedStoreTests {
     private static let lease = Lease.key(namespace: "kube-system", name: "corbel-controllers")
 
     @Test("Hosts and clients see one hub, and each server survives a crash of the other")
-    func sharing() async throws {
+    func hubsShareKeysAndObjects() async throws {
         try await EtcdMembers.with(1) { etcd in
             try await ScratchDirectory.with { directory in
                 let (one, two) = (directory + "/one", directory + "/two")
@@ -47,8 +48,8 @@ struct SharedStoreTests {
         }
     }
 
-    @Test("A hub copies the system image that a host downloads from the one that has it")
-    func images() async throws {
+    @Test("A hub copies a missing system image from a peer when it is downloaded")
+    func copiesImageFromPeer() async throws {
         let image = Array("a system".utf8)
         let digits = SHA256Digest.hexadecimal(of: image)
         try await EtcdMembers.with(1) { etcd in
@@ -62,11 +63,11 @@ struct SharedStoreTests {
                     try await ServeProcess.run(in: one, options: options[0]) { first in
                         try await LinuxFiles().writeDurably("\(one)/images/\(digits)", image, mode: 0o600)
                         try await ServeProcess.run(in: two, options: options[1]) { second in
-                            let call = HTTPRequest("GET", second.url + "/images/v1/sha256:\(digits)")
+                            let request = HTTPRequest("GET", second.url + "/images/v1/sha256:\(digits)")
                             // The first hub may have yet to publish its address.
                             let found = try await eventually("the second hub has the image") { () -> [UInt8]? in
-                                let answer = try await second.httpClient().send(call, limit: 1 << 20)
-                                return answer.status == 200 ? answer.body : nil
+                                let response = try await second.httpClient().send(request, limit: 1 << 20)
+                                return response.status == 200 ? response.body : nil
                             }
                             #expect(found == image)
                             let copy = try await LinuxFiles().read("\(two)/images/\(digits)", limit: 1 << 20)
@@ -81,7 +82,7 @@ struct SharedStoreTests {
     }
 
     @Test("A hub that has served from another store cannot join")
-    func strangers() async throws {
+    func rejectsForeignHub() async throws {
         try await EtcdMembers.with(1) { etcd in
             try await ScratchDirectory.with { directory in
                 let (own, shared) = (directory + "/own", directory + "/shared")
@@ -101,7 +102,7 @@ struct SharedStoreTests {
     }
 
     @Test("No write is lost when a hub is killed under load, and then the leader of three etcd members")
-    func failover() async throws {
+    func failoverLosesNoWrite() async throws {
         try await EtcdMembers.with(3) { etcd in
             try await ScratchDirectory.with { directory in
                 let options = ["--store", etcd.address]

@@ -8,7 +8,7 @@ import Testing
 
 @Suite("Failed starts of corbel serve", .timeLimit(.minutes(4)))
 struct StartTests {
-    private static let free = ["--listen", "127.0.0.1:0"]
+    private static let freePort = ["--listen", "127.0.0.1:0"]
 
     @Test(
         "An invalid option is reported with its value and what is allowed",
@@ -18,22 +18,23 @@ struct StartTests {
             (["--listen", ":7443"], ["--listen", "has no host"]),
             (["--listen", "192.0.2.1:0"], ["192.0.2.1:0", "not an address of this machine"]),
             (["--listen", "no-such-host.invalid:0"], ["no-such-host.invalid", "nor a known name"]),
-            (free + ["--heartbeat-timeout=0s"], ["--heartbeat-timeout", "0s is not between 1s and 7d"]),
-            (free + ["--heartbeat-timeout=-5s"], ["--heartbeat-timeout", "-5s"]),
-            (free + ["--heartbeat-timeout=soon"], ["--heartbeat-timeout", "soon"]),
-            (free + ["--image-rate-per-site=0"], ["--image-rate-per-site", "0.0 is not between 0.1 and 100000"]),
-            (free + ["--advertise-address", "10.0.0.11:7443"], ["--advertise-address", "requires --store"]),
+            (freePort + ["--heartbeat-timeout=0s"], ["--heartbeat-timeout", "0s is not between 1s and 7d"]),
+            (freePort + ["--heartbeat-timeout=-5s"], ["--heartbeat-timeout", "-5s"]),
+            (freePort + ["--heartbeat-timeout=soon"], ["--heartbeat-timeout", "soon"]),
+            (freePort + ["--image-rate-per-site=0"], ["--image-rate-per-site", "0.0 is not between 0.1 and 100000"]),
+            (freePort + ["--advertise-address", "10.0.0.11:7443"], ["--advertise-address", "requires --store"]),
             (
-                free + ["--store", "etcd://127.0.0.1:1", "--advertise-address", "0.0.0.0:7443"],
-                ["--advertise-address", "0.0.0.0:7443 is not an address"]
+                freePort + ["--store", "etcd://127.0.0.1:1", "--advertise-address", "0.0.0.0:7443"],
+                ["--advertise-address", "0.0.0.0:7443 is not reachable by other hubs"]
             ),
-            (free + ["--log-level", "loud"], ["--log-level", "\"loud\"", "notice"]),
-            (free + ["--data-directory", "x"], ["--data-directory"]),
-            (free + ["--data-dir="], ["--data-dir"]),
+            (freePort + ["--log-level", "loud"], ["--log-level", "\"loud\"", "notice"]),
+            (freePort + ["--log-format", "xml"], ["--log-format", "xml", "json"]),
+            (freePort + ["--data-directory", "x"], ["--data-directory"]),
+            (freePort + ["--data-dir="], ["--data-dir"]),
         ])
-    func options(_ options: [String], says parts: [String]) async throws {
+    func rejectsInvalidOption(_ options: [String], parts: [String]) async throws {
         try await ScratchDirectory.with { directory in
-            try await refuses(["--data-dir", directory + "/data"] + options, in: directory, says: parts)
+            try await expectStartFails(["--data-dir", directory + "/data"] + options, in: directory, errorParts: parts)
         }
     }
 
@@ -41,32 +42,32 @@ struct StartTests {
         "An option that cannot be used for an OpenID Connect provider is reported",
         arguments: [
             ("https://id.example.com", "--oidc-client-id", "", "each requires the other"),
-            ("http://id.example.com", "--oidc-client-id", "corbel", "\"http://id.example.com\" must begin with"),
+            ("http://id.example.com", "--oidc-client-id", "corbel", "\"http://id.example.com\" must start with"),
             ("https://id.example.com", "--oidc-groups-prefix", "system:", "\"system:\" is reserved"),
             ("https://id.example.com", "--oidc-required-claim", "hd", "\"hd\" must be CLAIM=VALUE"),
             ("https://id.example.com", "--oidc-ca-file", "missing.pem", "missing.pem"),
             ("https://id.example.com", "--oidc-redirect-url", "https://hub", "/console/session/oidc/callback"),
             ("https://id.example.com", "--oidc-client-secret-file", "secret", "require --oidc-redirect-url"),
         ])
-    func provider(url: String, option: String, value: String, says part: String) async throws {
+    func rejectsInvalidOIDCOption(url: String, option: String, value: String, part: String) async throws {
         try await ScratchDirectory.with { directory in
             let provider = ["--oidc-client-id", "corbel", "--oidc-issuer-url", url, option, value]
-            try await refuses(
-                ["--data-dir", directory + "/data"] + Self.free + provider, in: directory, says: [part])
+            try await expectStartFails(
+                ["--data-dir", directory + "/data"] + Self.freePort + provider, in: directory, errorParts: [part])
         }
     }
 
     @Test("A port or a data directory that is in use is reported")
-    func taken() async throws {
+    func reportsPortOrDirectoryInUse() async throws {
         try await ScratchDirectory.with { directory in
             try await ServeProcess.run(in: directory + "/data") { server in
                 let address = String(server.url.dropFirst("https://".count))
-                try await refuses(
+                try await expectStartFails(
                     ["--data-dir", directory + "/other", "--listen", address], in: directory,
-                    says: ["cannot listen on \(address): another program is using it", "--listen"])
-                try await refuses(
-                    ["--data-dir", server.dataDirectory] + Self.free, in: directory,
-                    says: ["\(server.dataDirectory) is in use by process \(server.pid)"])
+                    errorParts: ["cannot listen on \(address): another program is using it", "--listen"])
+                try await expectStartFails(
+                    ["--data-dir", server.dataDirectory] + Self.freePort, in: directory,
+                    errorParts: ["\(server.dataDirectory) is in use by process \(server.pid)"])
                 // Neither attempt has affected the first server.
                 _ = try await server.client().get(Namespace.key(name: "default"))
                 server.send(SIGTERM)
@@ -78,33 +79,34 @@ struct StartTests {
     struct Damage: Sendable, CustomTestStringConvertible {
         var file: String
         var content: String?
-        var says: [String]
+        var errorParts: [String]
         var testDescription: String { file + (content == nil ? " is missing" : " is damaged") }
     }
 
     @Test(
         "A data directory that is damaged or of a newer version is reported and left unchanged",
         arguments: [
-            Damage(file: "VERSION", content: "99\n", says: ["newer version of Corbel", "99", "restore the backup"]),
-            Damage(file: "VERSION", content: "", says: ["VERSION", "not a version"]),
-            Damage(file: "pki/ca.key", content: "", says: ["pki/ca.key", "cannot be read"]),
-            Damage(file: "pki/ca.pem", content: nil, says: ["pki/ca.pem", "missing", "registered host"]),
-            Damage(file: "pki/ca.key", content: nil, says: ["ca.key", "missing", "registered host"]),
-            Damage(file: "pki/hosts.key", content: nil, says: ["hosts.key", "missing", "registered host"]),
-            Damage(file: "pki/revisions.key", content: "x", says: ["pki/revisions.key", "cannot be read"]),
-            Damage(file: "pki/revisions.key", content: nil, says: ["revisions.key", "missing", "--tls-san"]),
+            Damage(
+                file: "VERSION", content: "99\n", errorParts: ["newer version of Corbel", "99", "restore the backup"]),
+            Damage(file: "VERSION", content: "", errorParts: ["VERSION", "not a version"]),
+            Damage(file: "pki/ca.key", content: "", errorParts: ["pki/ca.key", "cannot be read"]),
+            Damage(file: "pki/ca.pem", content: nil, errorParts: ["pki/ca.pem", "missing", "registered host"]),
+            Damage(file: "pki/ca.key", content: nil, errorParts: ["ca.key", "missing", "registered host"]),
+            Damage(file: "pki/hosts.key", content: nil, errorParts: ["hosts.key", "missing", "registered host"]),
+            Damage(file: "pki/revisions.key", content: "x", errorParts: ["pki/revisions.key", "cannot be read"]),
+            Damage(file: "pki/revisions.key", content: nil, errorParts: ["revisions.key", "missing", "--tls-san"]),
             Damage(
                 file: "store.sqlite", content: nil,
-                says: ["store.sqlite", "missing or empty", "served from this directory before"]),
+                errorParts: ["store.sqlite", "missing or empty", "served from this directory before"]),
             Damage(
                 file: "store.sqlite", content: "",
-                says: ["store.sqlite", "missing or empty", "served from this directory before"]),
-            Damage(file: "store.sqlite", content: "x", says: ["store.sqlite", "damaged", "it has 1 bytes"]),
+                errorParts: ["store.sqlite", "missing or empty", "served from this directory before"]),
+            Damage(file: "store.sqlite", content: "x", errorParts: ["store.sqlite", "damaged", "it has 1 bytes"]),
             Damage(
                 file: "store.sqlite", content: String(repeating: "no database\n", count: 500),
-                says: ["store.sqlite", "is not a database"]),
+                errorParts: ["store.sqlite", "is not a database"]),
         ])
-    func damaged(_ damage: Damage) async throws {
+    func leavesDamagedDirectoryUnchanged(_ damage: Damage) async throws {
         try await ScratchDirectory.with { directory in
             let files = LinuxFiles()
             try await ServeProcess.run(in: directory + "/data") { $0.send(SIGTERM) }
@@ -114,7 +116,8 @@ struct StartTests {
             } else {
                 try await files.remove(path)
             }
-            try await refuses(["--data-dir", directory + "/data"] + Self.free, in: directory, says: damage.says)
+            try await expectStartFails(
+                ["--data-dir", directory + "/data"] + Self.freePort, in: directory, errorParts: damage.errorParts)
             #expect(try await files.exists(path) == (damage.content != nil))
             if let content = damage.content {
                 #expect(try await files.read(path, limit: 1 << 16) == Array(content.utf8))
@@ -123,25 +126,26 @@ struct StartTests {
     }
 
     @Test("A data directory that is a file, or that cannot be written, is reported")
-    func unusable() async throws {
+    func reportsUnwritableDirectory() async throws {
         try await ScratchDirectory.with { directory in
             try await LinuxFiles().writeDurably(directory + "/file", [], mode: 0o600)
             for path in [directory + "/file", "/proc/corbel"] {
-                try await refuses(["--data-dir", path] + Self.free, in: directory, says: [path])
+                try await expectStartFails(["--data-dir", path] + Self.freePort, in: directory, errorParts: [path])
             }
         }
     }
 
     @Test("A relative data directory is resolved against the working directory")
-    func relative() async throws {
+    func resolvesRelativeDirectory() async throws {
         try await ScratchDirectory.with { directory in
             try await LinuxFiles().writeDurably(directory + "/VERSION", Array("99\n".utf8), mode: 0o600)
-            try await refuses(["--data-dir", "."] + Self.free, in: directory, says: ["\(directory)/.", "99"])
+            try await expectStartFails(
+                ["--data-dir", "."] + Self.freePort, in: directory, errorParts: ["\(directory)/.", "99"])
         }
     }
 
-    private func refuses(
-        _ arguments: [String], in directory: String, says parts: [String],
+    private func expectStartFails(
+        _ arguments: [String], in directory: String, errorParts parts: [String],
         sourceLocation: SourceLocation = #_sourceLocation
     ) async throws {
         let result = try await Corbel.run(["serve"] + arguments, in: directory)

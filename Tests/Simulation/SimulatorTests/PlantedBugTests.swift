@@ -24,9 +24,9 @@ struct PlantedBugTests {
         }
     }
 
-    /// Returns the invariants that are broken. Runs the seeds in order until at least one invariant and all of `wanted` are
-    /// broken, since a single seed may not break them all.
-    static func broken(
+    /// Returns the violated invariants. Runs seeds until at least one invariant and all of `wanted` are violated, since
+    /// one seed may not violate them all.
+    static func violated(
         seeds: ClosedRange<UInt64> = 1...16, until wanted: Set<String> = [],
         _ plant: (inout SimulationConfiguration) -> Void
     ) -> Set<String> {
@@ -38,15 +38,15 @@ struct PlantedBugTests {
         }
     }
 
-    @Test("A leader that opens every gate at once breaks the order of hosts and their budgets")
-    func impatient() {
+    @Test("A leader that opens every gate at once violates the order of hosts and their budgets")
+    func detectsOpenGates() {
         let expected: Set = [
             "no more hosts at a time than a pool allows", "hosts are updated in the promised order",
             "Corbel breaks no disruption budget",
         ]
-        let invariants = Self.broken(until: expected) {
+        let invariants = Self.violated(until: expected) {
             $0.plantedAtSite = [
-                Planted(name: "impatient") { host, _ in
+                Planted(name: "open-gates") { host, _ in
                     guard var task = host.task, task.gate == .prepare, host.taskStatus?.phase == .prepared else {
                         return .done
                     }
@@ -57,18 +57,17 @@ struct PlantedBugTests {
                 }
             ]
         }
-        // The quorum is lost eventually, too: each host asks etcd before it goes down, but two hosts that ask at
-        // the same moment both get permission.
+        // The quorum may be lost too: two hosts that check etcd at the same moment both proceed.
         #expect(invariants.isSuperset(of: expected), "\(invariants)")
     }
 
-    @Test("A leader that begins an update with the host that leads etcd is caught")
-    func disorderly() throws {
+    @Test("A leader that starts an update with the host that leads etcd is caught")
+    func detectsEtcdLeaderFirst() throws {
         var configuration = SimulationConfiguration.one
         configuration.plantedAtSite = [
-            Planted(name: "disorderly") { host, _ in
+            Planted(name: "leader-first") { host, _ in
                 guard var task = host.task, task.gate == .prepare, host.taskStatus?.phase == .prepared,
-                    host.json["status", "etcd", "leader"]?.boolValue == true
+                    host.json["status", "datastore", "leader"]?.boolValue == true
                 else { return .done }
                 task.gate = .proceed
                 var changed = host
@@ -76,16 +75,16 @@ struct PlantedBugTests {
                 return Outcome([.update(Unstructured(changed))])
             }
         ]
-        let script = try Script(parsing: "begin running\nat 300s set os 2.0.0\nat 310s approve\n")
+        let script = try Script(parsing: "start running\nat 300s set os 2.0.0\nat 310s approve\n")
         let violations = Simulation(script, configuration: configuration).run().violations
         #expect(violations.contains { $0.text.contains("which leads etcd") }, "\(violations)")
     }
 
     @Test("A leader that deletes pods instead of evicting them is caught")
-    func rude() {
-        let invariants = Self.broken {
+    func detectsPodDeletion() {
+        let invariants = Self.violated {
             $0.plantedAtSite = [
-                Planted(name: "rude") { _, snapshot in
+                Planted(name: "delete-pods") { _, snapshot in
                     guard let pod = snapshot.list(Pod.self).first(where: { $0.isReady && !$0.isDeleting }) else {
                         return .done
                     }
@@ -97,10 +96,10 @@ struct PlantedBugTests {
     }
 
     @Test("A leader that does not wait for approval is caught")
-    func highHanded() {
-        let invariants = Self.broken {
+    func detectsUnapprovedTask() {
+        let invariants = Self.violated {
             $0.plantedAtSite = [
-                Planted(name: "high-handed") { host, snapshot in
+                Planted(name: "unapproved-task") { host, snapshot in
                     guard let update = snapshot.list(ClusterUpdate.self).last, !update.isApproved,
                         host.task?.type == .bootstrap, let running = host.running, host.hostName == "d"
                     else { return .done }
@@ -108,7 +107,7 @@ struct PlantedBugTests {
                     target.revision = update.toRevision
                     var changed = host
                     changed.task = HostTask(
-                        id: "high-handed", type: .restartServices, target: target, epoch: 2, leaseTransitions: 9)
+                        id: "unapproved-task", type: .restartServices, target: target, epoch: 2, leaseTransitions: 9)
                     return Outcome([.update(Unstructured(changed))])
                 }
             ]
@@ -117,60 +116,61 @@ struct PlantedBugTests {
     }
 
     @Test("A leader that installs layers before their approval is caught")
-    func eager() throws {
+    func detectsUnapprovedManifest() throws {
         var configuration = SimulationConfiguration.one
         configuration.plantedAtSite = [
-            Planted(name: "eager") { _, snapshot in
+            Planted(name: "unapproved-manifest") { _, snapshot in
                 guard let update = snapshot.list(ClusterUpdate.self).last, !update.isApproved,
                     let next = snapshot.list(ClusterRevision.self).first(where: { $0.name == update.toRevision }),
                     let web = next.layers.last?.manifests.first
                 else { return .done }
-                return Outcome([.applyManifest(web, fieldManager: "eager")])
+                return Outcome([.applyManifest(web, fieldManager: "unapproved-manifest")])
             }
         ]
-        let script = try Script(parsing: "begin bare\nat 900s set web two\nat 1200s approve\n")
+        let script = try Script(parsing: "start bare\nat 900s set web two\nat 1200s approve\n")
         let invariants = Simulation(script, configuration: configuration).run().violations.map(\.invariant)
         #expect(invariants.contains("only approved changes are made"), "\(invariants)")
     }
 
     @Test("A hub that continues to write after the pivot is caught")
-    func jealous() {
-        let invariants = Self.broken {
+    func detectsHubWriteAfterPivot() {
+        let invariants = Self.violated {
             $0.plantedAtHub = [
-                Planted(name: "jealous") { host, snapshot in
-                    guard let cluster = snapshot.list(EdgeCluster.self).first, cluster.json["status", "plane"] == "Site"
+                Planted(name: "late-write") { host, snapshot in
+                    guard let cluster = snapshot.list(EdgeCluster.self).first, cluster.json["status", "owner"] == "Site"
                     else { return .done }
                     var claimed = host
-                    claimed.annotations["jealous"] = "yes"
+                    claimed.annotations["late-write"] = "yes"
                     return claimed == host ? .done : Outcome([.update(Unstructured(claimed))])
                 }
             ]
         }
-        #expect(invariants.contains("only one plane writes"))
+        #expect(invariants.contains("only the owner writes a cluster's objects"))
     }
 
     @Test("A leader that writes before the pivot's commit is caught")
-    func hasty() throws {
+    func detectsSiteWriteBeforeCommit() throws {
         var configuration = SimulationConfiguration.one
         configuration.plantedAtSite = [
-            Planted(name: "hasty") { host, snapshot in
-                guard let cluster = snapshot.list(EdgeCluster.self).first, cluster.json["status", "plane"] != "Site"
+            Planted(name: "early-write") { host, snapshot in
+                guard let cluster = snapshot.list(EdgeCluster.self).first, cluster.json["status", "owner"] != "Site"
                 else { return .done }
                 var claimed = host
-                claimed.annotations["hasty"] = "yes"
+                claimed.annotations["early-write"] = "yes"
                 return claimed == host ? .done : Outcome([.update(Unstructured(claimed))])
             }
         ]
-        let result = Simulation(try Script(parsing: "begin bare\n"), configuration: configuration).run()
-        #expect(result.violations.first?.invariant == "only one plane writes", "\(result.violations)")
+        let result = Simulation(try Script(parsing: "start bare\n"), configuration: configuration).run()
+        #expect(
+            result.violations.first?.invariant == "only the owner writes a cluster's objects", "\(result.violations)")
     }
 
     @Test("A wait that does not name what unblocks it is caught")
-    func taciturn() {
-        let invariants = Self.broken(seeds: 1...1) {
+    func detectsUnexplainedWait() {
+        let invariants = Self.violated(seeds: 1...1) {
             $0.plantedAtSite = [
-                Planted(name: "taciturn") { host, _ in
-                    Outcome(waits: [Wait("Something", "it takes a while", on: host.key, unblockedBy: "")])
+                Planted(name: "unexplained-wait") { host, _ in
+                    Outcome(waits: [Wait(.waitingForHost, "it takes a while", on: host.key, unblockedBy: "")])
                 }
             ]
         }
@@ -178,9 +178,9 @@ struct PlantedBugTests {
     }
 
     @Test("A reconciler that reads a kind that it does not watch is caught")
-    func asleep() {
-        struct Sleepy: Reconciler {
-            let name = "sleepy"
+    func detectsMissingWatch() {
+        struct MissingWatch: Reconciler {
+            let name = "missing-watch"
             var primary: GroupKind { Secret.groupKind }
             var watches: [WatchedKind] { [] }
 
@@ -193,30 +193,30 @@ struct PlantedBugTests {
                 return Outcome([.update(Unstructured(secret))])
             }
         }
-        let invariants = Self.broken { $0.plantedAtSite = [Sleepy()] }
-        #expect(invariants == ["at rest, reconciling everything again writes nothing"])
+        let invariants = Self.violated { $0.plantedAtSite = [MissingWatch()] }
+        #expect(invariants == ["after convergence, reconciling again writes nothing"])
     }
 
     @Test("A decision that depends on more than its snapshot is caught")
-    func moody() {
+    func detectsNondeterminism() {
         // Like a cache that outlives a run: the second one finds it filled.
         let known = Mutex<Set<ObjectKey>>([])
         var configuration = SimulationConfiguration.one
         configuration.plantedAtSite = [
-            Planted(name: "moody") { host, _ in
+            Planted(name: "stateful") { host, _ in
                 guard known.withLock({ $0.insert(host.key).inserted }) else { return .done }
-                var greeted = host
-                greeted.annotations["moody"] = "hello"
-                return Outcome([.update(Unstructured(greeted))])
+                var changed = host
+                changed.annotations["stateful"] = "hello"
+                return Outcome([.update(Unstructured(changed))])
             }
         ]
         let result = Simulation(seed: 1, configuration: configuration).run(twice: true)
-        #expect(result.violations.contains { $0.invariant == "the seed determines everything" }, "\(result.violations)")
+        #expect(result.violations.contains { $0.invariant == "runs are deterministic" }, "\(result.violations)")
     }
 
-    @Test("A leader that never comes to rest is caught")
-    func forgetful() {
-        let invariants = Self.broken(seeds: 1...1) { $0.leftOut = ["cluster-update"] }
-        #expect(invariants == ["a world that has healed comes to rest"])
+    @Test("A cluster that never converges is caught")
+    func detectsMissingConvergence() {
+        let invariants = Self.violated(seeds: 1...1) { $0.disabledReconcilers = ["cluster-update"] }
+        #expect(invariants == ["the world converges once faults end"])
     }
 }

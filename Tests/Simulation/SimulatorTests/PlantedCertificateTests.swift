@@ -7,28 +7,28 @@ import Testing
 /// Proves that the invariants on certificates fire.
 @Suite("Planted bugs: certificates")
 struct PlantedCertificateTests {
-    private static let ending = """
+    private static let expiring = """
         seed 1
-        begin bare
-        at 1510s short-certificates a for 2500s
-        at 1510s short-certificates b for 2500s
-        at 1510s short-certificates c for 2500s
+        start bare
+        at 1510s expiring-certificates a for 2500s
+        at 1510s expiring-certificates b for 2500s
+        at 1510s expiring-certificates c for 2500s
         at 6000s compaction
         """
 
-    private static let dark = """
+    private static let outage = """
         seed 1
-        begin bare
+        start bare
         at 1510s power-cut a for 1500s
         at 1510s power-cut b for 1500s
         at 1510s power-cut c for 1500s
-        at 1520s short-certificates a for 900s
-        at 1520s short-certificates b for 900s
-        at 1520s short-certificates c for 900s
+        at 1520s expiring-certificates a for 900s
+        at 1520s expiring-certificates b for 900s
+        at 1520s expiring-certificates c for 900s
         at 6000s compaction
         """
 
-    /// Planned failures of a step that never comes, which excuse nothing.
+    /// Failures of a step that never runs. They must not suppress a violation.
     private static let unusedFailures = """
 
         at 1500s failing snapshot on a by 1
@@ -36,25 +36,26 @@ struct PlantedCertificateTests {
         at 1500s failing snapshot on c by 1
         """
 
-    private func broken(
+    private func violated(
         _ text: String, _ plant: (inout SimulationConfiguration) -> Void = { _ in }
     ) throws -> Set<String> {
         var configuration = SimulationConfiguration.one
         plant(&configuration)
-        return Set(Simulation(try Script(parsing: text), configuration: configuration).run().violations.map(\.invariant))
+        return Set(
+            Simulation(try Script(parsing: text), configuration: configuration).run().violations.map(\.invariant))
     }
 
-    @Test("No invariant is broken without a planted bug")
-    func sound() throws {
-        #expect(try broken(Self.ending) == [])
-        #expect(try broken(Self.dark) == [])
+    @Test("No invariant is violated without a planted bug")
+    func passesWithoutPlantedBug() throws {
+        #expect(try violated(Self.expiring) == [])
+        #expect(try violated(Self.outage) == [])
     }
 
     @Test("A leader that withdraws its renewal tasks is caught", arguments: ["", unusedFailures])
-    func forgetful(failures: String) throws {
-        let invariants = try broken(Self.ending + failures) {
+    func detectsWithdrawnRenewals(failures: String) throws {
+        let invariants = try violated(Self.expiring + failures) {
             $0.plantedAtSite = [
-                PlantedBugTests.Planted(name: "forgetful") { host, _ in
+                PlantedBugTests.Planted(name: "withdraw-renewals") { host, _ in
                     guard host.task?.type == .renewCertificates else { return .done }
                     var changed = host
                     changed.task = nil
@@ -62,19 +63,21 @@ struct PlantedCertificateTests {
                 }
             ]
         }
-        #expect(invariants.contains("Kubernetes certificates do not expire while Corbel can renew them"), "\(invariants)")
+        #expect(
+            invariants.contains("Kubernetes certificates do not expire while Corbel can renew them"), "\(invariants)")
     }
 
     @Test("A leader that lets all hosts renew at once is caught")
-    func zealous() throws {
-        let invariants = try broken(Self.ending) {
+    func detectsConcurrentRenewals() throws {
+        let invariants = try violated(Self.expiring) {
             $0.plantedAtSite = [
-                PlantedBugTests.Planted(name: "zealous") { host, _ in
-                    guard host.certificates?.expires.microseconds ?? .max < 1_810_000_000_000_000, host.isAtSite,
+                PlantedBugTests.Planted(name: "renew-all") { host, _ in
+                    guard host.certificates?.expires.microseconds ?? .max < 1_810_000_000_000_000,
+                        host.isControlPlaneMember,
                         host.task?.type != .renewCertificates
                     else { return .done }
                     var changed = host
-                    changed.task = HostTask(id: "zealous", type: .renewCertificates, epoch: 2, leaseTransitions: 9)
+                    changed.task = HostTask(id: "renew-all", type: .renewCertificates, epoch: 2, leaseTransitions: 9)
                     return Outcome([.update(Unstructured(changed))])
                 }
             ]
@@ -83,12 +86,15 @@ struct PlantedCertificateTests {
     }
 
     @Test("Hosts that renew certificates only on request are caught after a long outage")
-    func obedient() throws {
-        let invariants = try broken(Self.dark) { $0.hosts.certificateReserve = .seconds(-1_000_000_000) }
-        #expect(invariants.contains("Kubernetes certificates do not expire while Corbel can renew them"), "\(invariants)")
+    func detectsMissingSelfRenewal() throws {
+        let invariants = try violated(Self.outage) { $0.hosts.renewBefore = .seconds(-1_000_000_000) }
+        #expect(
+            invariants.contains("Kubernetes certificates do not expire while Corbel can renew them"), "\(invariants)")
     }
 }
 
 extension HostMachine {
-    fileprivate var isAtSite: Bool { role == .controlPlane && running?.kubernetesVersion.isEmpty == false }
+    fileprivate var isControlPlaneMember: Bool {
+        self.role == .controlPlane && self.running?.kubernetesVersion.isEmpty == false
+    }
 }

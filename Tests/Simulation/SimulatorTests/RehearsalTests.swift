@@ -24,9 +24,10 @@ struct RehearsalTests {
         return layer.json
     }
 
-    /// Returns a layer with two pods and a budget that lets `spared` of them be unavailable.
+    /// Returns a layer with two pods and a budget that lets `maxUnavailable` of them be unavailable.
     private func tills(
-        _ name: String = "till", spared: Int, image: String = "till", strategy: JSONValue = [:], ports: JSONValue = [],
+        _ name: String = "till", maxUnavailable: Int, image: String = "till", strategy: JSONValue = [:],
+        ports: JSONValue = [],
         tolerations: JSONValue = []
     ) -> JSONValue {
         let labels: JSONValue = ["app": "till"]
@@ -49,7 +50,7 @@ struct RehearsalTests {
             Unstructured(json: [
                 "apiVersion": "policy/v1", "kind": "PodDisruptionBudget",
                 "metadata": ["namespace": "till", "name": "till"],
-                "spec": ["maxUnavailable": JSONValue(spared), "selector": ["matchLabels": labels]],
+                "spec": ["maxUnavailable": JSONValue(maxUnavailable), "selector": ["matchLabels": labels]],
             ]),
         ]
         return layer.json
@@ -93,7 +94,7 @@ struct RehearsalTests {
     ) throws -> (Rehearsal, ProposedChange) {
         let cluster = cluster ?? self.cluster
         let hosts = cluster.pools.flatMap { pool in
-            pool.hosts.map { RolloutHost(name: $0, pool: pool.name, role: pool.role) }
+            pool.hosts.map { PlannedHost(name: $0, pool: pool.name, role: pool.role) }
         }
         let from = from ?? revision(1)
         let plan = UpdatePlan(from: from, to: target, hosts: hosts, pools: cluster.pools.map(\.name))
@@ -102,27 +103,27 @@ struct RehearsalTests {
     }
 
     @Test("An operating system update takes one host at a time, the control plane first")
-    func order() throws {
+    func updatesHostsInOrder() throws {
         let (rehearsal, change) = try rehearsal(of: revision(2, os: "6.0.0"))
         let run = rehearsal.run(1)
-        #expect(run.ending == .completes && run.clusterAnswers)
+        #expect(run.ending == .completes && run.isAPIAvailable)
         let forecast = Forecast(of: change, runs: [run], trials: [])
         #expect(Set(forecast.hosts.prefix(3).map(\.name)) == ["m1", "m2", "m3"])
         #expect(forecast.hosts.count == 5 && forecast.hosts.allSatisfy { $0.down != nil })
         let phases = forecast.hosts.first?.phases ?? []
         let steps: [HostTaskStatus.Phase] = [.downloading, .writing, .prepared, .rebooting, .applying, .validating]
         #expect(phases.map(\.phase).filter(steps.contains) == steps)
-        #expect(phases.allSatisfy { $0.lasts.atLeast <= $0.lasts.atMost })
+        #expect(phases.allSatisfy { $0.duration.atLeast <= $0.duration.atMost })
         for (host, next) in zip(forecast.hosts, forecast.hosts.dropFirst()) {
-            let (end, begin) = (try #require(host.ends).typical, try #require(next.begins).typical)
-            #expect(end <= begin, "\(next.name) goes down before \(host.name) has finished")
+            let (end, start) = (try #require(host.end).typical, try #require(next.start).typical)
+            #expect(end <= start, "\(next.name) goes down before \(host.name) has finished")
         }
         #expect(forecast.isSafe)
         #expect(rehearsal.run(1) == run, "the same seed gives the same run")
     }
 
-    @Test("Two workers are down at a time if their pool allows that, which is no fault")
-    func twoAtATime() throws {
+    @Test("Two workers are down at a time if their pool allows that")
+    func honoursMaxUnavailable() throws {
         var cluster = cluster
         var pools = cluster.spec["pools"]?.arrayValue ?? []
         pools[1]["maxUnavailable"] = 2
@@ -131,67 +132,67 @@ struct RehearsalTests {
         let run = rehearsal.run(1)
         #expect(run.ending == .completes)
         let tills = run.hosts.filter { $0.name.hasPrefix("t") }
-        let begins = tills.compactMap { host in host.phases.first { $0.phase == .rebooting }?.begins }
-        #expect((begins.max() ?? .zero) < (tills.compactMap(\.end).min() ?? .zero), "\(tills)")
+        let starts = tills.compactMap { host in host.phases.first { $0.phase == .rebooting }?.start }
+        #expect((starts.max() ?? .zero) < (tills.compactMap(\.end).min() ?? .zero), "\(tills)")
     }
 
     @Test("A Kubernetes update takes each host down for a few seconds at most")
-    func kubernetes() throws {
+    func kubernetesUpgradeIsBrief() throws {
         let (rehearsal, _) = try rehearsal(of: revision(2, kubernetes: "1.33.7"))
         let run = rehearsal.run(1)
         #expect(run.ending == .completes)
         #expect(run.hosts.allSatisfy { ($0.down ?? .seconds(999)) <= .seconds(15) }, "\(run.hosts)")
     }
 
-    @Test("A failed or absent host stops the rollout, and the cluster still answers")
-    func halts() throws {
+    @Test("A failed or absent host stops the rollout, and the API stays available")
+    func failedHostStopsRollout() throws {
         let (rehearsal, change) = try rehearsal(of: revision(2, os: "6.0.0"))
-        for mishap in [Mishap.doesNotStart("m1"), .isSick("m1")] {
-            let run = rehearsal.run(mishap)
+        for scenario in [FaultScenario.imageDoesNotStart("m1"), .imageUnhealthy("m1")] {
+            let run = rehearsal.run(scenario)
             guard case .halts(let cause, let remedy) = run.ending else {
-                Issue.record("\(mishap): \(run.ending)")
+                Issue.record("\(scenario): \(run.ending)")
                 continue
             }
             #expect(cause.contains("m1 rolled back") && remedy.contains("corbel rollout"))
             #expect(!remedy.contains(" -n "), "the rehearsed cluster's project does not exist")
-            #expect(run.clusterAnswers)
+            #expect(run.isAPIAvailable)
         }
-        let away = rehearsal.run(.staysAway("t1"))
-        guard case .waits(let cause, let remedy) = away.ending else {
-            Issue.record("\(away.ending)")
+        let hostDown = rehearsal.run(.hostStaysDown("t1"))
+        guard case .waits(let cause, let remedy) = hostDown.ending else {
+            Issue.record("\(hostDown.ending)")
             return
         }
-        #expect(cause.contains("t1") && away.clusterAnswers)
+        #expect(cause.contains("t1") && hostDown.isAPIAvailable)
         #expect(remedy.hasPrefix("t1 comes back, or "), "\(remedy)")
-        let trial = Forecast.Trial(mishap: .staysAway("t1"), run: away)
+        let trial = Forecast.Trial(scenario: .hostStaysDown("t1"), run: hostDown)
         #expect(Forecast(of: change, runs: [rehearsal.run(1)], trials: [trial]).isSafe)
     }
 
     @Test("Losing the only control-plane host makes the cluster unreachable and the forecast unsafe")
-    func alone() throws {
+    func singleControlPlaneHostIsUnsafe() throws {
         var lone = cluster
         lone.json["spec", "pools"] = [["name": "masters", "role": "control-plane", "hosts": ["m1"]]]
         let (rehearsal, change) = try rehearsal(of: revision(2, os: "6.0.0"), lone)
-        let away = rehearsal.run(.staysAway("m1"))
-        #expect(!away.clusterAnswers)
-        let trial = Forecast.Trial(mishap: .staysAway("m1"), run: away)
+        let hostDown = rehearsal.run(.hostStaysDown("m1"))
+        #expect(!hostDown.isAPIAvailable)
+        let trial = Forecast.Trial(scenario: .hostStaysDown("m1"), run: hostDown)
         let forecast = Forecast(of: change, runs: [rehearsal.run(1)], trials: [trial])
         #expect(!forecast.isSafe)
-        #expect(forecast.text.contains("the cluster's API does not answer"))
+        #expect(forecast.text.contains("the cluster's API is unavailable"))
     }
 
     @Test("The forecast reports how many pods of a workload stay ready, and for how long some are missing")
-    func workloads() throws {
-        let tills = tills(spared: 1)
+    func reportsReadyPods() throws {
+        let tills = tills(maxUnavailable: 1)
         let (rehearsal, change) = try rehearsal(
             of: revision(2, os: "6.0.0", tills: tills), from: revision(1, tills: tills))
         let run = rehearsal.run(1)
         #expect(run.ending == .completes)
         let till = try #require(Forecast(of: change, runs: [run], trials: []).workloads.first)
-        #expect((till.namespace, till.name, till.pods, till.least) == ("till", "till", 2, 1))
-        #expect(till.short?.typical ?? .zero > .seconds(3) && till.short?.typical ?? .zero < .seconds(300))
-        #expect(rehearsal.mishaps.contains(.podsStayAway("till/till")))
-        guard case .halts(let cause, _) = rehearsal.run(.podsStayAway("till/till")).ending else {
+        #expect((till.namespace, till.name, till.pods, till.stayReady) == ("till", "till", 2, 1))
+        #expect(till.shortage?.typical ?? .zero >= .seconds(3) && till.shortage?.typical ?? .zero < .seconds(300))
+        #expect(rehearsal.scenarios.contains(.evictedPodsNotReady("till/till")))
+        guard case .halts(let cause, _) = rehearsal.run(.evictedPodsNotReady("till/till")).ending else {
             Issue.record("a budget whose pods do not come back holds up the next drain")
             return
         }
@@ -201,40 +202,41 @@ struct RehearsalTests {
     @Test(
         "A Deployment's strategy decides whether old pods keep running if the new ones do not start",
         arguments: [([:], 2, []), (["type": "Recreate"], 0, ["till/till"])] as [(JSONValue, Int, [String])])
-    func replacement(strategy: JSONValue, least: Int, down: [String]) throws {
+    func honoursDeploymentStrategy(strategy: JSONValue, least: Int, down: [String]) throws {
         let (rehearsal, change) = try rehearsal(
-            of: revision(2, tills: tills(spared: 1, image: "till:2", strategy: strategy)),
-            from: revision(1, tills: tills(spared: 1, strategy: strategy)))
+            of: revision(2, tills: tills(maxUnavailable: 1, image: "till:2", strategy: strategy)),
+            from: revision(1, tills: tills(maxUnavailable: 1, strategy: strategy)))
         let run = rehearsal.run(1)
         #expect(run.ending == .completes)
         let forecast = Forecast(of: change, runs: [run], trials: [])
-        #expect(forecast.workloads.map(\.least) == [least] && forecast.isSafe == (least == 2))
-        let mishap = Mishap.newPodsStayAway("till/till")
-        #expect(rehearsal.mishaps.contains(mishap))
-        let stuck = rehearsal.run(mishap)
+        #expect(forecast.workloads.map(\.stayReady) == [least] && forecast.isSafe == (least == 2))
+        let scenario = FaultScenario.newPodsNotReady("till/till")
+        #expect(rehearsal.scenarios.contains(scenario))
+        let stuck = rehearsal.run(scenario)
         guard case .waits(let cause, _) = stuck.ending else {
             Issue.record("\(stuck.ending)")
             return
         }
-        #expect(cause.contains("till") && stuck.clusterAnswers && stuck.workloadsDown == down)
-        let trial = Forecast.Trial(mishap: mishap, run: stuck)
+        #expect(cause.contains("till") && stuck.isAPIAvailable && stuck.workloadsDown == down)
+        let trial = Forecast.Trial(scenario: scenario, run: stuck)
         #expect(Forecast(of: change, runs: [run], trials: [trial]).isSafe == down.isEmpty)
     }
 
     @Test("A renamed workload is removed and created under its new name")
-    func renamed() throws {
+    func reportsRenamedWorkload() throws {
         let (rehearsal, change) = try rehearsal(
-            of: revision(2, tills: tills("desk", spared: 1)), from: revision(1, tills: tills(spared: 1)))
+            of: revision(2, tills: tills("desk", maxUnavailable: 1)), from: revision(1, tills: tills(maxUnavailable: 1))
+        )
         let forecast = Forecast(of: change, runs: [rehearsal.run(1)], trials: [])
         #expect(forecast.ending == .completes && !forecast.isSafe)
         #expect(forecast.workloads.map(\.name) == ["desk", "till"])
-        #expect(forecast.workloads.map(\.isRemoved) == [false, true] && forecast.workloads.first?.least == 2)
+        #expect(forecast.workloads.map(\.isRemoved) == [false, true] && forecast.workloads.first?.stayReady == 2)
         #expect(forecast.text.contains("  till/till: is removed\n"))
     }
 
     @Test("A budget that can never be met is found before approval")
-    func neverMet() throws {
-        let tills = tills(spared: 0)
+    func findsUnsatisfiableBudget() throws {
+        let tills = tills(maxUnavailable: 0)
         let (rehearsal, change) = try rehearsal(
             of: revision(2, os: "6.0.0", tills: tills), from: revision(1, tills: tills))
         let run = rehearsal.run(1)
@@ -244,14 +246,14 @@ struct RehearsalTests {
         }
         #expect(cause.contains("PodDisruptionBudget till/till") && !remedy.isEmpty)
         let forecast = Forecast(of: change, runs: [run], trials: [])
-        #expect(!forecast.isSafe && forecast.workloads.map(\.least) == [2])
+        #expect(!forecast.isSafe && forecast.workloads.map(\.stayReady) == [2])
         #expect(forecast.text.contains("from approval to that point: ") && forecast.text.contains("not reached"))
     }
 
     @Test("A probe that a host's drain makes fail holds up only the next host")
-    func probes() throws {
+    func probeBlocksOnlyNextHost() throws {
         // A pod that takes a port of its host waits for that host.
-        var tills = tills(spared: 1, ports: [["hostPort": 80]])
+        var tills = tills(maxUnavailable: 1, ports: [["hostPort": 80]])
         tills["readyToProceed"] = [
             [
                 "name": "tills", "path": "status.readyReplicas", "equals": 2,
@@ -262,66 +264,66 @@ struct RehearsalTests {
             of: revision(2, os: "6.0.0", tills: tills), from: revision(1, tills: tills))
         let forecast = Forecast(of: change, runs: [rehearsal.run(1)], trials: [])
         #expect(forecast.ending == .completes && forecast.notRehearsed.isEmpty, "\(forecast.text)")
-        #expect(forecast.workloads.map(\.least) == [1])
+        #expect(forecast.workloads.map(\.stayReady) == [1])
     }
 
     @Test("Pods that only one host can run block its drain if a budget protects one of them, and are down otherwise")
-    func loneWorker() throws {
+    func podsOnSingleWorker() throws {
         var small = cluster
         small.json["spec", "pools"] = [
             ["name": "masters", "role": "control-plane", "hosts": ["m1", "m2", "m3"]],
             ["name": "tills", "role": "worker", "hosts": ["t1"]],
         ]
-        func forecast(_ cluster: EdgeCluster, spared: Int) throws -> Forecast {
-            let tills = tills(spared: spared)
+        func forecast(_ cluster: EdgeCluster, maxUnavailable: Int) throws -> Forecast {
+            let tills = tills(maxUnavailable: maxUnavailable)
             let (rehearsal, change) = try rehearsal(
                 of: revision(2, os: "6.0.0", tills: tills), cluster, from: revision(1, tills: tills))
             return Forecast(of: change, runs: [rehearsal.run(1)], trials: [])
         }
-        let held = try forecast(small, spared: 1)
+        let held = try forecast(small, maxUnavailable: 1)
         #expect(!held.isSafe && held.ending.message?.contains("t1 was not drained within") == true, "\(held.ending)")
-        let down = try forecast(small, spared: 2)
-        #expect(!down.isSafe && down.ending == .completes && down.workloads.map(\.least) == [0])
+        let down = try forecast(small, maxUnavailable: 2)
+        #expect(!down.isSafe && down.ending == .completes && down.workloads.map(\.stayReady) == [0])
         // Without taints, the control plane takes the pods.
         small.json["spec", "pools"] = [
             ["name": "masters", "role": "control-plane", "hosts": ["m1", "m2", "m3"], "taints": []],
             ["name": "tills", "role": "worker", "hosts": ["t1"]],
         ]
-        #expect(try forecast(small, spared: 1).isSafe)
+        #expect(try forecast(small, maxUnavailable: 1).isSafe)
     }
 
     @Test("Pods that tolerate a cordon return to the only host that can run them, and are down with it")
-    func tolerantPods() throws {
+    func podsThatTolerateCordon() throws {
         var small = cluster
         small.json["spec", "pools"] = [
             ["name": "masters", "role": "control-plane", "hosts": ["m1", "m2", "m3"]],
             ["name": "tills", "role": "worker", "hosts": ["t1"]],
         ]
         let cordon: JSONValue = ["key": "node.kubernetes.io/unschedulable", "operator": "Exists"]
-        let tills = tills(spared: 1, tolerations: [cordon])
+        let tills = tills(maxUnavailable: 1, tolerations: [cordon])
         let (rehearsal, change) = try rehearsal(
             of: revision(2, os: "6.0.0", tills: tills), small, from: revision(1, tills: tills))
         let forecast = Forecast(of: change, runs: [rehearsal.run(1)], trials: [])
         #expect(forecast.ending == .completes && !forecast.isSafe, "\(forecast.text)")
-        #expect(forecast.workloads.map(\.least) == [0])
+        #expect(forecast.workloads.map(\.stayReady) == [0])
     }
 
     @Test("A single pod without a budget is briefly unavailable, which the forecast reports as safe")
-    func singlePod() throws {
+    func singlePodIsSafe() throws {
         var layer = pods("Deployment", ["replicas": 1])
         layer["manifests"] = (layer["manifests"]?.arrayValue?.first).map { .array([$0]) }
         let (rehearsal, change) = try rehearsal(
             of: revision(2, os: "6.0.0", tills: layer), from: revision(1, tills: layer))
         var run = rehearsal.run(1)
         let forecast = Forecast(of: change, runs: [run], trials: [])
-        #expect(forecast.isSafe && forecast.workloads.map(\.least) == [0], "\(forecast.text)")
+        #expect(forecast.isSafe && forecast.workloads.map(\.stayReady) == [0], "\(forecast.text)")
         #expect(forecast.text.contains("store/store: not ready for"))
         run.workloads[0].isDown = true
         #expect(!Forecast(of: change, runs: [run], trials: []).isSafe)
     }
 
     @Test("The pods of a StatefulSet restart one at a time and wait for the host that has their volumes")
-    func statefulSets() throws {
+    func statefulSetRestartsInOrder() throws {
         let spec: JSONValue = ["replicas": 2, "volumeClaimTemplates": [["metadata": ["name": "data"]]]]
         let from = revision(1, tills: pods("StatefulSet", spec))
         let rebooted = revision(2, os: "6.0.0", tills: pods("StatefulSet", spec))
@@ -331,13 +333,13 @@ struct RehearsalTests {
             let forecast = Forecast(of: change, runs: [rehearsal.run(1)], trials: [])
             let store = try #require(forecast.workloads.first)
             #expect(forecast.isSafe && store.kind == "StatefulSet", "\(forecast.text)")
-            #expect((store.pods, store.least, store.needed) == (2, 1, 1))
-            #expect(store.short?.typical ?? .zero > short)
+            #expect((store.pods, store.stayReady, store.mustStay) == (2, 1, 1))
+            #expect(store.shortage?.typical ?? .zero >= short)
         }
     }
 
     @Test("A DaemonSet on a single host is down with it, and a change to a DaemonSet is not rehearsed")
-    func daemonSets() throws {
+    func daemonSetOnSingleHost() throws {
         let (from, rebooted) = (
             revision(1, tills: pods("DaemonSet")), revision(2, os: "6.0.0", tills: pods("DaemonSet"))
         )
@@ -352,14 +354,14 @@ struct RehearsalTests {
         }
         #expect(try forecast(rebooted, tills: ["t1", "t2"]).isSafe)
         let alone = try forecast(rebooted, tills: ["t1"])
-        #expect(alone.isSafe && alone.workloads.map(\.least) == [0] && alone.workloads.first?.kind == "DaemonSet")
+        #expect(alone.isSafe && alone.workloads.map(\.stayReady) == [0] && alone.workloads.first?.kind == "DaemonSet")
         let changed = try forecast(revision(2, tills: pods("DaemonSet", image: "two")), tills: ["t1", "t2"])
         let unknown = "how the DaemonSet store/store handles its change, which could fail on every host"
         #expect(changed.notRehearsed == [unknown] && !changed.isSafe)
     }
 
     @Test("The forecast uses the durations of earlier updates")
-    func history() throws {
+    func usesObservedDurations() throws {
         func forecast(_ updates: [ClusterUpdate]) throws -> Forecast {
             let (_, change) = try rehearsal(of: revision(2, os: "6.0.0"))
             let timed = ProposedChange(
@@ -401,7 +403,7 @@ struct RehearsalTests {
     }
 
     @Test("An update of many machines that start slowly completes, although it takes hours")
-    func slowMachines() throws {
+    func slowMachinesComplete() throws {
         var cluster = cluster
         cluster.json["spec", "pools"] = [
             ["name": "masters", "role": "control-plane", "hosts": ["m1", "m2", "m3"]],
@@ -419,23 +421,23 @@ struct RehearsalTests {
     }
 
     @Test("The host with the etcd leader is the last one of the control plane", arguments: ["m1", "m2", "m3"])
-    func leader(name: String) throws {
+    func etcdLeaderIsLast(name: String) throws {
         var led = cluster
-        led.etcdLeader = name
+        led.datastoreLeader = name
         let (rehearsal, change) = try rehearsal(of: revision(2, os: "6.0.0"), led)
         let forecast = Forecast(of: change, runs: [rehearsal.run(1)], trials: [])
         #expect(forecast.hosts.map(\.name).firstIndex(of: name) == 2)
     }
 
     @Test("Hosts that a halted rollout has already updated start from its revision")
-    func origins() throws {
+    func startsFromHaltedRevision() throws {
         let hosts = cluster.pools.flatMap { pool in
-            pool.hosts.map { RolloutHost(name: $0, pool: pool.name, role: pool.role) }
+            pool.hosts.map { PlannedHost(name: $0, pool: pool.name, role: pool.role) }
         }
         let (from, halted) = (revision(1), revision(2, os: "6.0.0"))
-        let to = revision(3, os: "6.0.0", tills: tills(spared: 1))
+        let to = revision(3, os: "6.0.0", tills: tills(maxUnavailable: 1))
         func change(moved: [String]) -> ProposedChange {
-            var plan = UpdatePlan(from: from, to: to, hosts: hosts, pools: cluster.pools.map(\.name)).json
+            var plan = UpdatePlan(from: from, to: to, hosts: hosts, pools: cluster.pools.map(\.name)).record.json
             plan["hosts"] = .array(
                 (plan["hosts"]?.arrayValue ?? []).map { host in
                     var host = host
@@ -444,7 +446,7 @@ struct RehearsalTests {
                     return host
                 })
             return ProposedChange(
-                cluster: cluster, from: from, to: to, plan: UpdatePlan(json: plan, from: from, to: to),
+                cluster: cluster, from: from, to: to, plan: UpdatePlan(PlanRecord(json: plan), from: from, to: to),
                 revisions: [from, halted, to])
         }
         #expect(change(moved: []).origins.isEmpty && change(moved: ["m1"]).origins == [halted])
@@ -455,11 +457,11 @@ struct RehearsalTests {
     }
 
     @Test("A slow registry delays the rollout, and a lost link does not stop it")
-    func outages() throws {
+    func survivesRegistryAndLinkOutages() throws {
         let (rehearsal, _) = try rehearsal(of: revision(2, os: "6.0.0"))
         let smooth = rehearsal.run(1)
-        let late = rehearsal.run(.slowRegistry)
+        let late = rehearsal.run(.registryDown)
         #expect(late.ending == .completes && late.length >= .seconds(600) && late.length > smooth.length)
-        #expect(rehearsal.run(.noLink).ending == .completes)
+        #expect(rehearsal.run(.linkDown).ending == .completes)
     }
 }

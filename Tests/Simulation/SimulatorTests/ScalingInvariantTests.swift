@@ -1,7 +1,7 @@
+import ClusterControllers
 import ControlLoop
 import CorbelAPI
 import HostStateMachine
-import ClusterControllers
 import Testing
 
 @testable import Simulator
@@ -30,10 +30,10 @@ struct ScalingInvariantTests {
     }()
 
     @Test("A leader that admits several control-plane hosts at once is caught")
-    func hasty() throws {
+    func detectsConcurrentJoins() throws {
         var configuration = SimulationConfiguration.one
         configuration.plantedAtSite = [
-            Planted<HostMachine>(name: "hasty") { host, _ in
+            Planted<HostMachine>(name: "admit-all") { host, _ in
                 guard host.role == .controlPlane, host.isProvisioned, host.annotation(Annotation.admitted) == nil else {
                     return .done
                 }
@@ -43,29 +43,29 @@ struct ScalingInvariantTests {
             }
         ]
         // If all hosts were up from the start, the invariant would only see them join one after another.
-        let script = try Script(parsing: "begin bare\nat 1s power-cut b for 200s\nat 1s power-cut c for 200s\n")
+        let script = try Script(parsing: "start bare\nat 1s power-cut b for 200s\nat 1s power-cut c for 200s\n")
         let invariants = Simulation(script, configuration: configuration).run().violations.map(\.invariant)
-        #expect(invariants.contains("one member at a time"), "\(invariants)")
+        #expect(invariants.contains("etcd gains one member at a time"), "\(invariants)")
     }
 
     @Test("A deleted object that never disappears is caught", arguments: ["at 900s remove d", "at 900s delete"])
-    func clingy(line: String) throws {
+    func detectsStuckFinalizer(line: String) throws {
         var configuration = SimulationConfiguration.one
         configuration.plantedAtSite = [
-            Planted<HostConfig>(name: "clingy") { config, snapshot in
-                guard snapshot.list(EdgeCluster.self).first?.json["status", "plane"] == "Site" else { return .done }
+            Planted<HostConfig>(name: "stuck-finalizer") { config, snapshot in
+                guard snapshot.list(EdgeCluster.self).first?.json["status", "owner"] == "Site" else { return .done }
                 var held = config
-                if !held.finalizers.contains("clingy") { held.finalizers.append("clingy") }
+                if !held.finalizers.contains("stuck-finalizer") { held.finalizers.append("stuck-finalizer") }
                 return held == config || config.isDeleting ? .done : Outcome([.update(Unstructured(held))])
             }
         ]
-        let script = try Script(parsing: "begin bare\n\(line)\n")
+        let script = try Script(parsing: "start bare\n\(line)\n")
         let violations = Simulation(script, configuration: configuration).run().violations
         #expect(violations.map(\.invariant) == ["finalizers finish"], "\(violations)")
     }
 
     @Test("Removing, resetting or taking down a member that etcd needs for its quorum is caught")
-    func quorum() throws {
+    func detectsQuorumLoss() throws {
         var world = Self.running
         let invariant = QuorumInvariant()
         let hosts = try ["a", "b"].map { try #require(world.index(of: $0)) }
@@ -78,22 +78,22 @@ struct ScalingInvariantTests {
         #expect(!invariant.observe(.goesDown(host: hosts[0]), in: world).isEmpty)
         #expect(invariant.observe(.removesMember(hosts[1]), in: world).isEmpty)
         world.perform(.delete, on: nil)
-        #expect(invariant.observe(.resets(host: hosts[0]), in: world).isEmpty, "a cluster that ends needs no quorum")
+        #expect(invariant.observe(.resets(host: hosts[0]), in: world).isEmpty, "a deleted cluster needs no quorum")
     }
 
     @Test("An approval of the downtime covers only the tasks of its own update")
-    func approvedDowntime() throws {
+    func downtimeApprovalIsPerUpdate() throws {
         var world = Self.running
         let (host, lost) = (try #require(world.index(of: "a")), try #require(world.index(of: "c")))
         world.sites[0].etcd.remove(lost)
         var update = ClusterUpdate(namespace: SimulatedWorld.namespace, name: "earlier")
         update.json["spec", "approval"] = ["approved": true, "downtime": true]
-        world.sites[0].plane.put(update, now: world.now)
+        world.sites[0].apiServer.put(update, now: world.now)
         #expect(QuorumInvariant().observe(.goesDown(host: host), in: world).count == 1)
     }
 
     @Test("A worker that goes down while another one leaves the pool is caught, whichever comes first")
-    func twoWorkersAway() throws {
+    func detectsTwoUnavailableWorkers() throws {
         var world = Self.running
         let invariant = DisruptionInvariant()
         let (down, leaving) = (try #require(world.index(of: "d")), try #require(world.index(of: "e")))
@@ -107,12 +107,14 @@ struct ScalingInvariantTests {
     }
 
     @Test("Resetting a host with pods that a budget protects is caught")
-    func budget() throws {
+    func detectsResetAgainstBudget() throws {
         var world = Self.running
         world.perform(.run("till", pods: 1), on: nil)
-        world.perform(.spare("till", pods: 0), on: nil)
+        world.perform(.budget("till", pods: 0), on: nil)
         world.run(for: .seconds(60))
-        let pods = world.sites[0].plane.snapshot.list(Pod.self).filter { $0.namespace == SimulatedWorld.ownNamespace }
+        let pods = world.sites[0].apiServer.snapshot.list(Pod.self).filter {
+            $0.namespace == SimulatedWorld.ownNamespace
+        }
         let host = try #require(pods.first?.nodeName.flatMap(world.index))
         var invariant = BudgetInvariant()
         #expect(invariant.observe(.resets(host: host), in: world).isEmpty, "the host has no such task")
@@ -121,20 +123,20 @@ struct ScalingInvariantTests {
     }
 
     @Test("An etcd learner has no vote, and joins only if there is no other and every voter is up")
-    func learners() {
+    func modelsLearners() {
         var etcd = SimulatedEtcd()
         for host in 0..<2 { etcd.promote(host) }
         etcd.addLearner(2)
         #expect(etcd.majority == 2 && etcd.hasQuorum { $0 < 2 })
         #expect(!etcd.hasQuorum { $0 > 0 })
-        #expect(etcd.refusal(of: 2) { _ in true } == nil && etcd.refusal(of: 3) { _ in true } != nil)
+        #expect(etcd.joinError(of: 2) { _ in true } == nil && etcd.joinError(of: 3) { _ in true } != nil)
         etcd.promote(2)
-        #expect(etcd.refusal(of: 3) { _ in true } == nil && etcd.refusal(of: 3) { $0 > 0 } != nil)
+        #expect(etcd.joinError(of: 3) { _ in true } == nil && etcd.joinError(of: 3) { $0 > 0 } != nil)
         #expect(etcd.hasQuorum { $0 > 0 })
     }
 
-    @Test("Others can join the control plane although a host died for good while it was an etcd learner")
-    func abandonedLearner() throws {
+    @Test("Others can join the control plane although a host was lost while it was an etcd learner")
+    func joinsDespiteLostLearner() throws {
         var world = Self.running
         let (lost, next) = (try #require(world.index(of: "f")), try #require(world.index(of: "g")))
         world.perform(.replace("c", by: "f"), on: nil)

@@ -16,7 +16,7 @@ struct SchemaInvariantTests {
         return machine
     }()
 
-    private func broken(_ change: (inout HostMachine) -> Void) -> [String] {
+    private func violated(_ change: (inout HostMachine) -> Void) -> [String] {
         var invariant = SchemaInvariant()
         var machine = machine
         change(&machine)
@@ -24,15 +24,15 @@ struct SchemaInvariantTests {
     }
 
     @Test("An object that does not match the schema of its kind is caught")
-    func mistakes() {
-        #expect(broken { _ in } == [])
-        #expect(broken { $0.json["spec", "role"] = nil }.first?.contains("spec.role") == true)
-        #expect(broken { $0.json["spec", "role"] = "spare" }.first?.contains("spec.role") == true)
-        #expect(broken { $0.json["kind"] = "Nothing" }.first?.contains("whose kind is not served") == true)
+    func detectsInvalidObject() {
+        #expect(violated { _ in } == [])
+        #expect(violated { $0.json["spec", "role"] = nil }.first?.contains("spec.role") == true)
+        #expect(violated { $0.json["spec", "role"] = "spare" }.first?.contains("spec.role") == true)
+        #expect(violated { $0.json["kind"] = "Nothing" }.first?.contains("whose kind is not served") == true)
     }
 
     @Test("An invalid status is caught")
-    func status() {
+    func detectsInvalidStatus() {
         var world = world
         world.hub.put(machine, now: world.now)
         var reported = machine
@@ -45,7 +45,7 @@ struct SchemaInvariantTests {
     }
 
     @Test("Later writes are checked too, if not all of them")
-    func laterWrites() {
+    func samplesLaterWrites() {
         var invariant = SchemaInvariant()
         var wrong = machine
         wrong.json["spec", "role"] = "spare"

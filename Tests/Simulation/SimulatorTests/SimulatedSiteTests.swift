@@ -8,58 +8,58 @@ import Testing
 @Suite("Simulated Kubernetes")
 struct SimulatedSiteTests {
     @Test("An object is deleted with its last owner, not its first")
-    func lastOwner() throws {
+    func collectsWithLastOwner() throws {
         let now = SimulatedWorld.start
-        var plane = SimulatedPlane("test")
+        var server = SimulatedAPIServer("test")
         var dependent = ConfigMap(namespace: "n", name: "dependent")
         for name in ["a", "b"] {
-            plane.put(ConfigMap(namespace: "n", name: name), now: now)
-            let owner = try #require(plane.get(ConfigMap.self, namespace: "n", name: name))
+            server.put(ConfigMap(namespace: "n", name: name), now: now)
+            let owner = try #require(server.get(ConfigMap.self, namespace: "n", name: name))
             dependent.ownerReferences.append(OwnerReference(to: owner, isController: false))
         }
-        plane.put(dependent, now: now)
-        plane.end(ConfigMap.key(namespace: "n", name: "a"), now: now)
-        #expect(plane.snapshot[dependent.key] != nil)
-        plane.end(ConfigMap.key(namespace: "n", name: "b"), now: now)
-        #expect(plane.snapshot[dependent.key] == nil)
+        server.put(dependent, now: now)
+        server.delete(ConfigMap.key(namespace: "n", name: "a"), now: now)
+        #expect(server.snapshot[dependent.key] != nil)
+        server.delete(ConfigMap.key(namespace: "n", name: "b"), now: now)
+        #expect(server.snapshot[dependent.key] == nil)
     }
 
-    @Test("No write takes back a deletion, or adds a finalizer to what is being deleted")
-    func finalDeletion() throws {
+    @Test("No write undoes a deletion or adds a finalizer during one")
+    func deletionIsFinal() throws {
         let now = SimulatedWorld.start
-        var plane = SimulatedPlane("test")
+        var server = SimulatedAPIServer("test")
         var map = ConfigMap(namespace: "n", name: "held")
         map.finalizers = ["one"]
-        plane.put(map, now: now)
-        plane.end(map.key, now: now)
-        var held = try #require(plane.snapshot[map.key])
+        server.put(map, now: now)
+        server.delete(map.key, now: now)
+        var held = try #require(server.snapshot[map.key])
         #expect(held.isDeleting)
         held.json["metadata", "deletionTimestamp"] = nil
         held.json["data"] = ["written": "yes"]
-        let written = try plane.perform(.update(held), now: now)
+        let written = try server.perform(.update(held), now: now)
         #expect(written?.isDeleting == true)
         held.resourceVersion = ""
         held.finalizers = ["one", "two"]
-        #expect(throws: StatusError.self) { try plane.perform(.update(held), now: now) }
+        #expect(throws: StatusError.self) { try server.perform(.update(held), now: now) }
         held.finalizers = []
-        let left = try plane.perform(.update(held), now: now)
-        #expect(left == nil && plane.snapshot[map.key] == nil)
+        let left = try server.perform(.update(held), now: now)
+        #expect(left == nil && server.snapshot[map.key] == nil)
     }
 
     @Test("A deleted pod stays while the API server rejects its kubelet's certificate")
-    func expiredKubelet() throws {
+    func expiredKubeletKeepsPod() throws {
         var world = SimulatedWorld(seed: 1, configuration: .one)
         world.run(for: .seconds(3600)) { $0.hasConverged }
         world.perform(.run("till", pods: 1), on: nil)
         world.run(for: .seconds(60))
         func pods(_ world: SimulatedWorld) -> [Pod] {
-            world.sites[0].plane.snapshot.list(Pod.self, namespace: SimulatedWorld.ownNamespace)
+            world.sites[0].apiServer.snapshot.list(Pod.self, namespace: SimulatedWorld.ownNamespace)
         }
         let pod = try #require(pods(world).first)
         let host = try #require(pod.nodeName.flatMap(world.index))
         let end = world.machines[host].disk.kubeletCertificateExpiry
         world.machines[host].disk.kubeletCertificateExpiry = world.now
-        world.sites[0].plane.end(pod.key, now: world.now)
+        world.sites[0].apiServer.delete(pod.key, now: world.now)
         world.runWorkloads(at: 0)
         #expect(pods(world).contains { $0.uid == pod.uid })
         world.machines[host].disk.kubeletCertificateExpiry = end

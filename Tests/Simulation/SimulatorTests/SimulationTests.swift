@@ -5,41 +5,41 @@ import Testing
 @Suite("Simulation")
 struct SimulationTests {
     @Test("The same seed gives the same run", arguments: [UInt64(1)])
-    func repeats(seed: UInt64) {
+    func isDeterministic(seed: UInt64) {
         let (one, other) = (Simulation(seed: seed).run(), Simulation(seed: seed).run())
         #expect(one == other)
     }
 
-    @Test("No invariant is broken", arguments: UInt64(2)...6)
-    func holds(seed: UInt64) {
+    @Test("No invariant is violated", arguments: UInt64(2)...6)
+    func invariantsHold(seed: UInt64) {
         let result = Simulation(seed: seed).run()
         #expect(result.violations.isEmpty, "seed \(seed): \(result.violations)")
     }
 
     @Test(
-        "A change of settings reaches every host, and only one that needs it has hosts reboot",
+        "A change of settings reaches every host, and reboots hosts only if it has to",
         arguments: ["boot", "kubelet", "reconcile"])
-    func settings(variable: String) throws {
-        let text = "seed 1\nbegin running\nat 60s set \(variable) two\nat 120s approve\n"
+    func appliesHostSettings(variable: String) throws {
+        let text = "seed 1\nstart running\nat 60s set \(variable) two\nat 120s approve\n"
         let result = Simulation(try Script(parsing: text), keepsTrace: true).run()
         #expect(result.violations.isEmpty, "\(result.violations)")
         #expect(result.outcome.first?.hasSuffix(" Completed") == true, "\(result.outcome)")
-        let reboots = result.story.count { $0.hasSuffix(" reboots") }
+        let reboots = result.trace.count { $0.hasSuffix(" reboots") }
         #expect(reboots == (variable == "boot" ? 5 : 0))
     }
 
-    @Test("Systems that fail count as faults", arguments: ["panics", "hangs", "dropsDead", "sick"])
-    func failingSystems(behaviour: String) throws {
-        let text = "begin running\nimage 2.0.0 \(behaviour) on d\nat 60s set os 2.0.0\nat 120s approve\n"
+    @Test("Systems that fail count as faults", arguments: ["panics", "hangs", "crashes", "unhealthy"])
+    func countsFailingSystems(behaviour: String) throws {
+        let text = "start running\nimage 2.0.0 \(behaviour) on d\nat 60s set os 2.0.0\nat 120s approve\n"
         let result = Simulation(try Script(parsing: text)).run()
         let fault = ImageBehaviour(rawValue: behaviour)?.fault
         #expect(fault.map { result.coverage.faults.contains($0) } == true, "\(result.coverage.faults)")
     }
 
     @Test("A spare takes over from a lost host, even if its first attempts to join leave a learner in etcd")
-    func spare() throws {
+    func spareReplacesLostHost() throws {
         let text = """
-            begin running
+            start running
             at 10s standby f for masters
             at 10s failing bootstrap on f by 3
             at 60s power-cut c for 6000s

@@ -48,7 +48,7 @@ extension ClientCheck {
             _ = try await session.client.create(object, session.options)
             try await session.client.delete(session.key("a"), DeleteOptions())
             let marked = try await session.client.get(session.key("a"))
-            try expect("the mark", marked.isDeleting, "a deletionTimestamp", seen: marked.json)
+            try expect("the deleted object", marked.isDeleting, "a deletionTimestamp", seen: marked.json)
             let body: JSONValue = ["metadata": ["finalizers": .null]]
             _ = try await session.client.patch(session.key("a"), .merge, body, subresource: nil, session.options)
             try await expectError("get", .notFound) { try await session.client.get(session.key("a")) }

@@ -53,7 +53,7 @@ extension ClientCheck {
             let applied = try await session.client.apply(session.configMap("a", ["k": "1"]), by: "one")
             try expect("the data", applied.json["data"], is: ["k": "1"])
             let again = try await session.client.apply(session.configMap("a", ["k": "1"]), by: "one")
-            try expect("the second answer", again, is: applied)
+            try expect("the second response", again, is: applied)
         },
         ClientCheck(
             "an apply to a field of another manager is a conflict that names manager and field, unless forced",
@@ -63,10 +63,10 @@ extension ClientCheck {
             var body = EdgeHost(namespace: session.namespace, name: "a")
             body.json["status", "agentVersion"] = "1"
             body.json["spec", "maintenance"] = true
-            let answer = try await session.client.patch(
+            let response = try await session.client.patch(
                 host.key, .apply, body.json, subresource: .status, session.options)
-            try expect("the status", answer.status["agentVersion"], is: "1")
-            try expect("the spec", answer.json["spec", "maintenance"], is: nil)
+            try expect("the status", response.status["agentVersion"], is: "1")
+            try expect("the spec", response.json["spec", "maintenance"], is: nil)
         },
     ]
 

@@ -44,7 +44,7 @@ extension ClientCheck {
         },
         ClientCheck("selectors filter by labels and by name", selectors),
         ClientCheck("the pages of a list show one revision, even during writes", pages),
-        ClientCheck("an invalid selector is refused") { session in
+        ClientCheck("an invalid selector is rejected") { session in
             var options = session.list
             options.labelSelector = "a in"
             try await expectError("labels", .badRequest) { [options] in

@@ -32,7 +32,7 @@ extension ClientCheck {
             for (label, expected) in [("yes", "added"), ("no", "deleted"), ("yes", "added")] {
                 object.labels = ["on": label]
                 object = try await session.client.update(object, subresource: nil, session.options)
-                try expect("the event of on=\(label)", try await reader.next().word, is: expected)
+                try expect("the event of on=\(label)", try await reader.next().typeName, is: expected)
             }
         },
         ClientCheck("a watch sees only its own namespace") { session in
@@ -43,18 +43,18 @@ extension ClientCheck {
             let mine = try await session.create("mine")
             try expect("the event", try await reader.next(), is: .added(mine))
         },
-        ClientCheck("a watch with a missing or invalid revision is refused") { session in
+        ClientCheck("a watch with a missing or invalid revision is rejected") { session in
             try await expectError("no revision", .badRequest) { try await session.watch(after: "") }
             try await expectError("a word", .badRequest) { try await session.watch(after: "yesterday") }
         },
-        ClientCheck("a watch from a future revision is refused") { session in
+        ClientCheck("a watch from a future revision is rejected") { session in
             try await expectError("a watch", .timeout) { try await session.watch(after: "999999999") }
         },
     ]
 }
 
 extension WatchEvent {
-    fileprivate var word: String {
+    fileprivate var typeName: String {
         switch self {
         case .added: "added"
         case .modified: "modified"

@@ -13,8 +13,8 @@ extension ClientCheck {
             object.json["metadata", "name"] = nil
             object.json["metadata", "generateName"] = "made-"
             let created = try await session.client.create(object, session.options)
-            let isMade = created.name.hasPrefix("made-") && created.name.count == 10
-            try expect("the name", isMade, "made- and five characters", seen: created.name)
+            let isGenerated = created.name.hasPrefix("made-") && created.name.count == 10
+            try expect("the name", isGenerated, "made- and five characters", seen: created.name)
         },
         ClientCheck("the name of a role may contain characters that have a meaning in URLs") { session in
             let key = Role.key(namespace: session.namespace, name: "who? #1 & all: 100")
@@ -22,14 +22,14 @@ extension ClientCheck {
             _ = try await session.client.create(role, by: ClientSession.manager)
             try expect("the name", try await session.client.get(key).name, is: key.name)
         },
-        ClientCheck("an object in a missing namespace is refused") { session in
+        ClientCheck("an object in a missing namespace is rejected") { session in
             var object = session.configMap("a")
             object.namespace = session.namespace + "-missing"
             try await expectError("create", .notFound) { [object] in
                 try await session.client.create(object, session.options)
             }
         },
-        ClientCheck("an invalid object is refused with the name of its field") { session in
+        ClientCheck("an invalid object is rejected with the name of its field") { session in
             var host = EdgeHost(namespace: session.namespace, name: "a")
             host.json["spec", "approved"] = "perhaps"
             let error = try await expectError("create", .invalid) { [host] in
@@ -64,8 +64,8 @@ extension ClientCheck {
         ClientCheck("a dry run returns the object without storing it") { session in
             var options = session.options
             options.isDryRun = true
-            let answer = try await session.client.create(session.configMap("a"), options)
-            try expect("the name", answer.name, is: "a")
+            let response = try await session.client.create(session.configMap("a"), options)
+            try expect("the name", response.name, is: "a")
             try await expectError("get", .notFound) { try await session.client.get(session.key("a")) }
         },
         ClientCheck("unknown fields are preserved where the schema allows them") { session in
@@ -94,14 +94,14 @@ extension ClientCheck {
     }
 
     private static func scale(_ session: ClientSession) async throws {
-        var plane = EdgeControlPlane(namespace: session.namespace, name: "cp")
-        plane.json["spec"] = ["replicas": 1, "version": "v1.33.0"]
-        let created = try await session.client.create(plane, by: ClientSession.manager)
+        var controlPlane = EdgeControlPlane(namespace: session.namespace, name: "cp")
+        controlPlane.json["spec"] = ["replicas": 1, "version": "v1.33.0"]
+        let created = try await session.client.create(controlPlane, by: ClientSession.manager)
         let key = created.key
         let patch: JSONValue = ["metadata": ["labels": ["no": "way"]], "spec": ["replicas": 3, "version": "v9.9.9"]]
-        let answer = try await session.client.patch(key, .merge, patch, subresource: .scale, session.options)
-        try expect("the kind of the answer", answer.kind, is: "Scale")
-        try expect("its replicas", answer.spec["replicas"], is: 3)
+        let response = try await session.client.patch(key, .merge, patch, subresource: .scale, session.options)
+        try expect("the kind of the response", response.kind, is: "Scale")
+        try expect("its replicas", response.spec["replicas"], is: 3)
         let after = try await session.client.get(key)
         try expect("the replicas", after.spec["replicas"], is: 3)
         try expect("the version", after.spec["version"], is: "v1.33.0")

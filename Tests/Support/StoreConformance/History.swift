@@ -29,7 +29,7 @@ public struct History: Sendable {
     }
 
     /// A request and its response. A write without an outcome threw an error, or its response was lost: it may have
-    /// been carried out, may still be, or may never be.
+    /// been applied, may still be, or may never be.
     public enum Action: Sendable {
         case get(StoreEntry?)
         case put([UInt8], StoreExpectation, StoreOutcome?)
@@ -39,7 +39,7 @@ public struct History: Sendable {
     /// The events that one reader saw, over its first watch and all watches that resumed it.
     public struct Watch: Sendable {
         public var prefix: StoreKey
-        /// The revision after which the first watch began.
+        /// The revision after which the first watch started.
         public var after: StoreRevision
         public var events: [StoreEvent]
         /// The revision up to which the store has confirmed that there are no more events.
@@ -57,7 +57,7 @@ public struct History: Sendable {
 }
 
 extension History.Operation {
-    var began: Int { span.lowerBound }
+    var started: Int { span.lowerBound }
 
     /// The latest time at which the operation can have taken effect, which is unlimited for a write without an
     /// outcome.

@@ -24,13 +24,13 @@ struct HistoryChanges {
     /// - Throws: ``ConformanceFailure`` if two writes share a revision, or if a client or watch saw something that
     ///   was never written.
     init(_ history: History) throws {
-        lost = history.operations.filter(\.isLost).sorted { $0.began < $1.began }
-        for operation in history.operations { try noteCommit(operation) }
+        lost = history.operations.filter(\.isLost).sorted { $0.started < $1.started }
+        for operation in history.operations { try recordCommit(operation) }
         for operation in history.operations {
-            if let entry = operation.observedState?.entry { try note(entry, seenBy: "\(operation)") }
+            if let entry = operation.observedState?.entry { try record(entry, seenBy: "\(operation)") }
         }
         for watch in history.watches {
-            for event in watch.events { try note(event) }
+            for event in watch.events { try record(event) }
         }
     }
 
@@ -40,7 +40,7 @@ struct HistoryChanges {
     /// Returns a deletion of exactly this object that may have happened without being observed.
     func possibleDeletion(of entry: StoreEntry) -> History.Operation? { lost.first { $0.deletes(entry) } }
 
-    private mutating func noteCommit(_ operation: History.Operation) throws {
+    private mutating func recordCommit(_ operation: History.Operation) throws {
         switch operation.action {
         case .put(_, _, .committed(let revision)?), .delete(_, .committed(let revision)?):
             if let other = changes[revision] {
@@ -52,7 +52,7 @@ struct HistoryChanges {
         }
     }
 
-    private mutating func note(_ entry: StoreEntry, seenBy witness: String) throws {
+    private mutating func record(_ entry: StoreEntry, seenBy witness: String) throws {
         if changes[entry.revision] == nil, let index = lost.firstIndex(where: { $0.stores(entry) }) {
             changes[entry.revision] = Change(operation: lost.remove(at: index), revision: entry.revision)
         }
@@ -62,14 +62,14 @@ struct HistoryChanges {
             seen: "\(entry.key) with \(String(decoding: entry.value, as: UTF8.self))")
     }
 
-    private mutating func note(_ event: StoreEvent) throws {
+    private mutating func record(_ event: StoreEvent) throws {
         let witness = "a watch's event of \(event.revision)"
         switch event {
         case .put(let entry, let previous):
-            try note(entry, seenBy: witness)
-            if let previous { try note(previous, seenBy: witness) }
+            try record(entry, seenBy: witness)
+            if let previous { try record(previous, seenBy: witness) }
         case .delete(let revision, let last):
-            try note(last, seenBy: witness)
+            try record(last, seenBy: witness)
             if changes[revision] == nil, let index = lost.firstIndex(where: { $0.deletes(last) }) {
                 changes[revision] = Change(operation: lost.remove(at: index), revision: revision)
             }

@@ -1,12 +1,12 @@
 import ResourceStore
 
-/// Checks whether a store that carries out one operation at a time could have produced a history: whether it is
+/// Checks whether a store that runs one operation at a time could have produced a history: whether it is
 /// linearizable, for each key and across the order of all writes.
 ///
 /// That requires a point in time for each operation between its call and its response. Finding such points is hard in
 /// general. Here the revisions order the writes, and each write names the revision that it replaced. So the states of
 /// a key follow from each other, and every read belongs to one of them. What remains to check is real time: an
-/// operation that was answered before another began must not be ordered after it.
+/// operation that completed before another started must not be ordered after it.
 ///
 /// Watches are checked against the same writes: each event once, in order, with the correct previous entry.
 public struct HistoryChecker: Sendable {
@@ -37,19 +37,18 @@ private struct TimelineEntry {
     var operation: History.Operation
     var position: Int
 
-    /// - Throws: ``ConformanceFailure`` if an operation was answered before another began that is ordered ahead of
-    ///   it.
+    /// - Throws: ``ConformanceFailure`` if an operation is ordered after one that started later than it completed.
     static func check(_ timeline: [TimelineEntry]) throws {
         var newest: History.Operation?
         // Operations at the same position may have happened in any order, so sort them by the time of their calls.
-        let ordered = timeline.sorted { ($0.position, $0.operation.began) < ($1.position, $1.operation.began) }
+        let ordered = timeline.sorted { ($0.position, $0.operation.started) < ($1.position, $1.operation.started) }
         for operation in ordered.map(\.operation) {
-            if let newest, operation.ended < newest.began {
+            if let newest, operation.ended < newest.started {
                 throw ConformanceFailure(
-                    subject: "\(newest)", expected: "to come after \(operation), which had already been answered",
+                    subject: "\(newest)", expected: "to come after \(operation), which had already completed",
                     seen: "the opposite")
             }
-            if newest.map({ $0.began < operation.began }) ?? true { newest = operation }
+            if newest.map({ $0.started < operation.started }) ?? true { newest = operation }
         }
     }
 }
@@ -117,15 +116,15 @@ private struct KeyStates {
     }
 
     /// Assigns a state to each read that found no object. Absence has no revision, so such a read may belong to one
-    /// of several states. It gets the earliest one that the operations answered before its call allow: if that is too
+    /// of several states. It gets the earliest one that the operations completed before its call allow: if that is too
     /// late for other operations, so are all later ones.
     private func place(_ absences: [History.Operation], among timeline: [TimelineEntry]) throws -> [TimelineEntry] {
-        var answered = timeline.sorted { $0.operation.ended < $1.operation.ended }[...]
+        var completed = timeline.sorted { $0.operation.ended < $1.operation.ended }[...]
         var earliest = 0
-        return try absences.sorted { $0.began < $1.began }.map { operation in
-            while let first = answered.first, first.operation.ended < operation.began {
+        return try absences.sorted { $0.started < $1.started }.map { operation in
+            while let first = completed.first, first.operation.ended < operation.started {
                 earliest = max(earliest, first.position)
-                answered.removeFirst()
+                completed.removeFirst()
             }
             let index = states.indices.first { states[$0].entry == nil && 2 * $0 + 1 >= earliest }
             guard let index else {

@@ -18,9 +18,9 @@ final class HistoryRecorder: Sendable {
     var operations: [History.Operation] { state.withLock { $0.operations } }
 
     /// Returns the start time of a call. Must be called right before it.
-    func begin() -> Int { state.withLock { $0.tick() } }
+    func start() -> Int { state.withLock { $0.tick() } }
 
-    /// Records an operation that was called at `start` and has just been answered.
+    /// Records an operation that was called at `start` and has just completed.
     func end(_ key: StoreKey, _ action: History.Action, since start: Int) {
         state.withLock { state in
             let end = state.tick()

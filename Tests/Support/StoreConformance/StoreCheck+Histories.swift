@@ -11,7 +11,7 @@ extension StoreCheck {
     /// A seed determines the operations of each client, but not how they interleave. The store keeps only a few
     /// events in memory, so some watches resume from its history.
     public static let histories = StoreCheck(
-        "the answers to concurrent clients are linearizable", limits: WatchLimits(tailEvents: 20)
+        "the responses to concurrent clients are linearizable", limits: WatchLimits(tailEvents: 20)
     ) { store in
         let recorder = HistoryRecorder()
         let start = try await store.currentRevision()
@@ -48,7 +48,7 @@ private struct HistoryClient {
     let number: Int
     let store: any ResourceStore
     let recorder: HistoryRecorder
-    private var chance: SeededGenerator
+    private var rng: SeededGenerator
     private var known: [StoreKey: StoreRevision] = [:]
     private var puts = 0
     private(set) var watch: History.Watch
@@ -57,27 +57,27 @@ private struct HistoryClient {
         self.number = number
         self.store = store
         self.recorder = recorder
-        chance = SeededGenerator(seed: UInt64(number))
+        rng = SeededGenerator(seed: UInt64(number))
         watch = History.Watch(Self.watched[number % Self.watched.count], after: start, through: start)
     }
 
     /// Writes a random key, usually after reading it, and occasionally resumes the watch.
     mutating func act() async throws {
-        let key = Self.keys[Int.random(in: Self.keys.indices, using: &chance)]
-        if Int.random(in: 0..<4, using: &chance) > 0 { try await get(key) }
+        let key = Self.keys[Int.random(in: Self.keys.indices, using: &rng)]
+        if Int.random(in: 0..<4, using: &rng) > 0 { try await get(key) }
         // Let other clients write between this read and the next write.
         await Task.yield()
-        switch Int.random(in: 0..<6, using: &chance) {
+        switch Int.random(in: 0..<6, using: &rng) {
         case 0: break
         case 1: if let revision = known[key] { try await delete(key, revision) }
         default: try await put(key)
         }
-        if Int.random(in: 0..<8, using: &chance) == 0 { try await watch.advance(in: store) }
+        if Int.random(in: 0..<8, using: &rng) == 0 { try await watch.advance(in: store) }
         await Task.yield()
     }
 
     private mutating func get(_ key: StoreKey) async throws {
-        let start = recorder.begin()
+        let start = recorder.start()
         let entry = try await store.get(key)
         recorder.end(key, .get(entry), since: start)
         known[key] = entry?.revision
@@ -87,26 +87,26 @@ private struct HistoryClient {
         puts += 1
         let value = bytes("\(number).\(puts)")
         let expectation = known[key].map { StoreExpectation.revision($0) } ?? .absent
-        let fate = Int.random(in: 0..<16, using: &chance)
-        let start = recorder.begin()
-        let outcome = try await send(fate) { try await store.put(key, value, expecting: expectation) }
+        let lossRoll = Int.random(in: 0..<16, using: &rng)
+        let start = recorder.start()
+        let outcome = try await send(lossRoll) { try await store.put(key, value, expecting: expectation) }
         recorder.end(key, .put(value, expectation, outcome), since: start)
         learn(key, outcome, isDeletion: false)
     }
 
     private mutating func delete(_ key: StoreKey, _ revision: StoreRevision) async throws {
-        let fate = Int.random(in: 0..<16, using: &chance)
-        let start = recorder.begin()
-        let outcome = try await send(fate) { try await store.delete(key, expecting: revision) }
+        let lossRoll = Int.random(in: 0..<16, using: &rng)
+        let start = recorder.start()
+        let outcome = try await send(lossRoll) { try await store.delete(key, expecting: revision) }
         recorder.end(key, .delete(revision, outcome), since: start)
         learn(key, outcome, isDeletion: true)
     }
 
     /// Sends a write. One request in sixteen is lost on the way, and so is one response in sixteen.
-    private func send(_ fate: Int, _ write: () async throws -> StoreOutcome) async throws -> StoreOutcome? {
-        if fate == 0 { return nil }
+    private func send(_ lossRoll: Int, _ write: () async throws -> StoreOutcome) async throws -> StoreOutcome? {
+        if lossRoll == 0 { return nil }
         let outcome = try await write()
-        return fate == 1 ? nil : outcome
+        return lossRoll == 1 ? nil : outcome
     }
 
     private mutating func learn(_ key: StoreKey, _ outcome: StoreOutcome?, isDeletion: Bool) {

@@ -44,8 +44,8 @@ extension StoreCheck {
         try expect("the number of events", all.count, is: 24)
         for (index, event) in all.enumerated() {
             var resumed = WatchReader(try await store.watch(root, after: event.revision))
-            let rest = try await resumed.events(through: end)
-            try expect("the events after \(event.revision)", rest, is: Array(all[(index + 1)...]))
+            let remaining = try await resumed.events(through: end)
+            try expect("the events after \(event.revision)", remaining, is: Array(all[(index + 1)...]))
         }
     }
 

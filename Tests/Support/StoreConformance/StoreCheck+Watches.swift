@@ -121,8 +121,8 @@ extension StoreCheck {
         let ending = try await end(of: &slow, in: store)
         try expect("the slow reader's end", (ending as? StatusError)?.reason, is: .expired)
         var resumed = WatchReader(try await store.watch(root, after: first.revision))
-        let rest = try await resumed.events(through: try await store.currentRevision())
-        try expect("the events after the resumption", rest, is: expected)
+        let remaining = try await resumed.events(through: try await store.currentRevision())
+        try expect("the events after the resumption", remaining, is: expected)
     }
 
     /// Returns the error that a reader meets on its way to the current revision; `nil` if it gets there.

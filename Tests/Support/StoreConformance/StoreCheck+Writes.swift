@@ -26,7 +26,7 @@ extension StoreCheck {
             try expect("the outcome", outcome, is: .mismatch(current: nil))
             try expect("get", try await store.get(key("a")), is: nil)
         },
-        StoreCheck("a put that depends on another object succeeds only while that object is unchanged", reliance),
+        StoreCheck("a put that depends on another object succeeds only while that object is unchanged", dependentPut),
         StoreCheck("a deleted object is gone, and its key can be used again", deletion),
         StoreCheck("a delete that expects another revision keeps the object") { store in
             let old = try await store.create(key("a"))
@@ -83,21 +83,21 @@ extension StoreCheck {
         try expect("get", try await store.get(key("a")), is: new)
     }
 
-    private static func reliance(_ store: any ResourceStore) async throws {
+    private static func dependentPut(_ store: any ResourceStore) async throws {
         let old = try await store.create(key("house"), "1")
-        func furnish(_ name: String, _ revision: StoreRevision) async throws -> StoreOutcome {
+        func putDependent(_ name: String, _ revision: StoreRevision) async throws -> StoreOutcome {
             try await store.put(key(name), bytes("x"), expecting: .absentWhile(key("house"), revision))
         }
-        let chair = try await furnish("chair", old.revision)
+        let chair = try await putDependent("chair", old.revision)
         try expect("the outcome", chair, is: .committed(try await store.currentRevision()))
         let there = try await store.get(key("chair"))
         try expect(
-            "a second object under the same key", try await furnish("chair", old.revision),
+            "a second object under the same key", try await putDependent("chair", old.revision),
             is: .mismatch(current: there))
         let new = try await store.update(old, "2")
-        try expect("after a change", try await furnish("table", old.revision), is: .mismatch(current: nil))
+        try expect("after a change", try await putDependent("table", old.revision), is: .mismatch(current: nil))
         try await store.remove(new)
-        try expect("after a deletion", try await furnish("table", new.revision), is: .mismatch(current: nil))
+        try expect("after a deletion", try await putDependent("table", new.revision), is: .mismatch(current: nil))
         try expect("get", try await store.get(key("table")), is: nil)
     }
 

@@ -53,7 +53,7 @@ extension ResourceStore {
 /// The reader of one watch.
 struct WatchReader {
     /// The maximum number of requests for progress. A store's watches may lag behind its writes.
-    private static let patience = 10_000_000
+    private static let progressRequestLimit = 10_000_000
 
     private let watch: StoreWatch
     private var iterator: StoreWatch.AsyncIterator
@@ -67,7 +67,7 @@ struct WatchReader {
     /// store lost shows up as missing instead of being waited for.
     mutating func events(through revision: StoreRevision) async throws -> [StoreEvent] {
         var events: [StoreEvent] = []
-        for _ in 0..<Self.patience {
+        for _ in 0..<Self.progressRequestLimit {
             watch.requestProgress()
             while let event = try await iterator.next() {
                 guard case .progress(let reached) = event else {

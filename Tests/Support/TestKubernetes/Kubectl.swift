@@ -1,8 +1,6 @@
 import CorbelAPI
 import Foundation
-
-/// The root of the package.
-let packageDirectory = URL(fileURLWithPath: #filePath).appendingPathComponent("../../../..").standardized.path
+import TestSupport
 
 /// The kubectl that `make tools` installs.
 public enum Kubectl {

@@ -2,9 +2,10 @@ import CorbelAPI
 public import Effects
 import EffectsLinux
 import Foundation
-import Networking
 public import KubeClient
+import Networking
 public import PKI
+import TestSupport
 
 /// A real etcd, kube-apiserver and kube-controller-manager, which `control_plane.py` runs until this process ends.
 ///
@@ -14,7 +15,7 @@ public final class TestControlPlane: Sendable {
     /// The kubeconfig of a member of `system:masters`.
     public let kubeconfig: Kubeconfig
     /// The CA of the server and of its clients.
-    public let authority: CertificateAuthority
+    public let ca: CertificateAuthority
     /// The script ends when this pipe closes.
     private let input = Pipe()
     private let process = Process()
@@ -39,7 +40,7 @@ public final class TestControlPlane: Sendable {
             Array(try Data(contentsOf: file.deletingLastPathComponent().appendingPathComponent(name)))
         }
         kubeconfig = try Kubeconfig(json: try JSONValue(parsing: try read(file.lastPathComponent)))
-        authority = try CertificateAuthority(
+        ca = try CertificateAuthority(
             certificate: PEM(bytes: try read("ca.crt")), privateKey: PEM(bytes: try read("ca.key")))
     }
 
@@ -59,8 +60,8 @@ public final class TestControlPlane: Sendable {
         let first = String(decoding: output.fileHandleForReading.availableData, as: UTF8.self)
         guard first.hasSuffix(".kubeconfig\n") else {
             try input.fileHandleForWriting.close()
-            let rest = String(decoding: try output.fileHandleForReading.readToEnd() ?? Data(), as: UTF8.self)
-            throw StatusError(.serviceUnavailable, "the control plane did not start: \(first)\(rest)")
+            let remainder = String(decoding: try output.fileHandleForReading.readToEnd() ?? Data(), as: UTF8.self)
+            throw StatusError(.serviceUnavailable, "the control plane did not start: \(first)\(remainder)")
         }
         return URL(fileURLWithPath: String(first.dropLast()))
     }
@@ -77,11 +78,11 @@ public final class TestControlPlane: Sendable {
 
     /// Returns a client with a new certificate for a user.
     public func client(as user: String, groups: [String] = []) throws -> KubeClient {
-        let issued = try authority.issue(
+        let issued = try ca.issue(
             .client(user, organizations: groups), now: SystemClock().now, validity: .seconds(3600),
             random: SystemRandom())
         let identity = ClientIdentity(
-            authorities: kubeconfig.authority, certificate: issued.certificate.bytes,
+            caBundle: kubeconfig.caBundle, certificate: issued.certificate.bytes,
             privateKey: try issued.privateKey.pem.bytes)
         return try client(through: try httpClients.httpClient(for: identity))
     }

@@ -1,7 +1,7 @@
 import Effects
 import Glibc
 
-/// TCP ports of the loopback interface, for programs that have to be told their port when they start.
+/// TCP ports of the loopback interface, for programs that take their port as an argument.
 public enum LoopbackPorts {
     /// Reserves ports while `body` runs. The kernel gives them to nobody else, but a server that binds them itself with
     /// `SO_REUSEADDR`, as nearly all do, can listen on them. Until one listens, connections are refused.

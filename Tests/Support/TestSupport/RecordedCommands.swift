@@ -3,10 +3,10 @@ import Synchronization
 
 /// Runs no programs: records each command, and returns the test's result for it.
 public final class RecordedCommands: CommandRunner {
-    private let answers: @Sendable (Command) -> CommandResult
+    private let respond: @Sendable (Command) -> CommandResult
     private let state = Mutex<[Command]>([])
 
-    public init(_ answers: @escaping @Sendable (Command) -> CommandResult) { self.answers = answers }
+    public init(_ respond: @escaping @Sendable (Command) -> CommandResult) { self.respond = respond }
 
     public convenience init(_ termination: CommandResult.Termination, output: String = "", errorOutput: String = "") {
         self.init { _ in
@@ -19,6 +19,6 @@ public final class RecordedCommands: CommandRunner {
 
     public func run(_ command: Command) async throws -> CommandResult {
         state.withLock { $0.append(command) }
-        return answers(command)
+        return respond(command)
     }
 }

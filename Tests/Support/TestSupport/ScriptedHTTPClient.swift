@@ -1,26 +1,26 @@
 public import Effects
 import Synchronization
 
-/// Sends nothing: records each call, and returns the test's reply to it.
+/// Sends nothing: records each request, and returns the test's response to it.
 public final class ScriptedHTTPClient: HTTPClient {
-    private let answers: @Sendable (HTTPRequest) async throws -> HTTPResponse
+    private let respond: @Sendable (HTTPRequest) async throws -> HTTPResponse
     private let state = Mutex<[HTTPRequest]>([])
 
-    public init(_ answers: @escaping @Sendable (HTTPRequest) async throws -> HTTPResponse) { self.answers = answers }
+    public init(_ respond: @escaping @Sendable (HTTPRequest) async throws -> HTTPResponse) { self.respond = respond }
 
     public var calls: [HTTPRequest] { state.withLock { $0 } }
 
-    public func send(_ call: HTTPRequest, limit: Int) async throws -> HTTPResponse {
-        state.withLock { $0.append(call) }
-        return try await answers(call)
+    public func send(_ request: HTTPRequest, limit: Int) async throws -> HTTPResponse {
+        state.withLock { $0.append(request) }
+        return try await respond(request)
     }
 
-    public func open(_ call: HTTPRequest) async throws -> HTTPStream {
-        let reply = try await send(call, limit: .max)
+    public func open(_ request: HTTPRequest) async throws -> HTTPStream {
+        let response = try await send(request, limit: .max)
         let body = AsyncThrowingStream<[UInt8], any Error> { continuation in
-            continuation.yield(reply.body)
+            continuation.yield(response.body)
             continuation.finish()
         }
-        return HTTPStream(status: reply.status, headers: reply.headers, body: body)
+        return HTTPStream(status: response.status, headers: response.headers, body: body)
     }
 }

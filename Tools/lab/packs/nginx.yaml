@@ -100,6 +100,10 @@ spec:
                   labelSelector:
                     matchLabels:
                       app.kubernetes.io/name: web
+              # By default, Kubernetes waits five minutes before it moves the pods of a node that has failed.
+              tolerations:
+                - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 20}
+                - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 20}
               terminationGracePeriodSeconds: 15
               containers:
                 - name: nginx

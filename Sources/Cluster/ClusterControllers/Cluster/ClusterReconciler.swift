@@ -16,7 +16,7 @@ public struct ClusterReconciler: Reconciler {
             Watching.cluster(of: $0, wakes: Cluster.groupKind)
         }
             + [MachineDeployment.groupKind, MachineSet.groupKind, MachineHealthCheck.groupKind].map {
-                Watching.cluster(of: $0, .intent, wakes: Cluster.groupKind)
+                Watching.cluster(of: $0, .spec, wakes: Cluster.groupKind)
             } + [Watching.cluster(of: Machine.groupKind, Watching.machineReadiness, wakes: Cluster.groupKind)]
     }
 
@@ -28,11 +28,11 @@ public struct ClusterReconciler: Reconciler {
         var decision = Decision()
         var status = cluster
         let isPaused = scope.isPaused(cluster)
-        // A paused Cluster without a status is being imported: the importer has yet to write its status.
-        if isPaused, cluster.json["status"] == nil { return .done }
-        status.set(Condition("Paused", .init(isPaused), reason: isPaused ? "Paused" : "NotPaused"), now: now)
+        // The pivot creates the Cluster paused and writes its status in a second request. Do not write in between.
+        if isPaused, !cluster.hasStatus { return .done }
+        status.set(Condition(.paused, .init(isPaused), reason: isPaused ? .paused : .notPaused), now: now)
         if isPaused {
-            // A cluster that is moving to another plane must not change. Only the Paused condition is written.
+            // The pivot copies a paused cluster, so only the Paused condition may change.
         } else if cluster.isDeleting {
             delete(cluster, scope, &decision, status: &status, now: now)
         } else {
@@ -45,22 +45,22 @@ public struct ClusterReconciler: Reconciler {
     private func delete(
         _ cluster: Cluster, _ scope: ClusterScope, _ decision: inout Decision, status: inout Cluster, now: Timestamp
     ) {
-        status.json["status", "phase"] = "Deleting"
-        let stages: [(String, [Unstructured])] = [
-            ("WaitingForWorkersDeletion", workers(scope)),
-            ("WaitingForControlPlaneDeletion", scope.controlPlane.map { [Unstructured($0)] } ?? []),
-            ("WaitingForInfrastructureDeletion", scope.hostCluster.map { [Unstructured($0)] } ?? []),
+        status.phase = .deleting
+        let stages: [(WaitReason, [Unstructured])] = [
+            (.waitingForWorkersDeletion, workers(scope)),
+            (.waitingForControlPlaneDeletion, scope.controlPlane.map { [Unstructured($0)] } ?? []),
+            (.waitingForInfrastructureDeletion, scope.hostCluster.map { [Unstructured($0)] } ?? []),
         ]
         guard let (reason, objects) = stages.first(where: { !$0.1.isEmpty }) else {
             return decision.removeFinalizer(Finalizer.cluster, from: cluster)
         }
         for object in objects { decision.delete(object) }
         let names = objects.map { "\($0.kind) \($0.name)" }.joined(separator: ", ")
-        status.set(
-            Condition("Deleting", .isTrue, reason: reason, message: "waiting for the deletion of \(names)"), now: now)
+        let message = "waiting for the deletion of \(names)"
+        status.set(Condition(.deleting, .isTrue, reason: ConditionReason(named: reason), message: message), now: now)
         decision.wait(
             Wait(
-                reason, "waiting for the deletion of \(names)", on: objects[0].key, since: cluster.deletionTimestamp,
+                reason, message, on: objects[0].key, since: cluster.deletionTimestamp,
                 unblockedBy: "their hosts have been reset and their objects are gone"))
     }
 
@@ -70,4 +70,8 @@ public struct ClusterReconciler: Reconciler {
             + scope.list(MachineSet.self).map(Unstructured.init)
             + scope.machines.filter { !$0.isControlPlane }.map(Unstructured.init)
     }
+}
+
+extension Resource {
+    fileprivate var hasStatus: Bool { json["status"] != nil }
 }

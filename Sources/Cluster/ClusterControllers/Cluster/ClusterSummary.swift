@@ -9,47 +9,46 @@ struct ClusterSummary {
 
     func write(into cluster: inout Cluster, now: Timestamp) {
         let controlPlane = scope.controlPlane
-        // Once true, both stay true, whatever happens later (the contract's `initialization`).
+        // Cluster API's contract requires that `initialization` fields never revert to false.
         cluster.infrastructureProvisioned =
             cluster.infrastructureProvisioned || scope.hostCluster?.isProvisioned == true
         cluster.controlPlaneInitialized = cluster.controlPlaneInitialized || controlPlane?.isInitialized == true
-        cluster.json["status", "phase"] = .string(phase(of: cluster))
-        cluster.json["status", "controlPlane"] = counts(
+        cluster.phase = phase(of: cluster)
+        cluster.controlPlaneCounts = counts(
             of: scope.machines.filter(\.isControlPlane), desired: controlPlane?.replicas)
         let workers = scope.list(MachineDeployment.self).reduce(0) { $0 + $1.replicas }
-        cluster.json["status", "workers"] = counts(of: scope.machines.filter { !$0.isControlPlane }, desired: workers)
+        cluster.workerCounts = counts(of: scope.machines.filter { !$0.isControlPlane }, desired: workers)
         cluster.observedGeneration = cluster.generation
-        mirror("Ready", of: scope.hostCluster.map(Unstructured.init), as: "InfrastructureReady", in: &cluster, now)
-        mirror("Available", of: controlPlane.map(Unstructured.init), as: "ControlPlaneAvailable", in: &cluster, now)
-        let isAvailable = cluster.isTrue("InfrastructureReady") && cluster.isTrue("ControlPlaneAvailable")
-        let unavailable = ["InfrastructureReady", "ControlPlaneAvailable"].filter { !cluster.isTrue($0) }
+        mirror(.ready, of: scope.hostCluster.map(Unstructured.init), as: .infrastructureReady, in: &cluster, now)
+        mirror(.available, of: controlPlane.map(Unstructured.init), as: .controlPlaneAvailable, in: &cluster, now)
+        let isAvailable = cluster.isTrue(.infrastructureReady) && cluster.isTrue(.controlPlaneAvailable)
+        let unavailable = [ConditionType.infrastructureReady, .controlPlaneAvailable].filter { !cluster.isTrue($0) }
         cluster.set(
             Condition(
-                "Available", .init(isAvailable), reason: isAvailable ? "Available" : "NotAvailable",
+                .available, .init(isAvailable), reason: isAvailable ? .available : .notAvailable,
                 message: unavailable.map { "\($0) is not true" }.joined(separator: "; ")), now: now)
     }
 
-    private func phase(of cluster: Cluster) -> String {
-        if cluster.infrastructureProvisioned && cluster.controlPlaneInitialized { return "Provisioned" }
-        return scope.controlPlane == nil && scope.hostCluster == nil ? "Pending" : "Provisioning"
+    private func phase(of cluster: Cluster) -> Cluster.Phase {
+        if cluster.infrastructureProvisioned && cluster.controlPlaneInitialized { return .provisioned }
+        return scope.controlPlane == nil && scope.hostCluster == nil ? .pending : .provisioning
     }
 
-    private func counts(of machines: [Machine], desired: Int?) -> JSONValue {
-        [
-            "desiredReplicas": JSONValue(desired ?? 0), "replicas": JSONValue(machines.count),
-            "readyReplicas": JSONValue(machines.filter { $0.isTrue("Ready") }.count),
-            "availableReplicas": JSONValue(machines.filter { $0.isTrue("Available") }.count),
-            "upToDateReplicas": JSONValue(machines.filter { $0.isTrue("UpToDate") }.count),
-        ]
+    private func counts(of machines: [Machine], desired: Int?) -> Cluster.Counts {
+        // Both views declare the same count fields.
+        var counts = Cluster.Counts(json: ReplicaStatus { $0.setCounts(of: machines) }.json)
+        counts.desiredReplicas = desired ?? 0
+        return counts
     }
 
     private func mirror(
-        _ type: String, of object: Unstructured?, as name: String, in cluster: inout Cluster, _ now: Timestamp
+        _ type: ConditionType, of object: Unstructured?, as name: ConditionType, in cluster: inout Cluster,
+        _ now: Timestamp
     ) {
         let source = object?.condition(type)
         cluster.set(
             Condition(
-                name, source?.status ?? .unknown, reason: source?.reason ?? "NotReported",
+                name, source?.status ?? .unknown, reason: source?.reason ?? .notReported,
                 message: source?.message ?? ""),
             now: now)
     }

@@ -6,7 +6,7 @@ struct ControlPlaneStatus {
     private let scope: ClusterScope
     private let machines: [Machine]
     private let hosts: [HostMachine]
-    private let quorum: EtcdQuorum
+    private let quorum: DatastoreQuorum
 
     init(_ scope: ClusterScope) {
         self.scope = scope
@@ -16,13 +16,12 @@ struct ControlPlaneStatus {
     }
 
     func write(into controlPlane: inout EdgeControlPlane, waits: [Wait], now: Timestamp) {
-        // Once true, this stays true (the contract's `initialization`).
+        // Cluster API's contract requires that `initialization` fields never revert to false.
         controlPlane.isInitialized = controlPlane.isInitialized || hosts.contains(where: \.hasBootstrapped)
-        controlPlane.json["status", "selector"] = .string(
-            "\(WellKnown.clusterName)=\(scope.name),\(WellKnown.controlPlane)=")
-        ReplicaCounts(machines).write(into: &controlPlane)
+        controlPlane.replicaStatus.selector = "\(WellKnown.clusterName)=\(scope.name),\(WellKnown.controlPlane)="
+        controlPlane.replicaStatus.setCounts(of: machines)
         writeVersions(into: &controlPlane)
-        writeEtcd(into: &controlPlane)
+        writeDatastore(into: &controlPlane)
         controlPlane.observedGeneration = controlPlane.generation
         writeConditions(into: &controlPlane, waits: waits, now: now)
     }
@@ -30,69 +29,55 @@ struct ControlPlaneStatus {
     private func writeVersions(into controlPlane: inout EdgeControlPlane) {
         let versions = hosts.compactMap { $0.running.flatMap { SemanticVersion($0.kubernetesVersion) } }.sorted()
         let distinct = versions.reduce(into: [SemanticVersion]()) { if $0.last != $1 { $0.append($1) } }
-        controlPlane.json["status", "version"] = distinct.first.map { .string("v\($0)") }
-        controlPlane.json["status", "versions"] =
-            distinct.isEmpty
-            ? nil
-            : .array(
-                distinct.map { version in
-                    ["version": .string("v\(version)"), "replicas": JSONValue(versions.filter { $0 == version }.count)]
-                })
+        controlPlane.runningVersion = distinct.first.map { "v\($0)" }
+        controlPlane.replicaStatus.versions = distinct.map { version in
+            var entry = ReplicaStatus.Version()
+            entry.version = "v\(version)"
+            entry.replicas = versions.count { $0 == version }
+            return entry
+        }
     }
 
-    private func writeEtcd(into controlPlane: inout EdgeControlPlane) {
-        let members = hosts.compactMap { host in EtcdMember(of: host).map { (host.hostName, $0) } }
+    private func writeDatastore(into controlPlane: inout EdgeControlPlane) {
+        let members = hosts.filter { $0.datastoreMember != nil }
         guard !members.isEmpty else { return }
-        controlPlane.json["status", "etcd"] = [
-            "members": JSONValue(members.map(\.0)),
-            "unhealthy": JSONValue(quorum.unhealthyHosts),
-            "leader": .string(members.first { $0.1.isLeader }?.0 ?? ""),
-        ]
+        var datastore = EdgeControlPlane.Datastore()
+        datastore.members = members.map { $0.hostName }
+        datastore.unhealthy = quorum.unhealthyHosts
+        datastore.leader = members.first { $0.datastoreMember?.isLeader == true }?.hostName ?? ""
+        controlPlane.datastore = datastore
     }
 
     private func writeConditions(into controlPlane: inout EdgeControlPlane, waits: [Wait], now: Timestamp) {
         let isEtcdHealthy = !quorum.voters.isEmpty && quorum.unhealthyHosts.isEmpty
-        let isAvailable = controlPlane.isInitialized && quorum.healthy >= EtcdQuorum.majority(of: quorum.voters.count)
-        let ready = machines.filter { $0.isTrue("Ready") }.count
-        let serving = PoolScale.serving(controlPlane) ?? controlPlane.replicas
-        func set(_ type: String, _ holds: Bool, _ reasons: (String, String), _ message: String = "") {
+        let isAvailable =
+            controlPlane.isInitialized && quorum.healthy >= DatastoreQuorum.majority(of: quorum.voters.count)
+        let ready = machines.filter { $0.isTrue(.ready) }.count
+        let desired = PoolScale.activeReplicas(of: controlPlane) ?? controlPlane.replicas
+        func set(
+            _ type: ConditionType, _ isTrue: Bool, _ reasons: (ConditionReason, ConditionReason), _ message: String = ""
+        ) {
             controlPlane.set(
-                Condition(type, .init(holds), reason: holds ? reasons.0 : reasons.1, message: holds ? "" : message),
+                Condition(type, .init(isTrue), reason: isTrue ? reasons.0 : reasons.1, message: isTrue ? "" : message),
                 now: now)
         }
-        set("Initialized", controlPlane.isInitialized, ("Initialized", "NotInitialized"))
+        set(.initialized, controlPlane.isInitialized, (.initialized, .notInitialized))
         set(
-            "EtcdClusterHealthy", isEtcdHealthy, ("Healthy", "MembersUnhealthy"),
+            .etcdClusterHealthy, isEtcdHealthy, (.healthy, .membersUnhealthy),
             "unhealthy: \(quorum.unhealthyHosts.joined(separator: ", "))")
         set(
-            "Available", isAvailable, ("Available", "NotAvailable"),
+            .available, isAvailable, (.available, .notAvailable),
             "\(quorum.healthy) of \(quorum.voters.count) etcd members are healthy")
         set(
-            "MachinesReady", ready == machines.count && ready > 0, ("Ready", "NotReady"),
+            .machinesReady, ready == machines.count && ready > 0, (.ready, .notReady),
             "\(ready) of \(machines.count) machines are ready")
-        set("ScalingUp", machines.count < serving, ("ScalingUp", "NotScalingUp"))
-        set("ScalingDown", machines.count > serving, ("ScalingDown", "NotScalingDown"))
-        let refusal = waits.first { ["ScaleInRefused", "QuorumAtRisk", "ReplacementRefused"].contains($0.reason) }
-        set("ScaleRefused", refusal != nil, (refusal?.reason ?? "", "NotRefused"))
-        if let refusal {
-            controlPlane.set(
-                Condition("ScaleRefused", .isTrue, reason: refusal.reason, message: refusal.message), now: now)
+        set(.scalingUp, machines.count < desired, (.scalingUp, .notScalingUp))
+        set(.scalingDown, machines.count > desired, (.scalingDown, .notScalingDown))
+        let blocker = waits.first {
+            [WaitReason.scaleInRefused, .quorumAtRisk, .replacementRefused].contains($0.reason)
         }
-    }
-}
-
-/// The counts that the contract requires of every object with replicas.
-struct ReplicaCounts {
-    let machines: [Machine]
-
-    init(_ machines: [Machine]) { self.machines = machines }
-
-    func write(into object: inout some Resource) {
-        let counts = [
-            ("replicas", machines.count), ("readyReplicas", machines.filter { $0.isTrue("Ready") }.count),
-            ("availableReplicas", machines.filter { $0.isTrue("Available") }.count),
-            ("upToDateReplicas", machines.filter { $0.isTrue("UpToDate") }.count),
-        ]
-        for (field, count) in counts { object.json["status", field] = JSONValue(count) }
+        let reason = blocker.map { ConditionReason(named: $0.reason) } ?? .notRefused
+        controlPlane.set(
+            Condition(.scaleRefused, .init(blocker != nil), reason: reason, message: blocker?.message ?? ""), now: now)
     }
 }

@@ -1,12 +1,12 @@
 public import ControlLoop
 public import CorbelAPI
 
-/// Reconciles Corbel's control plane: the first host initialises the cluster, the others join one at a time, and no
-/// host leaves that etcd's quorum needs.
+/// Reconciles an EdgeControlPlane: the first host initialises the cluster, the others join one at a time, and no host
+/// leaves while etcd's quorum depends on it.
 public struct EdgeControlPlaneReconciler: Reconciler {
     public let name = "edge-control-plane"
     public var primary: GroupKind { EdgeControlPlane.groupKind }
-    public var predicate: ChangePredicate { .intent }
+    public var predicate: ChangePredicate { .spec }
 
     private let term: LeadershipTerm
 
@@ -17,11 +17,11 @@ public struct EdgeControlPlaneReconciler: Reconciler {
             Cluster.groupKind, EdgeCluster.groupKind, ClusterRevision.groupKind,
         ].map { Watching.cluster(of: $0, wakes: EdgeControlPlane.groupKind) }
         let read = [
-            Watching.progress(ofUpdatesThatWake: EdgeControlPlane.groupKind),
+            Watching.updatePhase(wakes: EdgeControlPlane.groupKind),
             Watching.cluster(of: HostMachine.self, wakes: EdgeControlPlane.groupKind) { host in
                 // The progress of a task matters only while the host is joining or renewing its certificates.
                 [
-                    host.json["status", "etcd"], host.running?.json, host.json["status", "certificates"],
+                    host.datastore?.json, host.running?.json, host.certificates?.json,
                     host.hasJoined && !host.hasCertificateRenewalTask ? nil : host.json,
                 ]
             },
@@ -46,7 +46,7 @@ public struct EdgeControlPlaneReconciler: Reconciler {
         }
         if let pool = scope.controlPlanePool, let revision = scope.revision {
             let creation = MachineCreation(scope: scope, pool: pool, revision: revision)
-            take(ControlPlanePlan(scope, controlPlane, pool, now: now).next, controlPlane, creation, now, &decision)
+            perform(ControlPlanePlan(scope, controlPlane, pool, now: now).next, controlPlane, creation, now, &decision)
             PoolMembership(pool, owner: controlPlane, in: scope)
                 .removeResolvedReplacements(from: controlPlane, &decision)
         }
@@ -59,22 +59,23 @@ public struct EdgeControlPlaneReconciler: Reconciler {
         return decision.outcome
     }
 
-    private func take(
+    private func perform(
         _ step: ControlPlanePlan.Step, _ controlPlane: EdgeControlPlane, _ creation: MachineCreation, _ now: Timestamp,
         _ decision: inout Decision
     ) {
         switch step {
         case .create(let host, let mode):
             decision.create(creation.machine(for: host, mode: mode, owner: controlPlane))
-            decision.announce(
-                EventDraft(about: controlPlane, reason: "HostJoins", message: "\(host) joins the control plane"))
+            decision.recordEvent(
+                EventDraft(about: controlPlane, reason: "HostJoining", message: "\(host) joins the control plane"))
         case .replace(let machine, let spare, let membership):
             HostReplacement(machine: machine, spare: spare, membership: membership).decide(for: controlPlane, &decision)
         case .remove(let machine):
             decision.delete(machine)
-            decision.announce(
+            decision.recordEvent(
                 EventDraft(
-                    about: controlPlane, reason: "HostLeaves", message: "\(machine.hostName) leaves the control plane"))
+                    about: controlPlane, reason: "HostLeaving", message: "\(machine.hostName) leaves the control plane")
+            )
         case .admit(let host):
             var admitted = host
             admitted.annotations[Annotation.admitted] = now.rfc3339
@@ -86,7 +87,7 @@ public struct EdgeControlPlaneReconciler: Reconciler {
         }
     }
 
-    /// Deletes the whole control plane, with all machines at once, because no quorum has to be kept.
+    /// Deletes all Machines at once, because quorum no longer matters.
     private func delete(_ controlPlane: EdgeControlPlane, _ scope: ClusterScope, _ decision: inout Decision) {
         let machines = scope.machines.filter(\.isControlPlane)
         for machine in machines { decision.delete(machine) }
@@ -95,29 +96,8 @@ public struct EdgeControlPlaneReconciler: Reconciler {
         }
         decision.wait(
             Wait(
-                "DeletingMachines", "machines of the control plane that are being deleted: \(machines.count)",
+                .deletingMachines, "control-plane Machines that are being deleted: \(machines.count)",
                 on: first.key,
                 since: controlPlane.deletionTimestamp, unblockedBy: "their hosts are reset"))
-    }
-}
-
-/// Replaces a failed host with a spare. The owner of the pool's machines records the spare, so that it survives every
-/// restart.
-struct HostReplacement {
-    let machine: Machine
-    let spare: String
-    let membership: PoolMembership
-
-    func decide<Owner: Resource>(for owner: Owner, _ decision: inout Decision) {
-        var changed = owner
-        changed.annotations[Annotation.replacements] = membership.replacing(machine.hostName, with: spare)
-        decision.update(changed, from: owner)
-        var dead = machine
-        dead.annotations[Annotation.hostIsDead] = ""
-        decision.update(dead, from: machine)
-        decision.announce(
-            EventDraft(
-                about: owner, .warning, reason: "HostReplaced",
-                message: "\(spare) replaces \(machine.hostName), which has failed"))
     }
 }

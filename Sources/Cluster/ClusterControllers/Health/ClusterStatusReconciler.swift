@@ -1,19 +1,21 @@
 public import ControlLoop
 public import CorbelAPI
 
-/// Writes the fields of an EdgeCluster's status that belong to the plane that runs the cluster: health, hosts,
-/// versions, layers, and everything that the cluster's objects wait for. The hub writes the other fields, and
-/// neither touches the other's.
+/// Writes the fields of an EdgeCluster's status that the cluster's owner observes: health, hosts, versions, layers, and
+/// the waits of all cluster controllers. The hub's reconcilers write the other fields.
 public struct ClusterStatusReconciler: Reconciler {
-    static let author = "plane"
+    static let author = "owner"
 
     public let name = "cluster-status"
     public var primary: GroupKind { EdgeCluster.groupKind }
     /// Ignores the fields that only this reconciler writes.
     public var predicate: ChangePredicate {
-        .ignoring(status: [
-            "certificates", "controlPlaneMembers", "etcdLeader", "health", "hosts", "kubernetesVersion", "layers",
-            "members", "membersGeneration", "readyHosts", "scaledPools", "site", "waits",
+        let fields = EdgeCluster.fields
+        return .ignoring(status: [
+            fields.certificates.key, fields.controlPlaneMembers.key, fields.datastoreLeader.key, fields.health.key,
+            fields.hostCount.key, fields.kubernetesVersion.key, fields.layers.key, fields.members.key,
+            fields.membersGeneration.key, fields.readyHosts.key, fields.scaledPools.key, fields.site.key,
+            RecordedWait.statusField.key,
         ])
     }
     public var batchPeriod: Duration { .seconds(1) }
@@ -23,8 +25,8 @@ public struct ClusterStatusReconciler: Reconciler {
 
     /// - Parameters:
     ///   - reconcilers: The reconcilers whose waits are reported, in the order of display.
-    ///   - reportsLayers: Whether the plane installs layers. Otherwise it need not read what they consist of: at a
-    ///     hub, that would be the ConfigMaps of every cluster.
+    ///   - reportsLayers: Whether `LayerReconciler` runs too. If not, the layers' kinds are not watched, which at the
+    ///     hub would mean the ConfigMaps of every cluster.
     public init(gathering reconcilers: [any Reconciler], reportsLayers: Bool) {
         authors = reconcilers.map(\.name)
         self.reportsLayers = reportsLayers
@@ -37,9 +39,9 @@ public struct ClusterStatusReconciler: Reconciler {
         ]
         let read = [
             Watching.cluster(of: ClusterUpdate.self, wakes: EdgeCluster.groupKind) { update in
-                [update.phase.rawValue, update.condition("Halted")?.message]
+                [update.phase.rawValue, update.condition(.halted)?.message]
             },
-            Watching.cluster(of: Machine.self, wakes: EdgeCluster.groupKind) { $0.isTrue("Ready") },
+            Watching.cluster(of: Machine.self, wakes: EdgeCluster.groupKind) { $0.isTrue(.ready) },
         ]
         let observed = reportsLayers ? LayerPlan.observedKinds : []
         return read + (own + observed).map { Watching.everything(of: $0, wakes: EdgeCluster.groupKind) }
@@ -58,32 +60,34 @@ public struct ClusterStatusReconciler: Reconciler {
         let scope = ClusterScope(snapshot, namespace: key.namespace, name: key.name)
         var decision = Decision()
         guard let cluster = scope.cluster else {
-            // Without a Cluster, this plane does not run the cluster, unless the cluster has just been deleted here.
-            if edgeCluster.annotation(Annotation.deleting) != nil { reportEnd(of: edgeCluster, scope, &decision, now) }
-            if scope.plane == .hub, edgeCluster.isDeleting {
-                // The EdgeCluster stays until its hosts have been reset, and only the hub waits for that.
+            // Without a Cluster, either the other side owns the cluster, or it has just been deleted here.
+            if edgeCluster.annotation(Annotation.deleting) != nil {
+                reportDeletion(of: edgeCluster, scope, &decision, now)
+            }
+            if scope.awaitsPivot, edgeCluster.isDeleting {
+                // The EdgeCluster outlives the Cluster until its hosts are reset. Only the hub's waits still apply.
                 var ended = edgeCluster
                 ended.setWaits([], by: Self.author, now: now)
                 decision.updateStatus(ended, from: edgeCluster)
             }
             return decision.outcome
         }
-        // A paused cluster is moving to another plane: the waits of this one no longer apply.
+        // The Cluster is paused for the pivot, so the waits recorded here no longer apply.
         guard !cluster.isPaused else {
-            var rested = edgeCluster
-            if scope.plane == .hub {
-                rested.setWaits([], by: Self.author, now: now)
-                // No more hosts become members now, and those that never did may be free.
-                writeMembers(scope.hostMachines, into: &rested)
+            var paused = edgeCluster
+            if scope.awaitsPivot {
+                paused.setWaits([], by: Self.author, now: now)
+                // The membership is final for now, so the hub may release the hosts that never joined.
+                writeMembers(scope.hostMachines, into: &paused)
             }
-            decision.updateStatus(rested, from: edgeCluster)
+            decision.updateStatus(paused, from: edgeCluster)
             return decision.outcome
         }
         var status = edgeCluster
         writeCounts(scope, into: &status)
-        let plan = reportsLayers && scope.plane == .site ? scope.revision.map { LayerPlan(scope, $0, now: now) } : nil
-        status.json["status", "health"] = ClusterHealth(scope, layers: plan?.layers ?? []).json
-        status.json["status", "layers"] = plan.map { Self.json($0.layers) }
+        let plan = reportsLayers && scope.hasWorkloadAPI ? scope.revision.map { LayerPlan(scope, $0, now: now) } : nil
+        status.health = ClusterHealth(scope, layers: plan?.layers ?? []).status
+        status.layers = plan?.layers.map(Self.layerStatus)
         if let site = SiteAddress(of: scope.hostMachines) { status.site = site }
         let waits = gatherWaits(scope)
         status.setWaits(waits, by: Self.author, now: now)
@@ -94,39 +98,40 @@ public struct ClusterStatusReconciler: Reconciler {
 
     private func writeMembers(_ hosts: [HostMachine], into status: inout EdgeCluster) {
         status.members = hosts.map(\.hostName).sorted()
-        let serving = hosts.filter { $0.role == .controlPlane }.map(\.hostName)
-        // A host that was being replaced is in no pool, but may lead the site to its end, and has to report that.
-        let ending = status.annotation(Annotation.deleting) == nil ? [] : status.controlPlaneMembers
-        status.controlPlaneMembers = Set(serving + ending.filter(status.awaitsReset)).sorted()
-        // The generation of `pools`: both arrive in one write, at a site too.
+        let controlPlane = hosts.filter { $0.role == .controlPlane }.map(\.hostName)
+        // A host that was being replaced is in no pool, but may be the site's last leader. It needs to stay listed to
+        // be allowed to report the deletion.
+        let former = status.annotation(Annotation.deleting) == nil ? [] : status.controlPlaneMembers
+        status.controlPlaneMembers = Set(controlPlane + former.filter(status.awaitsReset)).sorted()
+        // `observedGeneration` is the generation of `status.pools`: the hub and the link write both together.
         status.membersGeneration = status.observedGeneration
     }
 
     private func writeCounts(_ scope: ClusterScope, into status: inout EdgeCluster) {
         let hosts = scope.hostMachines
         writeMembers(hosts, into: &status)
-        let taken = Set(status.takenBack)
-        let handedBack = status.handedBack.filter { host in
-            // A host may have come up once more before it was taken back, and left its Node behind.
-            !taken.contains(host) || scope.node(ofHost: host) != nil
+        let completed = Set(status.resetCompleted)
+        let pendingReset = status.pendingReset.filter { host in
+            // The host may have registered a Node again before its reset. It stays listed until that is deleted.
+            !completed.contains(host) || scope.node(ofHost: host) != nil
         }
-        if handedBack != status.handedBack { status.handedBack = handedBack }
+        if pendingReset != status.pendingReset { status.pendingReset = pendingReset }
         status.scaledPools = scope.acceptedPools.reduce(into: [:]) { counts, pool in
             let object = scope.scaledObject(of: pool)
             guard object?.annotation(Annotation.scaledTo) != nil else { return }
-            counts[pool.name] = object.flatMap(PoolScale.serving)
+            counts[pool.name] = object.flatMap(PoolScale.activeReplicas)
         }
-        status.json["status", "hosts"] = JSONValue(hosts.count)
-        status.etcdLeader = hosts.first { EtcdMember(of: $0)?.isLeader == true }?.hostName
-        status.json["status", "readyHosts"] = JSONValue(scope.machines.filter { $0.isTrue("Ready") }.count)
+        status.hostCount = hosts.count
+        status.datastoreLeader = hosts.first { $0.datastoreMember?.isLeader == true }?.hostName
+        status.readyHosts = scope.machines.count { $0.isTrue(.ready) }
         status.certificates = hosts.compactMap(ExpiringCertificate.init(of:)).min {
-            $0.first.expires < $1.first.expires
+            $0.expires < $1.expires
         }
-        status.json["status", "kubernetesVersion"] = scope.controlPlane?.json["status", "version"]
+        status.kubernetesVersion = scope.controlPlane?.runningVersion
     }
 
-    /// Reports the end of the cluster: the hub releases hosts that are no longer members, and no waits remain.
-    private func reportEnd(
+    /// Reports that the cluster is deleted: no waits remain, and the hub releases the hosts that are no longer members.
+    private func reportDeletion(
         of edgeCluster: EdgeCluster, _ scope: ClusterScope, _ decision: inout Decision, _ now: Timestamp
     ) {
         var status = edgeCluster
@@ -135,15 +140,14 @@ public struct ClusterStatusReconciler: Reconciler {
         decision.updateStatus(status, from: edgeCluster)
     }
 
-    private static func json(_ layers: [LayerPlan.Layer]) -> JSONValue {
-        let entries = layers.map { layer -> JSONValue in
-            let waits = LayerPlan.waits(of: layer)
-            var entry: JSONValue = ["name": .string(layer.name), "ready": JSONValue(waits.isEmpty)]
-            if let wait = waits.first { entry["message"] = .string(wait.message) }
-            if !layer.leftBehind.isEmpty { entry["leftBehind"] = JSONValue(layer.leftBehind.map(\.key.description)) }
-            return entry
-        }
-        return .array(entries)
+    private static func layerStatus(of layer: LayerPlan.Layer) -> LayerStatus {
+        let waits = LayerPlan.waits(of: layer)
+        var status = LayerStatus()
+        status.name = layer.name
+        status.isReady = waits.isEmpty
+        status.message = waits.first?.message
+        status.leftBehind = layer.leftBehind.map(\.key.description)
+        return status
     }
 
     private func gatherWaits(_ scope: ClusterScope) -> [Wait] {

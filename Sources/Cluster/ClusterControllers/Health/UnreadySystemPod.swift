@@ -54,8 +54,7 @@ public struct UnreadySystemPod: Sendable {
     private var reason: String? {
         if pod.isDeleting { return "Terminating" }
         if pod.isFinished { return pod.status["reason"]?.stringValue ?? pod.phase }
-        let containers = ["initContainerStatuses", "containerStatuses"].flatMap { pod.status[$0]?.arrayValue ?? [] }
-        let waiting = containers.compactMap { $0["state", "waiting", "reason"]?.stringValue }.first
+        let waiting = pod.containerStatuses.compactMap { $0["state", "waiting", "reason"]?.stringValue }.first
         // A kubelet alternates between these two, and each change of the message would be a write.
         return waiting == "ErrImagePull" ? "ImagePullBackOff" : waiting
     }
@@ -74,7 +73,7 @@ extension Node {
     /// Whether the kubelet wrote the status in another boot of its host. After a reboot, a Node and its pods stay Ready
     /// until the new kubelet reports or the node controller notices. `false` if either boot ID is unknown.
     public func isStale(inBoot bootID: String?) -> Bool {
-        guard let bootID, let reported = status["nodeInfo", "bootID"]?.stringValue, !reported.isEmpty else {
+        guard let bootID, let reported = nodeInfo?["bootID"]?.stringValue, !reported.isEmpty else {
             return false
         }
         return reported != bootID

@@ -1,28 +1,40 @@
 public import ControlLoop
 public import CorbelAPI
 
-/// Deletes revisions and updates that are no longer needed (``RevisionRetention``), in the plane that it runs in.
+/// Deletes revisions and updates that are no longer needed (``RevisionRetention``).
 ///
-/// The hub and the site apply the same rule, each to its own objects. What the site has deleted does not come back
-/// over the link, which carries only open updates and the revisions that these and the cluster name.
+/// The hub and the site apply the same rule, each to its own objects. The link does not recreate what the site has
+/// deleted, because it copies only open updates and the revisions that they and the cluster name.
 public struct RevisionHistoryReconciler: Reconciler {
-    /// The number of objects of each kind that one decision deletes, so that a long history shrinks gradually.
-    static let step = 5
+    /// The number of objects of each kind that one reconcile pass deletes, so that a long history shrinks gradually.
+    static let batchSize = 5
 
     public let name = "revision-history"
     public var primary: GroupKind { EdgeCluster.groupKind }
     public var predicate: ChangePredicate {
-        .intent { cluster in
-            ["currentRevision", "latestRevision", "openUpdates", "pivot"].map { cluster.json["status", $0] }
+        .spec { cluster in
+            let fields = EdgeCluster.fields
+            return [
+                fields.currentRevision.path, fields.latestRevision.path, fields.openUpdates.path, fields.pivot.path,
+            ]
+            .map { cluster.json[path: $0] }
         }
     }
 
     /// This reconciler writes nothing to the EdgeCluster that a user could corrupt.
     public var predicateForOthers: ChangePredicate { predicate }
 
-    private let isAtSite: Bool
+    /// Whether an API server stores the original EdgeClusters, ClusterRevisions and ClusterUpdates, or copies of them.
+    public enum Store: Sendable {
+        /// The hub's objects. Their Cluster is removed by the pivot.
+        case originals
+        /// A site's copies, which are imported before their Cluster.
+        case copies
+    }
 
-    public init(isAtSite: Bool) { self.isAtSite = isAtSite }
+    private let store: Store
+
+    public init(pruning store: Store) { self.store = store }
 
     public var watches: [WatchedKind] {
         let cluster = EdgeCluster.groupKind
@@ -32,31 +44,31 @@ public struct RevisionHistoryReconciler: Reconciler {
         return [
             Watching.cluster(of: ClusterRevision.groupKind, Watching.presence, wakes: cluster),
             Watching.cluster(
-                of: ClusterUpdate.groupKind, .intent { [$0.json["status", "phase"]] }, wakes: cluster),
-            Watching.cluster(of: Cluster.groupKind, .intent, wakes: cluster),
-            Watching.cluster(of: Machine.groupKind, .intent, wakes: cluster),
-            Watching.cluster(of: HostMachine.groupKind, .intent { [$0.json["status", "running"]] }, wakes: cluster),
+                of: ClusterUpdate.groupKind, .spec { [ClusterUpdate($0).phase.encodedField] }, wakes: cluster),
+            Watching.cluster(of: Cluster.groupKind, .spec, wakes: cluster),
+            Watching.cluster(of: Machine.groupKind, .spec, wakes: cluster),
+            Watching.cluster(of: HostMachine.groupKind, .spec { [HostMachine($0).running?.json] }, wakes: cluster),
             Watching.everything(of: Node.groupKind, cordons, wakes: cluster),
         ]
     }
 
     public func reconcile(_ key: ObjectKey, in snapshot: Snapshot, now: Timestamp) -> Outcome {
         let scope = ClusterScope(snapshot, namespace: key.namespace, name: key.name)
-        guard let cluster = scope.edgeCluster, !rests(cluster, scope) else { return .done }
+        guard let cluster = scope.edgeCluster, !isSuspended(cluster, scope) else { return .done }
         let retention = RevisionRetention(scope)
         var decision = Decision()
-        for update in retention.leftOverUpdates.prefix(Self.step) { decision.delete(update) }
-        for revision in retention.leftOverRevisions.prefix(Self.step) { decision.delete(revision) }
+        for update in retention.leftOverUpdates.prefix(Self.batchSize) { decision.delete(update) }
+        for revision in retention.leftOverRevisions.prefix(Self.batchSize) { decision.delete(revision) }
         return decision.outcome
     }
 
-    /// Whether the cluster is paused, moving to another plane, being deleted, or being restored from a backup.
-    private func rests(_ edgeCluster: EdgeCluster, _ scope: ClusterScope) -> Bool {
+    /// Whether the cluster is paused, pivoting, being deleted, or being restored from a backup.
+    private func isSuspended(_ edgeCluster: EdgeCluster, _ scope: ClusterScope) -> Bool {
         if edgeCluster.isPaused || edgeCluster.isRestored { return true }
-        // A deleted copy at a site stays, and its cluster continues.
-        if edgeCluster.isDeleting, !isAtSite { return true }
-        // A site's copies arrive before their Cluster, and belong to the importer until that is unpaused. The hub
-        // has no Cluster once the site runs it.
-        return scope.cluster?.isPaused ?? isAtSite
+        switch store {
+        case .originals: return edgeCluster.isDeleting || scope.cluster?.isPaused == true
+        // Copies belong to the importer until their Cluster is unpaused. Deleting a copy does not end its cluster.
+        case .copies: return scope.cluster?.isPaused ?? true
+        }
     }
 }

@@ -2,17 +2,17 @@ import ControlLoop
 import CorbelAPI
 import Revisions
 
-/// Determines which revisions and updates of a cluster are no longer needed. They are deleted, like old ReplicaSets
-/// of a Deployment, so that the history stays bounded however often a cluster changes.
+/// Determines which revisions and updates of a cluster are no longer needed. They are deleted, like old ReplicaSets of
+/// a Deployment, so that the history stays bounded.
 ///
-///     revisions that stay     the newest ten
-///                             those that the cluster, its machines or its hosts name
-///                             those of open updates, including updates that only the hub still lists as open
-///                             those of updates that began and led to what the cluster runs, or beyond: they show what
-///                             each host runs (`UpdateOrigins`), and where a revert leads
-///     updates that stay       those of revisions that stay
-///                             the newest ten that updated hosts: they show how long steps take (`StepDurations`)
-///                             those that have left a node cordoned, which the next update uncordons
+///     revisions that are kept  the newest ten
+///                              those that the cluster, a Machine or a HostMachine names
+///                              those of open updates, including updates that only the hub still lists as open
+///                              those of started updates to the current revision or a later one: `UpdateOrigins` reads
+///                              from them what each host runs, and a revert needs them
+///     updates that are kept    those of kept revisions
+///                              the newest ten that updated a host: `StepDurations` reads their timings
+///                              those that left a Node cordoned, which the next update uncordons
 struct RevisionRetention {
     static let limit = 10
 
@@ -29,18 +29,19 @@ struct RevisionRetention {
         let older = Set(revisions.filter { revision in current.map(revision.precedes) ?? false }.map(\.name))
         let names = Set(revisions.map(\.name))
         let open = Set(scope.edgeCluster?.openUpdates ?? [])
-        let telling = updates.filter { update in
+        let relevant = updates.filter { update in
             !update.isFinal || open.contains(update.name)
                 || update.startedAt != nil && names.contains(update.toRevision) && !older.contains(update.toRevision)
         }
-        let leftOver = history.subtracting(telling.flatMap(\.revisions) + Self.namedRevisions(scope))
-        leftOverRevisions = revisions.filter { leftOver.contains($0.name) }
+        let expired = history.subtracting(relevant.flatMap(\.revisions) + Self.namedRevisions(scope))
+        leftOverRevisions = revisions.filter { expired.contains($0.name) }
 
-        let observed = updates.filter(\.tookHostsThrough).sorted { ($0.startedAt ?? "") < ($1.startedAt ?? "") }
+        let observed = updates.filter(\.hasUpdatedHost)
+            .sorted { ($0.startedAt?.microseconds ?? 0) < ($1.startedAt?.microseconds ?? 0) }
         let kept = Set(observed.suffix(Self.limit).map(\.name) + Self.cordoningUpdates(scope))
         leftOverUpdates = updates.filter { update in
             update.isFinal && !open.contains(update.name) && !kept.contains(update.name)
-                && (leftOver.contains(update.toRevision) || !names.contains(update.toRevision))
+                && (expired.contains(update.toRevision) || !names.contains(update.toRevision))
         }
     }
 
@@ -61,13 +62,6 @@ struct RevisionRetention {
 }
 
 extension ClusterUpdate {
-    /// The time of the first step, as a string that can be compared.
-    fileprivate var startedAt: String? { json["status", "startedAt"]?.stringValue }
-
     /// Whether a host has finished a task of the update.
-    fileprivate var tookHostsThrough: Bool {
-        (json["status", "hosts"]?.arrayValue ?? []).contains { host in
-            host["phases"]?.arrayValue?.last?["phase"]?.stringValue == HostTaskStatus.Phase.done.rawValue
-        }
-    }
+    fileprivate var hasUpdatedHost: Bool { self.hostStatuses.contains { $0.transitions.last?.phase == .done } }
 }

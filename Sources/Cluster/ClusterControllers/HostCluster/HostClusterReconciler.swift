@@ -4,8 +4,7 @@ public import CorbelAPI
 /// Reconciles Cluster API's InfraCluster. On bare metal there is nothing to create, so it is provisioned as soon as
 /// its Cluster exists.
 ///
-/// If no endpoint is configured, it is the address of the control-plane host that initialises the cluster, which the
-/// agents hold under a lease.
+/// If no endpoint is configured, it defaults to the address of the host that initialises the cluster.
 public struct HostClusterReconciler: Reconciler {
     public let name = "host-cluster"
     public var primary: GroupKind { HostCluster.groupKind }
@@ -16,7 +15,7 @@ public struct HostClusterReconciler: Reconciler {
         [
             Watching.cluster(of: Cluster.groupKind, wakes: HostCluster.groupKind),
             Watching.cluster(of: HostMachine.self, wakes: HostCluster.groupKind) {
-                [$0.address.map { .string($0) }, .bool($0.hasBegun)] as [JSONValue?]
+                [$0.address.map { .string($0) }, .bool($0.hasStartedJoining)] as [JSONValue?]
             },
         ]
     }
@@ -29,26 +28,27 @@ public struct HostClusterReconciler: Reconciler {
         guard let cluster = scope.cluster, !scope.isPaused(hostCluster) else { return .done }
         var decision = Decision()
         if let endpoint = endpoint(of: hostCluster, scope) {
-            var named = hostCluster
-            named.json["spec", "controlPlaneEndpoint"] = endpoint
-            decision.update(named, from: hostCluster)
-            var namedCluster = cluster
-            namedCluster.json["spec", "controlPlaneEndpoint"] = endpoint
-            decision.update(namedCluster, from: cluster)
+            var updated = hostCluster
+            updated.controlPlaneEndpoint = endpoint
+            decision.update(updated, from: hostCluster)
+            var updatedCluster = cluster
+            updatedCluster.controlPlaneEndpoint = endpoint
+            decision.update(updatedCluster, from: cluster)
         }
         var status = hostCluster
         status.isProvisioned = true
-        status.set(Condition("Ready", .isTrue, reason: "Ready"), now: now)
+        status.set(Condition(.ready, .isTrue, reason: .ready), now: now)
         if !decision.hasWritten(hostCluster) { decision.updateStatus(status, from: hostCluster) }
         return decision.outcome
     }
 
-    private func endpoint(of hostCluster: HostCluster, _ scope: ClusterScope) -> JSONValue? {
-        if let named = hostCluster.spec["controlPlaneEndpoint"], !(named["host"]?.stringValue ?? "").isEmpty {
-            return named
-        }
-        let first = scope.hostMachines.first { $0.role == .controlPlane && $0.hasBegun }
+    private func endpoint(of hostCluster: HostCluster, _ scope: ClusterScope) -> APIEndpoint? {
+        if let configured = hostCluster.controlPlaneEndpoint, configured.host?.isEmpty == false { return configured }
+        let first = scope.hostMachines.first { $0.role == .controlPlane && $0.hasStartedJoining }
         guard let address = first?.address else { return nil }
-        return ["host": .string(address), "port": 6443]
+        return APIEndpoint {
+            $0.host = address
+            $0.port = Defaults.apiServerPort
+        }
     }
 }

@@ -1,8 +1,11 @@
 import ControlLoop
 import CorbelAPI
 
-/// The content of a bootstrap Secret: `value`, a JSON document of settings (the contract's key); for a host that
-/// joins, `join`, which the site's agents publish for its role; and `userData`, the user's cloud-init data as JSON.
+/// The content of a bootstrap Secret.
+///
+///     value      the host's settings as JSON; Cluster API's contract prescribes this key
+///     join       for a joining host, the credentials that the site's leader publishes for its role
+///     userData   the user's cloud-init data as JSON
 struct BootstrapContent {
     private let config: HostConfig
     private let scope: ClusterScope
@@ -16,10 +19,10 @@ struct BootstrapContent {
 
     var host: String { machine?.hostName ?? "" }
 
-    /// The credentials with which a host of this role joins. A worker's never contain the keys of an authority.
-    private var joinMaterial: JSONValue? {
+    /// The credentials with which a host of this role joins. A worker's never contain the keys of a CA.
+    private var joinMaterial: String? {
         let published: Secret? = scope.find(ObjectName.joinSecret(scope.name))
-        return published?.json["data", config.role.rawValue]
+        return published?.encodedData[config.role.rawValue]
     }
 
     private var revision: ClusterRevision? { scope.find(config.revision) }
@@ -29,15 +32,15 @@ struct BootstrapContent {
     }
 
     /// The missing input, or `nil` if the Secret can be created.
-    var obstacle: Wait? {
+    var blocker: Wait? {
         if machine == nil || revision == nil {
             return Wait(
-                "RevisionMissing", "the revision \(config.revision) is not in this plane", on: config.key,
+                .revisionMissing, "the revision \(config.revision) is missing", on: config.key,
                 unblockedBy: "the ClusterRevision arrives")
         }
         if config.mode == .join, joinMaterial == nil {
             return Wait(
-                "WaitingForJoinMaterial",
+                .waitingForJoinMaterial,
                 "the Secret \(ObjectName.joinSecret(scope.name)) has no entry \(config.role.rawValue)",
                 on: Secret.key(namespace: scope.namespace, name: ObjectName.joinSecret(scope.name)),
                 unblockedBy: "the agent of the control-plane host that leads the site publishes it")
@@ -45,9 +48,9 @@ struct BootstrapContent {
         guard let name = userDataName, userData == nil else { return nil }
         let document = EdgeCluster.userDataDocumentName(scope.name)
         return Wait(
-            "UserDataMissing", "the Secret \(document), which the hub creates from \(name), is not in this plane",
+            .userDataMissing, "the Secret \(document), which the hub creates from \(name), is missing",
             on: Secret.key(namespace: scope.namespace, name: document),
-            unblockedBy: "the hub has read the Secret \(name), and its link to this plane is up")
+            unblockedBy: "the hub has read the Secret \(name), and the link to the site is up")
     }
 
     func secret(over present: Secret?) -> Secret {
@@ -57,23 +60,23 @@ struct BootstrapContent {
             secret.setController(config)
             secret.type = clusterSecretType
         }
-        var data: JSONValue = ["value": .string(Base64.encode(settings.encoded))]
+        var data = ["value": Base64.encode(settings.encoded)]
         if config.mode == .join { data["join"] = joinMaterial }
-        data["userData"] = userData?.json["data", "userData"]
-        secret.json["data"] = data
+        data["userData"] = userData?.encodedData["userData"]
+        secret.encodedData = data
         return secret
     }
 
     /// Returns the Secret with fresh join material. Everything else stays as it was when the host joined.
     func refreshingJoinMaterial(over present: Secret) -> Secret {
         var secret = present
-        if config.mode == .join { secret.json["data", "join"] = joinMaterial }
+        if config.mode == .join { secret.encodedData["join"] = joinMaterial }
         return secret
     }
 
     /// Returns the settings in a bootstrap Secret, or `nil` if it has none.
     static func settings(in secret: Secret) -> JSONValue? {
-        secret.json["data", "value"]?.stringValue.flatMap(Base64.decode).flatMap { try? JSONValue(parsing: $0) }
+        secret.encodedData["value"].flatMap(Base64.decode).flatMap { try? JSONValue(parsing: $0) }
     }
 
     private var settings: JSONValue {
@@ -82,11 +85,11 @@ struct BootstrapContent {
             "cluster": .string(scope.name), "host": .string(host), "mode": .string(config.mode.rawValue),
             "role": .string(config.role.rawValue), "revision": .string(config.revision),
             "labels": JSONValue(pool?.labels ?? [:]),
-            "sshAuthorizedKeys": scope.edgeCluster?.spec["sshAuthorizedKeys"] ?? [],
+            "sshAuthorizedKeys": JSONValue(scope.edgeCluster?.sshAuthorizedKeys ?? [String]()),
         ]
         settings["taints"] = taints(of: pool).map { .array($0) }
-        settings["network"] = scope.edgeCluster?.spec["network"]
-        settings["controlPlaneEndpoint"] = scope.cluster?.spec["controlPlaneEndpoint"]
+        settings["network"] = scope.edgeCluster?.network?.json
+        settings["controlPlaneEndpoint"] = scope.cluster?.controlPlaneEndpoint?.json
         return settings
     }
 

@@ -1,8 +1,8 @@
 import CorbelAPI
 
-/// The permissions of a host at its site's API server, where it uses the certificate issued by its hub: read the
-/// machines of the site and the intent behind them, write the status of its own machine, and read its own bootstrap
-/// Secret. A host needs them before it is a member, and until it has reported its reset.
+/// The Role and RoleBinding of a host at its site, where it authenticates with the certificate from the hub. It may
+/// read HostMachines, EdgeClusters and ClusterRevisions, write the status of its own HostMachine, and read its own
+/// bootstrap Secret. It needs this access from before it joins until it has reported its reset.
 struct HostAccess {
     private(set) var role: Role
     private(set) var binding: RoleBinding
@@ -34,7 +34,7 @@ struct HostAccess {
     }
 
     /// Creates missing objects, and replaces rules that an older version wrote.
-    func keep(in scope: ClusterScope, _ decision: inout Decision) {
+    func ensure(in scope: ClusterScope, _ decision: inout Decision) {
         if let present: Role = scope.find(role.name) {
             var wanted = present
             wanted.rules = role.rules

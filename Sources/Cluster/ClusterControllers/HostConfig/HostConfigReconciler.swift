@@ -1,13 +1,12 @@
 public import ControlLoop
 public import CorbelAPI
 
-/// Creates the bootstrap Secret of a host, with what it needs to initialise the cluster or to join it, and at a site
-/// the host's permission to read it.
+/// Creates the bootstrap Secret with which a host initialises or joins the cluster and, after the pivot, the host's
+/// permission to read it.
 ///
-/// The host that initialises the cluster creates its certificate authorities itself, so its Secret contains no key.
-/// The agent that leads the site publishes what other hosts need to join (a short-lived credential, and for the
-/// control plane its authorities) in the Secret `<cluster>-join`, with an entry for each role. The data is copied from
-/// there: no reconciler ever creates a credential.
+/// No reconciler creates a credential. The first host generates the cluster's CAs itself. For the other hosts, the
+/// site's leader publishes a short-lived token, and for the control plane the CAs, in the Secret `<cluster>-join`, with
+/// an entry for each role. This reconciler copies the entry.
 public struct HostConfigReconciler: Reconciler {
     public let name = "host-config"
     public var primary: GroupKind { HostConfig.groupKind }
@@ -20,13 +19,16 @@ public struct HostConfigReconciler: Reconciler {
         ].map { Watching.cluster(of: $0, wakes: HostConfig.groupKind) }
         let certificates = WatchedKind(
             HostMachine.groupKind,
-            predicate: .matching { $0.old?.json["status", "certificates"] != $0.new?.json["status", "certificates"] },
+            predicate: .matching { change in
+                change.old.flatMap { HostMachine($0).certificates }
+                    != change.new.flatMap { HostMachine($0).certificates }
+            },
             affects: { host, _ in [HostConfig.key(namespace: host.namespace, name: host.name)] })
         let access = [Role.groupKind, RoleBinding.groupKind].map {
             Watching.cluster(of: $0, Watching.presence, wakes: HostConfig.groupKind)
         }
         return shared + access + [
-            Watching.namesake(of: Machine.groupKind, .intent, wakes: HostConfig.groupKind), certificates,
+            Watching.sameName(of: Machine.groupKind, .spec, wakes: HostConfig.groupKind), certificates,
         ]
     }
 
@@ -38,8 +40,8 @@ public struct HostConfigReconciler: Reconciler {
         guard !scope.isPaused(config) else { return .done }
         var decision = Decision()
         let content = BootstrapContent(config, scope)
-        if scope.plane == .site, let machine = content.machine { HostAccess(machine).keep(in: scope, &decision) }
-        if let wait = content.obstacle {
+        if scope.hasWorkloadAPI, let machine = content.machine { HostAccess(machine).ensure(in: scope, &decision) }
+        if let wait = content.blocker {
             decision.wait(wait)
             return decision.outcome
         }
@@ -53,7 +55,7 @@ public struct HostConfigReconciler: Reconciler {
             decision.requeue(after: .seconds(60))
             decision.wait(
                 Wait(
-                    "BootstrapSecretNameTaken",
+                    .bootstrapSecretNameTaken,
                     "the Secret \(present.name) was not created by Corbel, which needs this name for host settings",
                     on: present.key,
                     unblockedBy: "the Secret \(present.name) is deleted, or created under another name"))
@@ -61,19 +63,19 @@ public struct HostConfigReconciler: Reconciler {
         }
         // A member no longer needs its Secret; fresh join tokens are for hosts that have yet to join.
         let host = scope.hostMachine(ofHost: content.host)
-        // A kubelet that was off for too long has to request a certificate as it did when it joined.
+        // A kubelet whose certificate expired while its host was off needs a join token to request a new one.
         let lacksCertificate = host?.certificates?.ends(within: .seconds(3600), of: now) ?? false
         if host?.hasBootstrapped != true {
             decision.update(content.secret(over: present), from: present)
         } else if host?.hasJoined != true || lacksCertificate {
-            // A host that already runs the system that it is to join with may try to join for days.
+            // A host that has booted its target system may keep trying to join for longer than a token lasts.
             decision.update(content.refreshingJoinMaterial(over: present), from: present)
         }
         var status = config
         status.dataSecretName = present.name
         status.dataSecretCreated = true
         status.observedGeneration = config.generation
-        status.set(Condition("Ready", .isTrue, reason: "Ready"), now: now)
+        status.set(Condition(.ready, .isTrue, reason: .ready), now: now)
         decision.updateStatus(status, from: config)
         return decision.outcome
     }

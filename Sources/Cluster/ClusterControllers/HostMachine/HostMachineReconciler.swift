@@ -2,20 +2,20 @@ public import ControlLoop
 public import CorbelAPI
 import Revisions
 
-/// Tells a host to become a member, and to leave. Updates handle everything in between.
+/// Assigns a host's Bootstrap and Reset tasks. Updates assign the tasks in between.
 ///
-///     spec.task     situation                                             next
-///     none          provisioned, bootstrap Secret named by the Machine,   Bootstrap
-///                   and for the control plane: admitted
-///     Bootstrap     failed, backoff over or a retry requested             Bootstrap, with a new ID
-///     none          serves an earlier cluster                             Reset
-///     Reset         done, not being deleted                               none
-///     any           being deleted, host alive                             Reset
-///     Reset         done                                                  the finalizer is removed
-///     any           being deleted, host never began                       the finalizer is removed
-///     any           being deleted, host dead, or its API server goes too  it is handed back, the finalizer removed
+///     spec.task     situation                                               next
+///     none          provisioned, the Machine names a bootstrap Secret,      Bootstrap
+///                   and a control-plane host is admitted
+///     Bootstrap     failed, and the backoff is over or a retry requested    Bootstrap, with a new ID
+///     none          the host is an orphan of an earlier cluster             Reset
+///     Reset         done, not being deleted                                 none
+///     any           being deleted, host alive                               Reset
+///     Reset         done, being deleted                                     remove the finalizer
+///     any           being deleted, host never started to join               remove the finalizer
+///     any           being deleted, host dead or it runs this API server     add to `pendingReset`, then the same
 ///
-/// A host in maintenance is not told to join.
+/// A host in maintenance gets no Bootstrap task.
 public struct HostMachineReconciler: Reconciler {
     public let name = "host-machine"
     public var primary: GroupKind { HostMachine.groupKind }
@@ -25,10 +25,10 @@ public struct HostMachineReconciler: Reconciler {
     public init(term: LeadershipTerm) { self.term = term }
 
     public var watches: [WatchedKind] {
-        let heads = [Cluster.groupKind, EdgeCluster.groupKind, ClusterRevision.groupKind].map {
+        let clusterKinds = [Cluster.groupKind, EdgeCluster.groupKind, ClusterRevision.groupKind].map {
             Watching.cluster(of: $0, wakes: HostMachine.groupKind)
         }
-        return heads + [Watching.namesake(of: Machine.groupKind, .intent, wakes: HostMachine.groupKind)]
+        return clusterKinds + [Watching.sameName(of: Machine.groupKind, .spec, wakes: HostMachine.groupKind)]
     }
 
     public func reconcile(_ key: ObjectKey, in snapshot: Snapshot, now: Timestamp) -> Outcome {
@@ -44,54 +44,40 @@ public struct HostMachineReconciler: Reconciler {
             awaitReset(host, &decision)
         } else if !host.hasBootstrapped {
             bootstrap(host, scope, &decision, now)
-        } else if servesFormerCluster(host, scope) {
-            dismiss(host, scope, &decision, now)
+        } else if scope.isOrphan(host) {
+            resetOrphan(host, scope, &decision, now)
         }
         return decision.outcome
     }
 
-    /// Whether a host serves an earlier cluster, although nothing has told it to join this one. It may have joined that
-    /// after the backup from which the hub was restored, and its site was lost, so that nobody has reset it. Before
-    /// the pivot, the same holds for a first host that runs a revision which only the lost hub had.
-    private func servesFormerCluster(_ host: HostMachine, _ scope: ClusterScope) -> Bool {
-        if scope.plane == .hub, host.hasJoined, !scope.knowsRevision(of: host) { return true }
-        guard host.hasJoined, host.task == nil, host.annotation(Annotation.retriedTaskSince) == nil else {
-            return false
-        }
-        // The first host of this cluster may have begun after the backup too.
-        guard scope.plane == .site else { return EtcdMember(of: host)?.isHealthy != true }
-        // A user may have deleted the node of a host that serves this cluster.
-        let machine: Machine? = scope.find(host.name)
-        return machine?.nodeName == nil && scope.node(ofHost: host.hostName) == nil
-    }
-
-    private func dismiss(_ host: HostMachine, _ scope: ClusterScope, _ decision: inout Decision, _ now: Timestamp) {
-        // Its API server or its node may be about to come up.
-        if let rest = host.creationTimestamp?.rest(of: HealthThresholds.unreachableAfter, now: now) {
-            return decision.requeue(after: rest)
+    private func resetOrphan(_ host: HostMachine, _ scope: ClusterScope, _ decision: inout Decision, _ now: Timestamp) {
+        // Give the host time to report a healthy etcd member or to register a Node, which would show that it is no
+        // orphan.
+        if let delay = host.creationTimestamp?.remaining(of: HealthThresholds.unreachableAfter, now: now) {
+            return decision.requeue(after: delay)
         }
         var reset = resetTask(for: host, scope)
-        // The host compares this with what it has seen of the earlier cluster, which may have had a later epoch.
-        if let seen = host.json["status", "epoch"]?.intValue, seen > reset.epoch, seen <= Int32.max {
-            (reset.epoch, reset.leaseTransitions) = (seen, host.json["status", "leaseTransitions"]?.intValue ?? 0)
+        // The agent refuses tasks older than the highest epoch it has seen, and the earlier cluster's may be higher.
+        if let seen = host.epoch, seen > reset.epoch, seen <= Int32.max {
+            (reset.epoch, reset.leaseTransitions) = (seen, host.leaseTransitions)
         }
-        var told = host
-        told.task = reset
-        decision.update(told, from: host)
+        var updated = host
+        updated.task = reset
+        decision.update(updated, from: host)
     }
 
-    /// Lets a host that has served an earlier cluster join this one, once it is reset.
+    /// Clears an orphan's finished Reset task, so that the host can join this cluster.
     private func awaitReset(_ host: HostMachine, _ decision: inout Decision) {
         guard host.isReset else {
             return decision.wait(
                 Wait(
-                    "HostResetting",
-                    "the host \(host.hostName) is being reset, because it has served an earlier cluster", on: host.key,
+                    .hostResetting,
+                    "\(host.hostName) is being reset, because it belonged to an earlier cluster", on: host.key,
                     unblockedBy: "the agent of \(host.hostName) finishes its task"))
         }
-        var free = host
-        free.task = nil
-        decision.update(free, from: host)
+        var updated = host
+        updated.task = nil
+        decision.update(updated, from: host)
     }
 
     private func resetTask(for host: HostMachine, _ scope: ClusterScope) -> HostTask {
@@ -101,42 +87,44 @@ public struct HostMachineReconciler: Reconciler {
     private func bootstrap(_ host: HostMachine, _ scope: ClusterScope, _ decision: inout Decision, _ now: Timestamp) {
         let machine: Machine? = scope.find(host.name)
         let attempt = BootstrapAttempt(of: host, now: now)
-        if !attempt.isUnderWay, let wait = scope.maintenance(of: host) { return decision.wait(wait) }
-        if let wait = obstacle(to: host, machine) { return decision.wait(wait) }
-        // Not the Machine's revision: the cluster may have run that one long ago.
+        if !attempt.isInProgress, let wait = scope.maintenance(of: host) { return decision.wait(wait) }
+        if let wait = blocker(to: host, machine) { return decision.wait(wait) }
+        // The Machine's revision annotation may be outdated: the host may have been off since the Machine was created.
         guard let machine, let revision = revision(for: host, scope) else {
             return decision.wait(
                 Wait(
-                    "RevisionMissing", "the revision that \(host.hostName) needs is not in this plane", on: host.key,
+                    .revisionMissing, "the revision that \(host.hostName) needs is missing", on: host.key,
                     unblockedBy: "the ClusterRevision arrives"))
         }
         if let delay = attempt.delay {
             decision.requeue(after: delay)
             return decision.wait(failure(of: host, attempt, scope))
         }
-        if attempt.isUnderWay { return decision.wait(scope.joinWait(of: host)) }
+        if attempt.isInProgress { return decision.wait(scope.joinWait(of: host)) }
         let id = "bootstrap-\(revision.name)-\(attempt.number)"
-        var parameters = ["mode": machine.bootstrapMode.rawValue, "secret": machine.dataSecretName ?? ""]
+        var parameters = TaskParameters()
+        parameters.mode = machine.bootstrapMode
+        parameters.secret = machine.dataSecretName
         // Only an attempt that a user requests may use an image that has failed here.
-        if attempt.isRequested { parameters["retryFailedImage"] = "true" }
-        // This may no longer be the machine that initialised the cluster; only its disk can tell.
-        if machine.bootstrapMode == .initialize, scope.plane == .site { parameters["clusterHasBegun"] = "true" }
-        var told = host
-        told.desired = revision.hostState
+        if attempt.isRequested { parameters.retriesFailedImage = true }
+        // After the pivot, an Init task must not create a second cluster on a host that has lost its disk.
+        if machine.bootstrapMode == .initialize, !scope.awaitsPivot { parameters.isClusterInitialized = true }
+        var updated = host
+        updated.desired = revision.hostState
         let task = HostTask(
             id: id, type: .bootstrap, target: revision.hostState, epoch: scope.epoch,
             leaseTransitions: term.transitions, parameters: parameters)
-        told.attempt(task, now: now)
-        decision.update(told, from: host)
+        updated.attempt(task, now: now)
+        decision.update(updated, from: host)
         decision.wait(scope.joinWait(of: host))
     }
 
-    /// Returns the revision that the cluster runs as a whole. A halted or aborted update may have left the control
-    /// plane ahead of it. Because etcd admits no member that is older than all others, a host that joins then starts
-    /// with what they run.
-    private func present(for host: HostMachine, _ scope: ClusterScope) -> ClusterRevision? {
-        guard host.role == .controlPlane, let whole = scope.revision,
-            let version = SemanticVersion(whole.kubernetesVersion)
+    /// Returns the cluster's revision, unless a halted or aborted update has left all control-plane members on a newer
+    /// Kubernetes version. A control-plane host then gets their revision, because etcd refuses a member that is older
+    /// than all others.
+    private func runningRevision(for host: HostMachine, _ scope: ClusterScope) -> ClusterRevision? {
+        guard host.role == .controlPlane, let current = scope.revision,
+            let version = SemanticVersion(current.kubernetesVersion)
         else { return scope.revision }
         let members = controlPlaneMembers(of: scope)
         let ahead = members.compactMap { member -> ClusterRevision? in
@@ -144,7 +132,7 @@ public struct HostMachineReconciler: Reconciler {
             else { return nil }
             return scope.find(running.revision)
         }
-        return ahead.count == members.count ? ahead.min { $0.precedes($1) } ?? whole : whole
+        return ahead.count == members.count ? ahead.min { $0.precedes($1) } ?? current : current
     }
 
     private func controlPlaneMembers(of scope: ClusterScope) -> [HostMachine] {
@@ -152,116 +140,117 @@ public struct HostMachineReconciler: Reconciler {
             .compactMap(scope.hostMachine(of:)).filter(\.hasBootstrapped)
     }
 
-    /// Returns the revision that a host starts with: what the cluster runs or, if that image has failed on the host
-    /// before, the target of an approved update, which may be waiting for this host.
+    /// Returns the revision that a host joins with: `runningRevision` or, if that image has failed on the host before,
+    /// the target of an approved update, which may be waiting for this host.
     private func revision(for host: HostMachine, _ scope: ClusterScope) -> ClusterRevision? {
-        let present = present(for: host, scope)
-        guard let current = present, host.failedImages.contains(current.hostState.osDigest),
+        let running = runningRevision(for: host, scope)
+        guard let current = running, host.failedImages.contains(current.hostState.osDigest),
             let update = scope.activeUpdate, update.isApproved,
             let next: ClusterRevision = scope.find(update.toRevision),
             !host.failedImages.contains(next.hostState.osDigest),
-            next.kubernetesVersion == current.kubernetesVersion || hasReached(next.kubernetesVersion, host, scope)
-        else { return present }
+            next.kubernetesVersion == current.kubernetesVersion || canJoin(with: next.kubernetesVersion, host, scope)
+        else { return running }
         return next
     }
 
-    /// Whether a host may join with a Kubernetes version that only some hosts run. kubeadm lets none join with a newer
-    /// one than it has upgraded the control plane to, and a worker must not be newer than any API server.
-    private func hasReached(_ version: String, _ host: HostMachine, _ scope: ClusterScope) -> Bool {
+    /// Whether `host` may join with a Kubernetes version that only some hosts run. kubeadm refuses a version newer than
+    /// the control plane's, and a worker must not be newer than any API server.
+    private func canJoin(with version: String, _ host: HostMachine, _ scope: ClusterScope) -> Bool {
         host.role == .controlPlane
             && controlPlaneMembers(of: scope).contains { $0.running?.kubernetesVersion == version }
     }
 
-    private func obstacle(to host: HostMachine, _ machine: Machine?) -> Wait? {
+    private func blocker(to host: HostMachine, _ machine: Machine?) -> Wait? {
         if !host.isProvisioned {
             return Wait(
-                "HostNotReady", "the agent of \(host.hostName) has not accepted its HostMachine", on: host.key,
-                unblockedBy: "the agent of \(host.hostName) reaches this plane's API server")
+                .hostNotReady, "the agent of \(host.hostName) has not accepted its HostMachine", on: host.key,
+                unblockedBy: "the agent of \(host.hostName) connects to the API server")
         }
-        if host.role == .controlPlane, !host.hasBegun {
+        if host.role == .controlPlane, !host.hasStartedJoining {
             return Wait(
-                "WaitingForTurn",
-                "control-plane hosts join the cluster one at a time, and it is not yet the turn of "
-                    + host.hostName, on: host.key,
+                .joinQueued,
+                "\(host.hostName) is queued: control-plane hosts join one at a time", on: host.key,
                 unblockedBy: "the other members of the control plane are healthy, and no update is in progress")
         }
         guard machine?.dataSecretName == nil else { return nil }
         return Wait(
-            "WaitingForBootstrapData", "the bootstrap Secret of \(host.hostName) does not exist yet", on: machine?.key,
+            .waitingForBootstrapData, "the bootstrap Secret of \(host.hostName) does not exist yet", on: machine?.key,
             unblockedBy: "the HostConfig \(host.name) reports its Secret")
     }
 
     private func failure(of host: HostMachine, _ attempt: BootstrapAttempt, _ scope: ClusterScope) -> Wait {
         let status = host.currentTaskStatus
         let otherSystem =
-            status?.reason == "ImageFailedHere"
+            status?.reason == HostTaskStatus.imageFailedBefore
             ? "; or an update to another operating system is approved, with the Kubernetes version of the cluster" : ""
         return Wait(
-            "BootstrapFailed",
-            "the host \(host.hostName) failed to join the cluster in attempt \(attempt.number): "
-                + "\(status?.message ?? "")",
+            .bootstrapFailed,
+            "\(host.hostName) failed to join the cluster in attempt \(attempt.number)\(status?.messageSuffix ?? "")",
             on: host.key, since: status?.since,
             unblockedBy:
-                "the host joins the cluster; it retries within \(RetriedTask.longestDelayInMinutes) minutes, or at "
+                "the host joins the cluster; it retries within \(RetriedTask.longestDelay.goNotation), or at "
                 + "once, even with an image that has failed on it, when the HostMachine's annotation "
-                + "\(Annotation.retry) is set to \(attempt.number + 1)\(whereabouts(scope))"
+                + "\(Annotation.retry) is set to \(attempt.number + 1)\(locationHint(scope))"
                 + otherSystem)
     }
 
-    /// Returns where to find the cluster's Machines: the message is read at the hub, which has none of them.
-    private func whereabouts(_ scope: ClusterScope) -> String {
-        scope.plane == .site ? " at the site (`corbel kubeconfig \(scope.name) -n \(scope.namespace)`)" : ""
+    /// Returns where to find the cluster's Machines. Users read the message at the hub, which has none after the pivot.
+    private func locationHint(_ scope: ClusterScope) -> String {
+        scope.isSelfHosted ? " at the site (`corbel kubeconfig \(scope.name) -n \(scope.namespace)`)" : ""
     }
 
-    /// Whether this plane's API server disappears with the host, so that nothing here would learn of its reset.
-    private func takesDownSite(_ host: HostMachine, _ scope: ClusterScope) -> Bool {
-        host.role == .controlPlane && scope.plane == .site && scope.cluster?.isDeleting == true
+    /// Whether resetting the host stops this API server, so that the end of the reset could not be observed here.
+    private func resetStopsAPIServer(_ host: HostMachine, _ scope: ClusterScope) -> Bool {
+        host.role == .controlPlane && scope.isSelfHosted && scope.cluster?.isDeleting == true
     }
 
-    /// Releases a host that has not been reset, once the EdgeCluster lists it as handed back.
-    private func handBack(_ host: HostMachine, _ scope: ClusterScope, _ decision: inout Decision) {
+    /// Adds the host to `pendingReset`, so that the hub resets it, and then removes the finalizer.
+    private func deferResetToHub(_ host: HostMachine, _ scope: ClusterScope, _ decision: inout Decision) {
         guard let edgeCluster = scope.edgeCluster, !edgeCluster.awaitsReset(host.hostName) else {
             return decision.removeFinalizer(HostMachine.finalizer, from: host)
         }
-        guard !edgeCluster.handedBack.contains(host.hostName), !edgeCluster.takenBack.contains(host.hostName) else {
+        guard !edgeCluster.pendingReset.contains(host.hostName), !edgeCluster.resetCompleted.contains(host.hostName)
+        else {
             return decision.wait(
                 Wait(
-                    "HostReturning", "the host \(host.hostName) is still being handed back from an earlier removal",
+                    .hostPendingReset, "the hub has not acknowledged an earlier reset of \(host.hostName)",
                     on: host.key, since: host.deletionTimestamp, unblockedBy: "the link to the hub is up"))
         }
         var status = edgeCluster
-        status.handedBack.append(host.hostName)
+        status.pendingReset.append(host.hostName)
         decision.updateStatus(status, from: edgeCluster)
     }
 
     private func reset(_ host: HostMachine, _ scope: ClusterScope, _ decision: inout Decision) {
         guard host.finalizers.contains(HostMachine.finalizer) else { return }
         let machine: Machine? = scope.find(host.name)
-        let hasBegun = host.task != nil || host.hasBootstrapped
-        guard hasBegun else { return decision.removeFinalizer(HostMachine.finalizer, from: host) }
+        let hasStartedJoining = host.task != nil || host.hasBootstrapped
+        guard hasStartedJoining else { return decision.removeFinalizer(HostMachine.finalizer, from: host) }
         if let machine, host.isReset || machine.hostIsDead && scope.quorum.survivesRemoval(of: host.hostName),
             scope.remainingMember(of: machine, hostIsDead: machine.hostIsDead) != nil
         {
-            // The removal needs this object. Its end may not wake this reconciler.
+            // `DatastoreMemberRemoval` needs this HostMachine, and its completion may not wake this reconciler.
             decision.requeue(after: .seconds(10))
             return decision.wait(
                 Wait(
-                    "RemovingEtcdMember", "etcd still has the member of \(host.hostName)", on: machine.key,
+                    .removingDatastoreMember, "etcd still has the member of \(host.hostName)", on: machine.key,
                     since: host.deletionTimestamp, unblockedBy: "another control-plane host removes the member"))
         }
         if host.isReset { return decision.removeFinalizer(HostMachine.finalizer, from: host) }
-        if machine?.hostIsDead == true || takesDownSite(host, scope) { return handBack(host, scope, &decision) }
+        if machine?.hostIsDead == true || resetStopsAPIServer(host, scope) {
+            return deferResetToHub(host, scope, &decision)
+        }
         if host.task?.type != .reset {
-            var told = host
-            told.task = resetTask(for: host, scope)
-            decision.update(told, from: host)
+            var updated = host
+            updated.task = resetTask(for: host, scope)
+            decision.update(updated, from: host)
         }
         decision.wait(
             Wait(
-                "HostResetting", "the host \(host.hostName) is being reset", on: host.key,
+                .hostResetting, "\(host.hostName) is being reset", on: host.key,
                 since: host.deletionTimestamp,
                 unblockedBy:
                     "the agent of \(host.hostName) finishes its task, or its Machine gets the annotation "
-                    + "\(Annotation.hostIsDead)\(whereabouts(scope))"))
+                    + "\(Annotation.hostIsDead)\(locationHint(scope))"))
     }
 }

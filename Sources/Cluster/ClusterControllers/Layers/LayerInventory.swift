@@ -22,7 +22,7 @@ struct LayerInventory: Hashable {
 
     let layer: String
     var entries: [ObjectKey: Entry] = [:]
-    /// The digest of the manifests with which the layer was last found complete and ready.
+    /// The digest of the manifests with which the layer was last complete and ready.
     var settled: String?
 
     init(layer: String) { self.layer = layer }
@@ -58,10 +58,10 @@ struct LayerInventory: Hashable {
             kind, namespace: json["namespace"]?.stringValue ?? "", name: json["name"]?.stringValue ?? "")
         var entry = Entry(digest: json["digest"]?.stringValue ?? "")
         entry.configuration = json["configuration"]?.stringValue
-        if let version = json["mended"]?.stringValue ?? json["mended"]?.intValue.map(String.init) {
+        if let version = json["corrected"]?.stringValue ?? json["corrected"]?.intValue.map(String.init) {
             entry.correction = DriftCorrection(
-                version: version, count: json["mends"]?.intValue ?? 0,
-                at: json["mendedAt"]?.stringValue.flatMap(Timestamp.init(rfc3339:)))
+                version: version, count: json["corrections"]?.intValue ?? 0,
+                at: json["correctedAt"]?.stringValue.flatMap(Timestamp.init(rfc3339:)))
         }
         return (key, entry)
     }
@@ -74,9 +74,9 @@ struct LayerInventory: Hashable {
         if !key.namespace.isEmpty { json["namespace"] = .string(key.namespace) }
         json["configuration"] = entry.configuration.map { .string($0) }
         if let correction = entry.correction {
-            json["mended"] = .string(correction.version)
-            json["mendedAt"] = correction.at.map { .string($0.rfc3339) }
-            if correction.count > 0 { json["mends"] = JSONValue(correction.count) }
+            json["corrected"] = .string(correction.version)
+            json["correctedAt"] = correction.at.map { .string($0.rfc3339) }
+            if correction.count > 0 { json["corrections"] = JSONValue(correction.count) }
         }
         return json
     }

@@ -49,8 +49,8 @@ struct LayerManifests {
             && !LayerPlan.observedKinds.contains(one.kind)
     }
 
-    /// The metadata that an object has only at the server that stores it. Exported manifests contain it, and another
-    /// server refuses it, or deletes the object because its owner does not exist there.
+    /// The metadata that an API server assigns. Exported manifests contain it, and another API server would reject it,
+    /// or garbage-collect the object because its owner does not exist there.
     private static let assignedFields = [
         "creationTimestamp", "deletionGracePeriodSeconds", "deletionTimestamp", "generation", "managedFields",
         "ownerReferences", "resourceVersion", "selfLink", "uid",
@@ -60,12 +60,11 @@ struct LayerManifests {
         var object = manifest
         object.json["metadata", "labels", LayerInventory.layerLabel] = .string(layer)
         object.json["status"] = nil
-        // Nulls, which many tools write, stay: they do no harm, and a new release that dropped them would find another
-        // digest, apply every layer again, and let those above it wait.
+        // Keep the nulls that many tools write. Dropping them would change the digest, and so reapply every layer.
         for field in assignedFields where object.json["metadata", field]?.isNull == false {
             object.json["metadata", field] = nil
         }
-        // The server does the same, and live objects have to be found by their keys.
+        // Default the namespace as the API server does, so that the manifest's key matches the live object's.
         if LayerPlan.clusterKinds.contains(object.groupKind) {
             object.namespace = ""
         } else if object.namespace.isEmpty, LayerPlan.observedKinds.contains(object.groupKind) {
@@ -78,28 +77,5 @@ struct LayerManifests {
         for (key, text) in texts { object.json["data", key] = .string(Base64.encode(Array(text.utf8))) }
         object.json["stringData"] = nil
         return object
-    }
-}
-
-/// The values of a revision's sensitive variables by name, as far as their Secrets exist.
-struct SensitiveValues {
-    private(set) var values: [String: String] = [:]
-    /// What stands for the values where they are hashed.
-    ///
-    /// The hashes are in the layer's inventory and in its pods, which more people may read than Secrets. A plain hash
-    /// would let them find a short value by trying. A fingerprint therefore includes the UID of the value's Secret:
-    /// it is random, and only those who may read the Secret see it.
-    private(set) var fingerprints: [String: String] = [:]
-
-    init() {}
-
-    init(of revision: ClusterRevision, _ scope: ClusterScope) {
-        for variable in revision.variables {
-            guard let reference = variable.secret, let secret: Secret = scope.find(reference.name),
-                let encoded = secret.json["data", reference.key]?.stringValue, let bytes = Base64.decode(encoded)
-            else { continue }
-            values[variable.name] = String(decoding: bytes, as: UTF8.self)
-            fingerprints[variable.name] = ContentDigest.sha256(Array("\(secret.uid) \(encoded)".utf8))
-        }
     }
 }

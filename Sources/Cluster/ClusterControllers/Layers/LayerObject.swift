@@ -1,5 +1,6 @@
 import ControlLoop
 import CorbelAPI
+import Digests
 import Revisions
 
 /// An object of a layer, and its state in the cluster.
@@ -7,7 +8,7 @@ struct LayerObject {
     enum State: Hashable {
         /// The object matches its manifest, as far as can be observed.
         case inSync
-        /// Its manifest is not the one that was last applied.
+        /// The manifest has changed since it was last applied.
         case changed
         /// Another client has changed or deleted the object.
         case drifted
@@ -15,14 +16,14 @@ struct LayerObject {
         case contested(Duration)
     }
 
-    /// The manifest to apply: that of the layer, with the hash of its pods' configuration if that has changed, and
-    /// without the fields that now belong to other clients.
+    /// The manifest to apply: the layer's manifest without `ForeignFields`, and with the `PodConfiguration` hash if
+    /// that has changed.
     let manifest: Unstructured
     /// The digest of the layer's manifest, with fingerprints in place of the sensitive values.
     let digest: String
     let live: Unstructured?
     let state: State
-    /// The server's refusal when the object was last applied, if any.
+    /// The error from the last attempt to apply the object, if any.
     let refusal: RefusedWrite?
     /// The hash of the configuration that its pods read when it was installed.
     let configuration: String?
@@ -47,7 +48,7 @@ struct LayerObject {
         self.manifest = applied
         self.live = live
         self.entry = entry
-        digest = ContentDigest.sha256(masked.json.encoded)
+        digest = SHA256Digest.prefixed(of: masked.json.encoded)
         state = entry.digest == digest ? Self.state(of: live, applied, entry, now: now) : .changed
         refusal = state == .inSync ? nil : snapshot.waits.refusal(of: manifest.key)
     }
@@ -65,25 +66,24 @@ struct LayerObject {
     /// The path of the first field whose live value differs from the manifest, or `nil` if there is none.
     var difference: ValuePath? { live?.json.firstDifference(from: manifest.json) }
 
-    /// Whether another client deletes the object each time, and it is missing now.
-    var isKeptAway: Bool {
+    /// Whether the object is missing because another client keeps deleting it.
+    var isRepeatedlyDeleted: Bool {
         if case .contested = state { live == nil } else { false }
     }
 
-    /// Whether the object is deleted and created again. Little of a Job can be changed, and a new one does what its
-    /// manifest says now. A Job that the layer has never applied belongs to someone else, and stays.
+    /// Whether the object has to be deleted and created again: a Job, which is mostly immutable. A Job that the layer
+    /// has never applied belongs to someone else, and stays.
     var isReplaced: Bool {
         manifest.groupKind == LayerPlan.job && refusal?.violatesImmutability == true && !entry.digest.isEmpty
     }
 
     /// The inventory entry if nothing is written.
-    var noted: LayerInventory.Entry {
-        var noted = entry
-        noted.configuration = configuration
-        // The object is as the last correction left it: the server stores the value in its own form, and no client
-        // undoes it.
-        if let live, entry.correction?.version == DriftCorrection.version(of: live) { noted.correction?.count = 0 }
-        return noted
+    var recorded: LayerInventory.Entry {
+        var recorded = entry
+        recorded.configuration = configuration
+        // Nobody has changed the object since the last correction, so the difference is the API server's normalisation.
+        if let live, entry.correction?.version == DriftCorrection.version(of: live) { recorded.correction?.count = 0 }
+        return recorded
     }
 
     /// Returns the inventory entry once the object is applied.
@@ -107,37 +107,7 @@ struct LayerObject {
         // The first deletion is repaired at once, even after other changes.
         guard let correction = entry.correction, live != nil || correction.version.isEmpty else { return .drifted }
         if let live, correction.version == DriftCorrection.version(of: live) { return .inSync }
-        return correction.rest(now: now).map(State.contested) ?? .drifted
-    }
-}
-
-/// The last correction of an object that another client had changed or deleted.
-struct DriftCorrection: Hashable {
-    /// The number of consecutive corrections without a backoff. After that, the other client's change is deliberate.
-    private static let patience = 3
-    /// The time after which a change counts as the first one again; longer than any backoff.
-    private static let memory = Duration.seconds(3600)
-
-    /// The version that was corrected; empty if the object was missing. If the correction does not change it, the
-    /// server stores the value in its own form.
-    var version: String
-    /// The number of consecutive corrections; 0 if only the manifest had changed.
-    var count = 0
-    var at: Timestamp?
-
-    /// Returns the generation of the object or, for the many kinds that have none, its resourceVersion.
-    static func version(of live: Unstructured) -> String {
-        live.generation > 0 ? String(live.generation) : live.resourceVersion
-    }
-
-    func consecutiveCount(now: Timestamp) -> Int {
-        guard let at, now - at < Self.memory else { return 0 }
-        return count
-    }
-
-    /// Returns how much longer the object is left alone, or `nil` if it is corrected now.
-    func rest(now: Timestamp) -> Duration? {
-        count < Self.patience ? nil : RetriedTask.rest(since: at, after: count - Self.patience + 1, now: now)
+        return correction.backoff(now: now).map(State.contested) ?? .drifted
     }
 }
 

@@ -3,9 +3,9 @@ import CorbelAPI
 
 // How the kind of an object affects the way that its layer is applied and removed.
 extension LayerPlan {
-    /// The kinds whose objects are compared with their manifests, and pruned. Objects of other kinds are applied when
-    /// their manifest changes, and deleted with their whole layer. If a layer drops only the object, it stays: by
-    /// then, a server may serve the same object under another group.
+    /// The kinds that are watched, so that their objects are checked for drift and pruned. Objects of other kinds are
+    /// applied when their manifest changes, and deleted only with their whole layer: when a manifest disappears, the
+    /// same object may have moved to another API group.
     static let observedKinds: [GroupKind] =
         clusterKinds + [
             ConfigMap.groupKind, Secret.groupKind, Deployment.groupKind, DaemonSet.groupKind, statefulSet,
@@ -20,12 +20,12 @@ extension LayerPlan {
             ClusterRoleBinding.groupKind,
         ]
 
-    /// The kinds whose deletion deletes other objects too. They are deleted only with their whole layer, which the
-    /// plan of an update warns about.
+    /// The kinds whose deletion cascades. Their objects are deleted only with their whole layer, and the update's plan
+    /// warns about that.
     static let kindsThatHoldOthers: Set<GroupKind> = [Namespace.groupKind, CustomResourceDefinition.groupKind]
 
-    /// Whether the cluster itself needs the object, so that no layer may delete it: a Namespace or a definition with
-    /// the cluster's own objects, whose deletion would reset every host, or a Namespace that every cluster has.
+    /// Whether no layer may delete `object`: a standard Namespace, or the Namespace or a CustomResourceDefinition of
+    /// Corbel's own objects, whose deletion would reset every host.
     static func isEssential(_ object: Unstructured, in snapshot: Snapshot) -> Bool {
         switch object.groupKind {
         case Namespace.groupKind:
@@ -46,7 +46,7 @@ extension LayerPlan {
         case workload
         /// Objects that an operator acts on.
         case customResource
-        /// Webhooks and APIServices, which decide on the writes of others or answer for the API server.
+        /// Webhooks and APIServices, which intercept requests for other objects.
         case gate
 
         static func < (left: Place, right: Place) -> Bool { left.rawValue < right.rawValue }
@@ -73,7 +73,7 @@ extension LayerPlan {
     ]
 
     /// The API groups of built-in kinds. Other groups below k8s.io contain custom resources.
-    private static let ownGroups: Set<String> = [
+    private static let builtInGroups: Set<String> = [
         APIGroup.core, APIGroup.apps, APIGroup.policy, APIGroup.accessControl, APIGroup.extensions,
         APIGroup.coordination, APIGroup.certificates, APIGroup.events, admission, registration, batch, "autoscaling",
         "discovery.k8s.io", "flowcontrol.apiserver.k8s.io", "networking.k8s.io", "node.k8s.io", "resource.k8s.io",
@@ -82,6 +82,6 @@ extension LayerPlan {
 
     static func place(of kind: GroupKind) -> Place {
         if gates.contains(kind) { return .gate }
-        return places[kind] ?? (ownGroups.contains(kind.group) ? .other : .customResource)
+        return places[kind] ?? (builtInGroups.contains(kind.group) ? .other : .customResource)
     }
 }

@@ -1,5 +1,6 @@
 import ControlLoop
 import CorbelAPI
+import Digests
 import Revisions
 
 /// The outstanding work of each layer of a revision, in the order of installation.
@@ -17,7 +18,7 @@ struct LayerPlan {
         let former: [Unstructured]
         /// The former objects to delete, in the order of deletion.
         let toPrune: [Unstructured]
-        /// The former objects that stay because other objects would be deleted with them.
+        /// The former objects that stay because their deletion would cascade.
         let leftBehind: [Unstructured]
         /// The objects of unwatched kinds that a removed layer has applied.
         let unseen: [ObjectKey]
@@ -29,7 +30,7 @@ struct LayerPlan {
             _ manifests: LayerManifests?, _ inventory: LayerInventory, _ map: ConfigMap?, in revision: [LayerManifests],
             _ snapshot: Snapshot, now: Timestamp
         ) {
-            let isGone = manifests == nil
+            let isRemoved = manifests == nil
             let manifests = manifests ?? LayerManifests.none
             name = inventory.layer
             self.manifests = manifests
@@ -43,35 +44,35 @@ struct LayerPlan {
                     inventory.entries[manifest.key] ?? .init(), in: snapshot, now: now)
             }
             let wanted = Set(objects.map(\.key))
-            let leaving = inventory.entries.keys.filter { !wanted.contains($0) }.sorted { left, right in
+            let dropped = inventory.entries.keys.filter { !wanted.contains($0) }.sorted { left, right in
                 (LayerPlan.place(of: right.kind), right) < (LayerPlan.place(of: left.kind), left)
             }
-            former = leaving.compactMap { snapshot[$0] }.filter {
+            former = dropped.compactMap { snapshot[$0] }.filter {
                 $0.label(LayerInventory.layerLabel) == inventory.layer && !LayerPlan.isEssential($0, in: snapshot)
             }
             let unwanted = former.filter { object in !revision.contains { $0.needs(object.key) } }
             let staysBehind = { (object: Unstructured) in
-                !isGone && LayerPlan.kindsThatHoldOthers.contains(object.groupKind)
+                !isRemoved && LayerPlan.kindsThatHoldOthers.contains(object.groupKind)
             }
             toPrune = unwanted.filter { !staysBehind($0) }
             leftBehind = unwanted.filter(staysBehind)
-            unseen = leaving.filter { key in
-                isGone && !LayerPlan.observedKinds.contains(key.kind) && inventory.entries[key]?.digest.isEmpty == false
+            unseen = dropped.filter { key in
+                isRemoved && !LayerPlan.observedKinds.contains(key.kind)
+                    && inventory.entries[key]?.digest.isEmpty == false
                     && !revision.contains { $0.needs(key) }
             }
         }
 
         /// The digest of the manifests, whatever their state in the cluster.
-        var digest: String { ContentDigest.sha256(Array(objects.map(\.digest).joined().utf8)) }
+        var digest: String { SHA256Digest.prefixed(of: Array(objects.map(\.digest).joined().utf8)) }
 
         /// Objects that are missing, differ from their manifest, or were never applied.
         var toApply: [LayerObject] { objects.filter(\.isDue) }
 
-        /// The objects of a removed layer to delete next. The rest waits until these are gone.
+        /// The objects of a removed layer to delete next. The others wait until these are gone.
         ///
-        /// Webhooks and APIServices go first: without their pods, they would make the writes of all others fail.
-        /// Custom resources follow, then their definitions with any objects that others have created from them, while
-        /// the operators that remove their finalizers still run.
+        /// Webhooks and APIServices go first, because they would fail all requests once their pods are gone. Custom
+        /// resources and then their definitions follow, while the operators that remove their finalizers still run.
         var nextToDelete: (objects: [Unstructured], unseen: [ObjectKey]) {
             func objects(_ place: Place) -> [Unstructured] {
                 toPrune.filter { LayerPlan.place(of: $0.groupKind) == place }
@@ -85,10 +86,10 @@ struct LayerPlan {
         }
 
         /// The reasons why objects of the layer are not ready.
-        var obstacles: [(ObjectKey, String)] {
+        var blockers: [(ObjectKey, String)] {
             objects.compactMap { object in
-                if object.isKeptAway { return (object.key, "another client deletes it each time") }
-                return object.live.flatMap { LayerReadiness.obstacle(of: $0, in: snapshot) }.map { (object.key, $0) }
+                if object.isRepeatedlyDeleted { return (object.key, "another client deletes it each time") }
+                return object.live.flatMap { LayerReadiness.blocker(of: $0, in: snapshot) }.map { (object.key, $0) }
             }
         }
 
@@ -121,8 +122,8 @@ struct LayerPlan {
         removed = gone.map { Layer(nil, $0.inventory, $0.map, in: manifests, scope.snapshot, now: now) }
     }
 
-    /// Returns the configuration hash from an object's installation by another layer, so that a move does not replace
-    /// its pods.
+    /// Returns the configuration hash that any layer has recorded for `key`, so that moving a workload to another layer
+    /// does not replace its pods.
     func configuration(of key: ObjectKey) -> String? {
         (layers + removed).lazy.compactMap { $0.inventory.entries[key]?.configuration }.first
     }
@@ -134,23 +135,23 @@ struct LayerPlan {
             let waits = Self.waits(of: layer)
             if !waits.isEmpty { return waits }
         }
-        return removed.first.map { [Self.wait(forTheEndOf: $0)] } ?? []
+        return removed.first.map { [Self.wait(forDeletionOf: $0)] } ?? []
     }
 
-    private static func wait(forTheEndOf layer: Layer) -> Wait {
+    private static func wait(forDeletionOf layer: Layer) -> Wait {
         let next = layer.nextToDelete
         let object = next.objects.first(where: \.isDeleting) ?? next.objects.first
         let key = object?.key ?? next.unseen.first ?? layer.map?.key
-        let rest = key.map { ": \($0) remains" } ?? ""
+        let detail = key.map { ": \($0) remains" } ?? ""
         return wait(
-            forTheEndOf: key, object,
-            "the objects of the removed layer \(layer.name) are being deleted\(rest)")
+            forDeletionOf: key, object,
+            "the objects of the removed layer \(layer.name) are being deleted\(detail)")
     }
 
-    private static func wait(forTheEndOf key: ObjectKey?, _ object: Unstructured?, _ message: String) -> Wait {
-        let hold = object.flatMap(LayerReadiness.hold).map { ", \($0)" } ?? ""
+    private static func wait(forDeletionOf key: ObjectKey?, _ object: Unstructured?, _ message: String) -> Wait {
+        let cause = object.flatMap(LayerReadiness.deletionBlocker).map { ", \($0)" } ?? ""
         return Wait(
-            "PruningLayer", message + hold, on: key,
+            .pruningLayer, message + cause, on: key,
             unblockedBy: "it is gone; its finalizers are removed by the controllers that added them")
     }
 
@@ -159,28 +160,28 @@ struct LayerPlan {
             let names = layer.manifests.missingSecrets.joined(separator: ", ")
             return [
                 Wait(
-                    "SecretMissing", "the layer \(layer.name) needs values that are missing: \(names)",
+                    .secretMissing, "the layer \(layer.name) needs values that are missing: \(names)",
                     unblockedBy: "the Secrets of spec.variablesFrom have entries for \(names)")
             ]
         }
-        let refusals =
+        let rejections =
             layer.toApply.lazy.compactMap(\.refusal)
             + layer.toPrune.lazy.compactMap { layer.snapshot.waits.refusal(of: $0.key) }
-        if let refusal = refusals.first { return [refusal.wait] }
+        if let refusal = rejections.first { return [refusal.wait] }
         if let first = layer.toApply.first?.key {
             return [
                 Wait(
-                    "ApplyingLayer", "the layer \(layer.name) is being applied", on: first,
+                    .applyingLayer, "the layer \(layer.name) is being applied", on: first,
                     unblockedBy: "the API server accepts \(first)")
             ]
         }
         if let first = layer.toPrune.first {
             let message = "\(first.key) is being deleted because the layer \(layer.name) no longer contains it"
-            return [wait(forTheEndOf: first.key, first, message)]
+            return [wait(forDeletionOf: first.key, first, message)]
         }
-        return layer.obstacles.map { key, obstacle in
+        return layer.blockers.map { key, blocker in
             Wait(
-                "LayerNotReady", "the layer \(layer.name) is not ready: \(key): \(obstacle)", on: key,
+                .layerNotReady, "the layer \(layer.name) is not ready: \(key): \(blocker)", on: key,
                 unblockedBy: "\(key) is ready")
         }
     }

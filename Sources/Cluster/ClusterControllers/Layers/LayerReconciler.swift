@@ -7,17 +7,17 @@ public import CorbelAPI
 ///     a layer, first match                       step
 ///     objects that its inventory lacks           record them
 ///     objects missing, changed or drifted        apply them, then record what was applied; retry refused ones later
-///     objects that no layer has any more         delete them, then drop their records; Namespaces and CRDs stay
+///     objects that are in no layer               delete them, then drop their records; Namespaces and CRDs stay
 ///     objects that are not ready                 wait
 ///
-/// While a layer is being installed or changed, the layers above it wait for it. Once it has been ready, they do not:
-/// its problems are reported, and the layers above are maintained all the same.
+/// While a layer is being installed or changed, the layers above it wait. Once it has been ready, its problems are
+/// reported, but no longer block other layers.
 public struct LayerReconciler: Reconciler {
     public static let fieldManager = "corbel-layers"
 
     public let name = "layers"
     public var primary: GroupKind { Cluster.groupKind }
-    public var predicate: ChangePredicate { .intent }
+    public var predicate: ChangePredicate { .spec }
 
     public init() {}
 
@@ -35,8 +35,8 @@ public struct LayerReconciler: Reconciler {
     /// Changes that matter here: whether a DaemonSet's pod is ready, or being deleted.
     private static let readiness = ChangePredicate.matching { change in
         guard Pod(change.object).isFromDaemonSet else { return false }
-        return change.old.map { [$0.isTrue("Ready"), $0.isDeleting] }
-            != change.new.map { [$0.isTrue("Ready"), $0.isDeleting] }
+        return change.old.map { [$0.isTrue(.ready), $0.isDeleting] }
+            != change.new.map { [$0.isTrue(.ready), $0.isDeleting] }
     }
 
     public func reconcile(_ key: ObjectKey, in snapshot: Snapshot, now: Timestamp) -> Outcome {
@@ -44,7 +44,7 @@ public struct LayerReconciler: Reconciler {
             !cluster.isDeleting
         else { return .done }
         let scope = ClusterScope(snapshot, namespace: key.namespace, name: key.name)
-        guard scope.plane == .site, !scope.isPaused(cluster), let revision = scope.revision else { return .done }
+        guard scope.hasWorkloadAPI, !scope.isPaused(cluster), let revision = scope.revision else { return .done }
         return LayerInstallation(cluster, scope, now: now).outcome(of: LayerPlan(scope, revision, now: now))
     }
 }

@@ -2,9 +2,9 @@ import CorbelAPI
 
 /// The data that a layer's pods read from its ConfigMaps and Secrets.
 ///
-/// Pods read most of it when they start, and Kubernetes does not restart them when it changes. So the annotations of
-/// a workload's pods include a hash of what they read, and a change to it replaces them by the workload's rules. The
-/// hash from the installation is recorded only in the layer's inventory: adding an annotation would replace all pods.
+/// Kubernetes does not restart pods when this data changes. So a hash of it goes into the pod template's annotations,
+/// and a change triggers the workload's own rollout. The initial hash is recorded only in the layer's inventory,
+/// because adding the annotation would replace all pods.
 struct PodConfiguration {
     static let annotation = "corbel.dev/configuration"
 

@@ -7,12 +7,12 @@ import CorbelAPI
 ///     DrainingNode                      no evictable pod is left           the cluster is deleted, host dead, no node
 ///     WaitingForVolumeDetach            no volume is attached              as above
 ///     WaitingForPreTerminateHook        etcd has removed the member        a worker, the control plane is deleted
-///     WaitingForInfrastructureDeletion  the host is reset or handed back, its object gone
+///     WaitingForInfrastructureDeletion  the HostMachine is gone
 ///     WaitingForBootstrapDeletion       the HostConfig is gone
 ///     DeletingNode                      the Node is gone
 ///     DeletionCompleted                 the finalizer is removed
 ///
-/// A dead host that comes back before its object is gone is drained after all.
+/// A dead host that returns before its HostMachine is gone is still drained.
 struct MachineDeletion {
     private let machine: Machine
     private let scope: ClusterScope
@@ -31,56 +31,52 @@ struct MachineDeletion {
     func advance(_ decision: inout Decision) {
         guard machine.finalizers.contains(Machine.finalizer) else { return }
         let step =
-            drain(&decision) ?? detach(&decision) ?? leaveEtcd(&decision) ?? deleteHost(&decision)
+            drain(&decision) ?? detach(&decision) ?? leaveDatastore(&decision) ?? deleteHost(&decision)
             ?? deleteNode(&decision)
         guard let step else { return decision.removeFinalizer(Machine.finalizer, from: machine) }
         var status = machine
-        status.json["status", "phase"] = "Deleting"
-        status.set(Condition("Deleting", .isTrue, reason: step.reason, message: step.message), now: now)
+        status.phase = .deleting
+        status.set(Condition(.deleting, .isTrue, reason: step.reason, message: step.message), now: now)
         status.set(view.nodeCondition, now: now)
-        if let limit = step.limit, status.json["status", "deletion", limit.start] == nil {
-            status.json["status", "deletion", limit.start] = .string(now.rfc3339)
-        }
-        if let memberID = step.removedMember {
-            status.json["status", "deletion", "removedEtcdMember"] = .string(memberID)
-        }
+        if let limit = step.limit, start(of: limit) == nil { limit.start.set(now, in: &status.deletion.json) }
+        if let memberID = step.removedMember { status.deletion.removedDatastoreMember = memberID }
         decision.updateStatus(status, from: machine)
     }
 
     private struct Step {
-        var reason: String
+        var reason: ConditionReason
         var message: String
         var limit: TimeLimit?
         /// The ID of the etcd member, set in the step that learns of its removal.
         var removedMember: String?
     }
 
-    /// The time limit of a step (Cluster API): the field in `spec.deletion` that sets it, and the one in
-    /// `status.deletion` with the time at which the step began.
+    /// The time limit of a step: the fields with its length and with the step's start time.
     private struct TimeLimit {
-        static let drain = TimeLimit(field: "nodeDrainTimeoutSeconds", start: "nodeDrainStartTime")
+        static let drain = TimeLimit(
+            seconds: Machine.fields.nodeDrainTimeoutSeconds, start: Machine.Deletion.fields.drainStartTime)
         static let detachment = TimeLimit(
-            field: "nodeVolumeDetachTimeoutSeconds", start: "waitForNodeVolumeDetachStartTime")
+            seconds: Machine.fields.volumeDetachTimeoutSeconds, start: Machine.Deletion.fields.volumeDetachStartTime)
 
-        let field: String
-        let start: String
+        let seconds: Field<Int>
+        let start: Field<Timestamp?>
     }
 
     /// Whether the whole cluster is being deleted, so that nothing in it needs protection.
     private var isClusterDeleting: Bool { scope.cluster?.isDeleting ?? true }
 
-    /// Whether the host was given up, or has been silent for longer than a health check allows.
+    /// Whether the host is marked as dead, or has been unreachable for `HealthThresholds.unreachableAfter`.
     private var hostIsDead: Bool {
-        machine.hostIsDead || silentSince.map { now - $0 >= HealthThresholds.unreachableAfter } ?? false
+        machine.hostIsDead || unreachableSince.map { now - $0 >= HealthThresholds.unreachableAfter } ?? false
     }
 
-    /// The time since which the host has been silent: its node, or if there is no ready node, its agent, which was
-    /// told to reset the host and has not finished.
-    private var silentSince: Timestamp? {
-        if view.node?.condition("Ready")?.status == .unknown { return view.readinessSince(now: now) }
+    /// When the Node became unreachable or, without a ready Node, when the host got the Reset task that it has not
+    /// finished.
+    private var unreachableSince: Timestamp? {
+        if view.node?.isUnreachable == true { return view.readinessSince(now: now) }
         guard view.node?.isReady != true, let host = view.hostMachine, host.task?.type == .reset else { return nil }
-        return host.deletionTimestamp?.orNoticed(at: machine.condition("Deleting")?.lastTransitionTime, now: now)
-            .orNoticed(at: scope.snapshot.watchedSince, now: now)
+        return host.deletionTimestamp?.notBefore(machine.condition(.deleting)?.lastTransitionTime, now: now)
+            .notBefore(scope.snapshot.watchedSince, now: now)
     }
 
     private func drain(_ decision: inout Decision) -> Step? {
@@ -90,7 +86,7 @@ struct MachineDeletion {
             if !node.isUnschedulable { cordon(node, author: machine.name, &decision) }
             return nil
         }
-        func step(_ message: String) -> Step { Step(reason: "DrainingNode", message: message, limit: .drain) }
+        func step(_ message: String) -> Step { Step(reason: .drainingNode, message: message, limit: .drain) }
         let drain = NodeDrain(of: node, in: scope.snapshot, author: machine.name, since: start(of: .drain))
         switch drain.advance(&decision) {
         case .cordoning: return step("the node \(node.name) is being cordoned")
@@ -102,14 +98,12 @@ struct MachineDeletion {
         }
     }
 
-    private func start(of limit: TimeLimit) -> Timestamp? {
-        machine.json["status", "deletion", limit.start]?.stringValue.flatMap(Timestamp.init(rfc3339:))
-    }
+    private func start(of limit: TimeLimit) -> Timestamp? { limit.start.value(in: machine.deletion.json) }
 
-    /// Whether a step has taken longer than it may. The pods or volumes that are left are then given up.
+    /// Whether a step has timed out, so that the deletion continues despite the remaining pods or volumes.
     private func hasExceeded(_ limit: TimeLimit) -> Bool {
-        let seconds = machine.spec["deletion", limit.field]?.intValue ?? 0
-        guard seconds > 0, let start = start(of: limit)?.orNoticed(at: scope.snapshot.watchedSince, now: now) else {
+        let seconds = limit.seconds.value(in: machine.json)
+        guard seconds > 0, let start = start(of: limit)?.notBefore(scope.snapshot.watchedSince, now: now) else {
             return false
         }
         return now - start >= .seconds(seconds)
@@ -125,10 +119,10 @@ struct MachineDeletion {
         decision.requeue(after: .seconds(20))
         decision.wait(
             Wait(
-                "VolumesAttached", message, on: node.key, since: machine.deletionTimestamp,
-                unblockedBy: "the storage driver detaches them, or the time is over that the Machine allows for it "
-                    + "in spec.deletion.\(TimeLimit.detachment.field)"))
-        return Step(reason: "WaitingForVolumeDetach", message: message, limit: .detachment)
+                .volumesAttached, message, on: node.key, since: machine.deletionTimestamp,
+                unblockedBy: "the storage driver detaches them, or the Machine's "
+                    + "spec.deletion.\(TimeLimit.detachment.seconds.key) expires"))
+        return Step(reason: .waitingForVolumeDetach, message: message, limit: .detachment)
     }
 
     /// Returns how many volumes the pods on the node use. The drain has left only pods that stay, such as those of
@@ -138,18 +132,18 @@ struct MachineDeletion {
         return Set(pods.flatMap(\.volumeClaims)).count
     }
 
-    private func leaveEtcd(_ decision: inout Decision) -> Step? {
+    private func leaveDatastore(_ decision: inout Decision) -> Step? {
         guard let host = view.hostMachine,
             let member = scope.remainingMember(of: machine, hostIsDead: hostIsDead)
         else { return nil }
-        let removal = EtcdRemoval(of: member, from: host, scope: scope, term: term, now: now)
+        let removal = DatastoreMemberRemoval(of: member, from: host, scope: scope, term: term, now: now)
         switch removal.advance(&decision) {
         case .done:
             return Step(
-                reason: "WaitingForPreTerminateHook", message: "etcd has removed the member", removedMember: member.id)
+                reason: .waitingForPreTerminateHook, message: "etcd has removed the member", removedMember: member.id)
         case .waiting(let wait):
             decision.wait(wait)
-            return Step(reason: "WaitingForPreTerminateHook", message: wait.message)
+            return Step(reason: .waitingForPreTerminateHook, message: wait.message)
         }
     }
 
@@ -157,22 +151,22 @@ struct MachineDeletion {
         if let host = view.hostMachine {
             if hostIsDead, !machine.hostIsDead { markDead(&decision) }
             decision.delete(host)
-            // Only the passage of time shows that the host is gone.
-            if !hostIsDead, let rest = silentSince?.nextCheck(of: HealthThresholds.unreachableAfter, now: now) {
-                decision.requeue(after: rest)
+            // No event marks the moment from which the host counts as dead.
+            if !hostIsDead, let delay = unreachableSince?.nextCheck(of: HealthThresholds.unreachableAfter, now: now) {
+                decision.requeue(after: delay)
             }
             decision.wait(
                 Wait(
-                    "HostResetting", "the host \(view.host) is being reset", on: host.key,
+                    .hostResetting, "\(view.host) is being reset", on: host.key,
                     since: host.deletionTimestamp,
                     unblockedBy:
-                        "the agent of \(view.host) finishes its task Reset; a silent host is handed back to the "
-                        + "hub after \(HealthThresholds.unreachableAfter)"))
-            return Step(reason: "WaitingForInfrastructureDeletion", message: "the host \(view.host) is being reset")
+                        "the agent of \(view.host) finishes its task Reset; if it is unreachable for "
+                        + "\(HealthThresholds.unreachableAfter.goNotation), the hub resets it later"))
+            return Step(reason: .waitingForInfrastructureDeletion, message: "\(view.host) is being reset")
         }
         guard let config: HostConfig = scope.find(machine.name) else { return nil }
         decision.delete(config)
-        return Step(reason: "WaitingForBootstrapDeletion", message: "the HostConfig is being deleted")
+        return Step(reason: .waitingForBootstrapDeletion, message: "the HostConfig is being deleted")
     }
 
     private func markDead(_ decision: inout Decision) {
@@ -184,6 +178,6 @@ struct MachineDeletion {
     private func deleteNode(_ decision: inout Decision) -> Step? {
         guard !isClusterDeleting, let node = view.node else { return nil }
         decision.delete(node)
-        return Step(reason: "DeletingNode", message: "the node \(node.name) is being deleted")
+        return Step(reason: .deletingNode, message: "the node \(node.name) is being deleted")
     }
 }

@@ -1,13 +1,14 @@
+import APIMachinery
 public import ControlLoop
 public import CorbelAPI
 
-/// Reconciles Cluster API's Machine: creates the host's two objects, carries the contract's fields between them, gives
-/// the node the labels and taints of its pool, and deletes the machine in Cluster API's order.
+/// Reconciles Cluster API's Machine: creates its HostConfig and HostMachine, copies the contract's fields from them,
+/// gives the Node the labels and taints of its pool, and deletes the Machine in Cluster API's order.
 ///
 ///     phase          entered when
 ///     Pending        the bootstrap Secret does not exist
 ///     Provisioning   the Secret exists, the host's agent has not accepted the machine
-///     Provisioned    the agent has; the node has not appeared
+///     Provisioned    the agent has accepted it, the node has not appeared
 ///     Running        the node has appeared            Updating: a task disrupts the host
 ///     Failed         the bootstrap task has failed    Unknown: the node cannot be reached
 ///     Deleting       a deletion was requested
@@ -15,39 +16,37 @@ public struct MachineReconciler: Reconciler {
     public let name = "machine"
     public var primary: GroupKind { Machine.groupKind }
     /// Of the status that this reconciler writes, only the progress of a deletion calls for another step.
-    public var predicate: ChangePredicate { .intent { [$0.json["status", "deletion"]] } }
+    public var predicate: ChangePredicate { .spec { [Machine($0).deletion.json] } }
 
     private let term: LeadershipTerm
 
     public init(term: LeadershipTerm) { self.term = term }
 
     public var watches: [WatchedKind] {
-        let heads = [Cluster.groupKind, EdgeCluster.groupKind, ClusterRevision.groupKind].map {
+        let clusterKinds = [Cluster.groupKind, EdgeCluster.groupKind, ClusterRevision.groupKind].map {
             Watching.cluster(of: $0, wakes: Machine.groupKind)
         }
         let own = [
-            Watching.machines(of: HostMachine.groupKind, .intent(andStatus: Self.read)) { $0.name == $1.name },
+            Watching.machines(of: HostMachine.groupKind, .spec(andStatus: Self.relevantStatus)) { $0.name == $1.name },
             Watching.machines(of: HostConfig.groupKind) { $0.name == $1.name },
             Watching.machines(of: Secret.groupKind, Watching.presence) {
                 ObjectName.bootstrapSecret($0.name) == $1.name
             },
         ]
-        let leaving = [EdgeControlPlane.groupKind, Pod.groupKind, PodDisruptionBudget.groupKind].map {
+        let deletionKinds = [EdgeControlPlane.groupKind, Pod.groupKind, PodDisruptionBudget.groupKind].map {
             Watching.machines(of: $0)
         }
-        return heads + own + leaving + [Watching.machines(of: Node.groupKind) { $0.hostName == $1.name }]
+        return clusterKinds + own + deletionKinds + [Watching.machines(of: Node.groupKind) { $0.hostName == $1.name }]
     }
 
-    /// Returns the status that this reconciler reads. The progress of a member's task is reported elsewhere: only its
-    /// end matters here.
-    private static func read(of host: Unstructured) -> [JSONValue?] {
-        let machine = HostMachine(json: host.json)
-        var status = host.json["status"]
-        status?["slots"] = nil
-        if machine.hasJoined, let task = machine.taskStatus, !task.phase.isFinal {
-            status?["task"] = .string(task.id)
+    /// Returns the part of a HostMachine's status that this reconciler reads. Of a member's task, only the end matters.
+    private static func relevantStatus(of object: Unstructured) -> [JSONValue?] {
+        var host = HostMachine(object)
+        host.slots = nil
+        if host.hasJoined, let task = host.taskStatus, !task.phase.isFinal {
+            host.taskStatus = HostTaskStatus(id: task.id, phase: .accepted)
         }
-        return [status]
+        return [host.status]
     }
 
     public func reconcile(_ key: ObjectKey, in snapshot: Snapshot, now: Timestamp) -> Outcome {
@@ -64,23 +63,21 @@ public struct MachineReconciler: Reconciler {
         ensureHostObjects(machine, scope, &decision)
         let view = MachineView(machine, in: scope)
         copyContractFields(machine, view, scope, &decision)
-        if let wait = view.obstacle { decision.wait(wait) }
+        if let wait = view.blocker { decision.wait(wait) }
         var status = machine
         MachineStatus(view, scope, now).write(into: &status)
         decision.updateStatus(status, from: machine)
-        if let node = view.node { decision.update(admitted(node, view, scope), from: node) }
+        if let node = view.node { decision.update(initialized(node, view, scope), from: node) }
         return decision.outcome
     }
 
-    /// Returns the node without the taint that it has registered with. Its host is wanted, so pods may come.
-    private func admitted(_ node: Node, _ view: MachineView, _ scope: ClusterScope) -> Node {
-        var admitted = node
-        let taints = node.spec["taints"]?.arrayValue ?? []
-        let rest = taints.filter { $0["key"] != .string(WellKnown.uninitializedNode) }
-        if rest != taints { admitted.json["spec", "taints"] = rest.isEmpty ? .none : .some(.array(rest)) }
+    /// Returns `node` with the settings of its pool, and without the `uninitialized` taint that it registered with.
+    private func initialized(_ node: Node, _ view: MachineView, _ scope: ClusterScope) -> Node {
+        var initialized = node
+        if node.isUninitialized { initialized.taints.removeAll { $0.key == WellKnown.uninitializedNode } }
         // While a host joins, kubeadm writes the node's taints too.
-        guard view.hasJoined, let propagation = NodePropagation(to: view.machine, in: scope) else { return admitted }
-        return propagation.applied(to: admitted)
+        guard view.hasJoined, let propagation = NodePropagation(to: view.machine, in: scope) else { return initialized }
+        return propagation.applied(to: initialized)
     }
 
     private func ensureHostObjects(_ machine: Machine, _ scope: ClusterScope, _ decision: inout Decision) {
@@ -120,16 +117,8 @@ public struct MachineReconciler: Reconciler {
         if let running = view.hostMachine?.running, view.hasBootstrapped {
             filled.version = "v\(running.kubernetesVersion)"
         }
-        // An update may have kept a host from leaving that was given up. It is back, and its pool may want it again.
+        // An update may have delayed the removal of a host that was marked as dead, and the host has returned since.
         if view.node?.isReady == true { filled.annotations[Annotation.hostIsDead] = nil }
         decision.update(filled, from: machine)
     }
-}
-
-/// The term of the leader that issues tasks: agents reject tasks of an older term. At the hub, which has no lease
-/// with its hosts, it is 0.
-public struct LeadershipTerm: Sendable, Hashable {
-    public var transitions: Int
-
-    public init(transitions: Int) { self.transitions = transitions }
 }

@@ -20,32 +20,30 @@ struct MachineStatus {
 
     func write(into machine: inout Machine) {
         let host = view.hostMachine
-        machine.json["status", "initialization"] = [
-            "infrastructureProvisioned": JSONValue(host?.isProvisioned == true),
-            "bootstrapDataSecretCreated": JSONValue(machine.dataSecretName != nil),
-        ]
+        machine.infrastructureProvisioned = host?.isProvisioned == true
+        machine.bootstrapDataSecretCreated = machine.dataSecretName != nil
         if machine.isControlPlane, let certificates = host?.certificates {
-            machine.json["status", "certificatesExpiryDate"] = .string(certificates.expires.rfc3339)
+            machine.certificatesExpiryDate = certificates.expires
         }
-        machine.json["status", "addresses"] = host?.json["status", "addresses"]
+        machine.addresses = host?.addresses ?? []
         // Only the site's API server has Nodes; at the hub the reference stays empty.
         if let node = view.node, view.hasBootstrapped {
             machine.nodeName = node.name
-            machine.json["status", "nodeInfo"] = node.json["status", "nodeInfo"]
+            machine.nodeInfo = node.nodeInfo
         }
         machine.observedGeneration = machine.generation
         writeConditions(into: &machine)
         let phase = phase(of: machine)
-        if phase != machine.phase || machine.json["status", "lastUpdated"] == nil {
+        if phase != machine.phase || machine.lastUpdated == nil {
             machine.phase = phase
-            machine.json["status", "lastUpdated"] = .string(now.rfc3339)
+            machine.lastUpdated = now
         }
     }
 
     private func phase(of machine: Machine) -> Machine.Phase {
         if hasFailed { return .failed }
         if isUpdating { return .updating }
-        if machine.nodeName != nil { return view.node?.condition("Ready")?.status == .unknown ? .unknown : .running }
+        if machine.nodeName != nil { return view.node?.isUnreachable == true ? .unknown : .running }
         if view.hostMachine?.isProvisioned == true, machine.dataSecretName != nil { return .provisioned }
         return machine.dataSecretName != nil ? .provisioning : .pending
     }
@@ -60,27 +58,25 @@ struct MachineStatus {
     }
 
     private func writeConditions(into machine: inout Machine) {
-        set("BootstrapConfigReady", machine.dataSecretName != nil, "Ready", "NotReady", in: &machine)
-        set("InfrastructureReady", view.hostMachine?.isProvisioned == true, "Ready", "NotReady", in: &machine)
+        set(.bootstrapConfigReady, machine.dataSecretName != nil, .ready, .notReady, in: &machine)
+        set(.infrastructureReady, view.hostMachine?.isProvisioned == true, .ready, .notReady, in: &machine)
         machine.set(view.nodeCondition, now: now)
-        set("UpToDate", isUpToDate, "UpToDate", "NotUpToDate", in: &machine)
-        set("Updating", isUpdating, "Updating", "NotUpdating", in: &machine)
-        // Shows when the last maintenance ended.
-        if view.isInMaintenance || machine.condition("InMaintenance") != nil {
-            set("InMaintenance", view.isInMaintenance, "Requested", "Ended", in: &machine)
+        set(.upToDate, isUpToDate, .upToDate, .notUpToDate, in: &machine)
+        set(.updating, isUpdating, .updating, .notUpdating, in: &machine)
+        // The condition stays after a maintenance, because `NodeVerdict` needs the time of its end.
+        if view.isInMaintenance || machine.condition(.inMaintenance) != nil {
+            set(.inMaintenance, view.isInMaintenance, .requested, .ended, in: &machine)
         }
-        let obstacle = view.obstacle
-        for type in ["Ready", "Available"] {
-            machine.set(
-                Condition(
-                    type, .init(obstacle == nil), reason: obstacle?.reason ?? type, message: obstacle?.message ?? ""),
-                now: now)
-        }
+        let blocker = view.blocker
+        let reason = blocker.map { ConditionReason(named: $0.reason) }
+        let (status, message) = (Condition.Status(blocker == nil), blocker?.message ?? "")
+        machine.set(Condition(.ready, status, reason: reason ?? .ready, message: message), now: now)
+        machine.set(Condition(.available, status, reason: reason ?? .available, message: message), now: now)
     }
 
     private var isUpToDate: Bool {
         guard let running = view.hostMachine?.running, let wanted = scope.revision else { return false }
-        // If the revision's system no longer starts, the host runs the one before it, under the same revision.
+        // After a boot loader fallback, the host reports the same revision with the previous image.
         if running.osDigest != wanted.hostState.osDigest { return false }
         if running.revision == wanted.name { return true }
         guard let revision: ClusterRevision = scope.find(running.revision) else { return false }
@@ -89,7 +85,10 @@ struct MachineStatus {
             || !RevisionDiff(from: revision, to: wanted).changes.contains { $0.impact.touchesHosts }
     }
 
-    private func set(_ type: String, _ holds: Bool, _ good: String, _ bad: String, in machine: inout Machine) {
-        machine.set(Condition(type, .init(holds), reason: holds ? good : bad), now: now)
+    private func set(
+        _ type: ConditionType, _ isTrue: Bool, _ trueReason: ConditionReason, _ falseReason: ConditionReason,
+        in machine: inout Machine
+    ) {
+        machine.set(Condition(type, .init(isTrue), reason: isTrue ? trueReason : falseReason), now: now)
     }
 }

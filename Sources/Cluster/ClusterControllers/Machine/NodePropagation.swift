@@ -1,7 +1,7 @@
 import APIMachinery
 import CorbelAPI
 
-/// Brings changes to a pool's labels and taints to a node that has joined, without a drain or a reboot.
+/// Propagates a pool's labels and taints to a Node that has joined, without a drain or a reboot.
 ///
 ///     in the pool     the label                     the taint
 ///     new             is set                        is set
@@ -9,9 +9,9 @@ import CorbelAPI
 ///     unchanged       is set again if missing       is not set again
 ///     removed         is removed                    is removed
 ///
-/// As in Cluster API, annotations of the Node list what the pool has set; everything else belongs to others and stays.
-/// Without an annotation, the pool has set what the host joined with. A taint is set only once, because some are there
-/// to be removed: a pod network removes the one that keeps pods away until it runs.
+/// As in Cluster API, annotations on the Node list what the pool has set, and other labels and taints are left alone.
+/// Without an annotation, the bootstrap Secret's settings count as set. A taint is set only once, because some are
+/// meant to be removed by others, such as a CNI's startup taint.
 struct NodePropagation {
     /// The taint that kubeadm gives a control-plane node whose pool sets no taints.
     private static let controlPlaneTaint = "\(WellKnown.controlPlaneNode):\(Taint.Effect.noSchedule.rawValue)"
@@ -46,29 +46,29 @@ struct NodePropagation {
     }
 
     private func setTaints(of node: inout Node) {
-        let usual: Set<String> = pool.role == .controlPlane ? [Self.controlPlaneTaint] : []
-        let first = (joined["taints"]?.arrayValue).map { Set($0.map(Self.identity)) } ?? usual
+        let defaults: Set<String> = pool.role == .controlPlane ? [Self.controlPlaneTaint] : []
+        let joinedWith = joined["taints"]?.arrayValue?.compactMap(Taint.init(json:))
+        let first = joinedWith.map { Set($0.map(Self.identity)) } ?? defaults
         let former = Self.list(in: Annotation.taintsFromMachine, of: node) ?? first
-        // A pool that sets no taints leaves the usual one as it is.
-        let current = pool.taints.map { Set($0.map(Self.identity)) } ?? former.intersection(usual)
-        let present = node.spec["taints"]?.arrayValue ?? []
+        let wanted = pool.taints?.compactMap(Taint.init(json:))
+        // A pool that sets no taints leaves kubeadm's default taint as it is.
+        let current = wanted.map { Set($0.map(Self.identity)) } ?? former.intersection(defaults)
+        let present = node.taints
         var taints = present.filter { !former.subtracting(current).contains(Self.identity(of: $0)) }
-        for taint in (pool.taints ?? []).compactMap(Taint.init(json:)).map(\.json) {
+        for taint in wanted ?? [] {
             let identity = Self.identity(of: taint)
             if let index = taints.firstIndex(where: { Self.identity(of: $0) == identity }) {
-                taints[index]["value"] = taint["value"]
+                taints[index].value = taint.value
             } else if !former.contains(identity) {
                 taints.append(taint)
             }
         }
-        if taints != present { node.json["spec", "taints"] = taints.isEmpty ? .none : .some(.array(taints)) }
+        if taints != present { node.taints = taints }
         Self.record(current, over: former, in: Annotation.taintsFromMachine, of: &node)
     }
 
     /// Returns what identifies a taint on a node: its key and its effect.
-    private static func identity(of taint: JSONValue) -> String {
-        "\(taint["key"]?.stringValue ?? ""):\(taint["effect"]?.stringValue ?? "")"
-    }
+    private static func identity(of taint: Taint) -> String { "\(taint.key):\(taint.effect.rawValue)" }
 
     private static func list(in annotation: String, of node: Node) -> Set<String>? {
         node.annotation(annotation).map { Set($0.split(separator: ",").map(String.init)) }

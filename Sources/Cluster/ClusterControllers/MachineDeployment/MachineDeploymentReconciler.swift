@@ -10,8 +10,8 @@ public struct MachineDeploymentReconciler: Reconciler {
 
     public var watches: [WatchedKind] {
         [
-            Watching.cluster(of: Cluster.groupKind, .intent, wakes: MachineDeployment.groupKind),
-            Watching.cluster(of: MachineSet.groupKind, .intent, wakes: MachineDeployment.groupKind),
+            Watching.cluster(of: Cluster.groupKind, .spec, wakes: MachineDeployment.groupKind),
+            Watching.cluster(of: MachineSet.groupKind, .spec, wakes: MachineDeployment.groupKind),
             Watching.cluster(of: Machine.groupKind, Watching.machineReadiness, wakes: MachineDeployment.groupKind),
         ]
     }
@@ -22,36 +22,36 @@ public struct MachineDeploymentReconciler: Reconciler {
                 MachineDeployment.self, namespace: key.namespace, name: key.name), !deployment.isDeleting
         else { return .done }
         let scope = ClusterScope(snapshot, of: deployment)
-        guard !scope.isPaused(deployment), deployment.spec["paused"]?.boolValue != true else { return .done }
+        guard !scope.isPaused(deployment), !deployment.isPaused else { return .done }
         var decision = Decision()
         ensureSet(deployment, scope.find(deployment.name), &decision)
         var status = deployment
         let machines = scope.workers(ofPool: deployment.label(WellKnown.poolName))
-        ReplicaCounts(machines).write(into: &status)
+        status.replicaStatus.setCounts(of: machines)
         let labels = deployment.labels.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }
-        status.json["status", "selector"] = .string(labels.joined(separator: ","))
-        status.json["status", "phase"] = .string(phase(of: deployment, machines))
+        status.replicaStatus.selector = labels.joined(separator: ",")
+        status.replicaStatus.phase = phase(of: deployment, machines)
         status.observedGeneration = deployment.generation
-        let isAvailable = machines.filter { $0.isTrue("Available") }.count >= deployment.serving
+        let isAvailable = machines.filter { $0.isTrue(.available) }.count >= deployment.activeReplicas
         status.set(
-            Condition("Available", .init(isAvailable), reason: isAvailable ? "Available" : "NotAvailable"), now: now)
+            Condition(.available, .init(isAvailable), reason: isAvailable ? .available : .notAvailable), now: now)
         decision.updateStatus(status, from: deployment)
         return decision.outcome
     }
 
-    private func phase(of deployment: MachineDeployment, _ machines: [Machine]) -> String {
-        if machines.count < deployment.serving { return "ScalingUp" }
-        return machines.count > deployment.serving ? "ScalingDown" : "Running"
+    private func phase(of deployment: MachineDeployment, _ machines: [Machine]) -> ReplicaStatus.Phase {
+        if machines.count < deployment.activeReplicas { return .scalingUp }
+        return machines.count > deployment.activeReplicas ? .scalingDown : .running
     }
 
     private func ensureSet(_ deployment: MachineDeployment, _ present: MachineSet?, _ decision: inout Decision) {
         var set = present ?? MachineSet(namespace: deployment.namespace, name: deployment.name)
         set.labels = set.labels.merging(deployment.labels) { $1 }
-        for field in ["clusterName", "selector", "template"] {
-            set.json["spec", field] = deployment.spec[field]
-        }
-        // A refused count never reaches the machines.
-        set.json["spec", "replicas"] = JSONValue(deployment.serving)
+        set.clusterName = deployment.clusterName
+        set.selector = deployment.selector
+        set.template = deployment.template
+        // A refused count never reaches the MachineSet.
+        set.replicas = deployment.activeReplicas
         guard let present else {
             set.setController(deployment)
             set.finalizers = [MachineSetReconciler.finalizer]
@@ -63,5 +63,5 @@ public struct MachineDeploymentReconciler: Reconciler {
 
 extension MachineDeployment {
     /// The number of machines to run: the requested one, unless that is refused.
-    fileprivate var serving: Int { PoolScale.serving(self) ?? replicas }
+    fileprivate var activeReplicas: Int { PoolScale.activeReplicas(of: self) ?? self.replicas }
 }

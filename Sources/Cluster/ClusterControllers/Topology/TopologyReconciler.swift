@@ -3,12 +3,12 @@ public import CorbelAPI
 
 /// Turns the running revision and the accepted pools into a control plane, worker deployments and health checks.
 ///
-/// Changes to pools take effect immediately. Changes to layers do not: the revision changes here only if the new one
-/// has the same content, or before the cluster has machines; every other change goes through a ClusterUpdate.
+/// Changes to pools take effect immediately. A new revision is adopted here only if it has the same content, or if the
+/// cluster has no Machines yet. Every other change goes through a ClusterUpdate.
 public struct TopologyReconciler: Reconciler {
     public let name = "topology"
     public var primary: GroupKind { Cluster.groupKind }
-    public var predicate: ChangePredicate { .intent }
+    public var predicate: ChangePredicate { .spec }
 
     public init() {}
 
@@ -16,14 +16,14 @@ public struct TopologyReconciler: Reconciler {
         let owned = [EdgeControlPlane.groupKind, MachineDeployment.groupKind, MachineHealthCheck.groupKind]
         return [EdgeCluster.groupKind, ClusterRevision.groupKind].map {
             Watching.cluster(of: $0, wakes: Cluster.groupKind)
-        } + owned.map { Watching.cluster(of: $0, .intent, wakes: Cluster.groupKind) } + [
-            Watching.cluster(of: ClusterUpdate.self, wakes: Cluster.groupKind) { $0.isUnderWay },
+        } + owned.map { Watching.cluster(of: $0, .spec, wakes: Cluster.groupKind) } + [
+            Watching.cluster(of: ClusterUpdate.self, wakes: Cluster.groupKind) { $0.isActive },
             Watching.cluster(of: Machine.groupKind, Watching.presence, wakes: Cluster.groupKind),
             Watching.everything(of: Node.groupKind, Self.abandonment, wakes: Cluster.groupKind),
         ]
     }
 
-    /// Whether a node exists, and whether its host has left it without ever being admitted.
+    /// Passes creations and deletions of Nodes, and changes to `Node.isAbandoned`.
     private static let abandonment = ChangePredicate.matching { change in
         guard let old = change.old, let new = change.new else { return true }
         return Node(old).isAbandoned != Node(new).isAbandoned
@@ -44,14 +44,14 @@ public struct TopologyReconciler: Reconciler {
         guard let revision = scope.revision else {
             decision.wait(
                 Wait(
-                    "RevisionMissing", "the cluster's revision is not in this plane", on: cluster.key,
+                    .revisionMissing, "the cluster's revision is missing", on: cluster.key,
                     unblockedBy: "the ClusterRevision that \(Annotation.revision) names arrives"))
             return decision.outcome
         }
         let template = TopologyTemplate(cluster: cluster, revision: revision, scope: scope)
         for pool in scope.acceptedPools {
             let scale = PoolScale(pool, object: scope.scaledObject(of: pool))
-            tell(scale, of: pool, scope, &decision)
+            reportRefused(scale, of: pool, scope, &decision)
             switch pool.role {
             case .controlPlane:
                 // The Cluster may be visible before the hub has recorded which hosts it has claimed for it.
@@ -68,7 +68,7 @@ public struct TopologyReconciler: Reconciler {
             }
         }
         deleteLeftovers(scope, &decision)
-        drainHandedBack(scope, &decision)
+        drainPendingResets(scope, &decision)
         return decision.outcome
     }
 
@@ -78,31 +78,33 @@ public struct TopologyReconciler: Reconciler {
         guard let latestName = scope.edgeCluster?.latestRevision, let latest: ClusterRevision = scope.find(latestName),
             cluster.annotation(Annotation.revision) != latestName, scope.activeUpdate == nil
         else { return }
-        let meansTheSame = scope.revision?.digest == latest.digest
-        guard meansTheSame || scope.machines.isEmpty else { return }
+        let hasSameContent = scope.revision?.digest == latest.digest
+        guard hasSameContent || scope.machines.isEmpty else { return }
         var adopted = cluster
         adopted.annotations[Annotation.revision] = latestName
         decision.update(adopted, from: cluster)
     }
 
-    private func tell(_ scale: PoolScale, of pool: HostPool, _ scope: ClusterScope, _ decision: inout Decision) {
-        guard let refusal = scale.refusal else { return }
+    private func reportRefused(_ scale: PoolScale, of pool: HostPool, _ scope: ClusterScope, _ decision: inout Decision)
+    {
+        guard let error = scale.validationError else { return }
         decision.wait(
             Wait(
-                "ScaleRefused",
-                "the pool \(pool.name) keeps \(scale.serving) hosts and is not scaled to \(scale.replicas): \(refusal)",
+                .scaleRefused,
+                "the pool \(pool.name) keeps \(scale.activeReplicas) hosts "
+                    + "and is not scaled to \(scale.replicas): \(error)",
                 on: scope.scaledObject(of: pool)?.key,
                 unblockedBy: "it is scaled to an allowed size (\(scale.bounds)), or the EdgeCluster's pool is changed"))
     }
 
-    /// Creates a missing object, and resets the fields that this reconciler owns.
+    /// Creates the object if it is missing, and otherwise corrects the fields that this reconciler owns.
     private func ensure<Kind: TypedResource>(
         _ wanted: Kind, _ present: Kind?, _ scale: PoolScale?, _ scope: ClusterScope, _ decision: inout Decision
     ) {
         guard let present else {
-            var made = wanted
-            scale?.record(in: &made.annotations)
-            return decision.create(made)
+            var created = wanted
+            scale?.record(in: &created.annotations)
+            return decision.create(created)
         }
         guard !present.isDeleting else { return }
         if scope.isForeign(present) {
@@ -120,7 +122,7 @@ public struct TopologyReconciler: Reconciler {
     private func nameTaken(by object: some Resource) -> Wait {
         let owner = object.label(WellKnown.clusterName) ?? ""
         return Wait(
-            "PoolNameTaken", "the \(object.kind) \(object.name) belongs to a pool of the cluster \(owner)",
+            .poolNameTaken, "the \(object.kind) \(object.name) belongs to a pool of the cluster \(owner)",
             on: object.key, unblockedBy: "the cluster \(owner) moves to its site")
     }
 
@@ -132,24 +134,25 @@ public struct TopologyReconciler: Reconciler {
             decision.delete(deployment)
         }
         let checked = Set(scope.pools.filter(\.replacesFailedHosts).map { ObjectName.pool($0.name, of: scope.name) })
-        for host in scope.edgeCluster?.takenBack ?? [] where scope.machine(ofHost: host) == nil {
+        for host in scope.edgeCluster?.resetCompleted ?? [] where scope.machine(ofHost: host) == nil {
             if let node = scope.node(ofHost: host) { decision.delete(node) }
         }
-        // News of a node may come after that of its host's reset.
+        // The Node watch may deliver a registration only after the host has left `resetCompleted`.
         for node in scope.snapshot.list(Node.self) where node.isAbandoned && scope.machine(ofHost: node.name) == nil {
             decision.delete(node)
         }
         for check in scope.list(MachineHealthCheck.self) where !checked.contains(check.name) { decision.delete(check) }
     }
 
-    /// Drains hosts that were given up as dead and have come back: the hub resets them as soon as it can reach them.
-    /// Their nodes register with a taint, so only pods have come that tolerate every taint.
-    private func drainHandedBack(_ scope: ClusterScope, _ decision: inout Decision) {
+    /// Drains hosts in `pendingReset` that have come back, before the hub resets them. Their Nodes register with a
+    /// taint, so they run only pods that tolerate every taint.
+    private func drainPendingResets(_ scope: ClusterScope, _ decision: inout Decision) {
         guard let edgeCluster = scope.edgeCluster else { return }
-        for host in edgeCluster.handedBack where edgeCluster.awaitsReset(host) && scope.machine(ofHost: host) == nil {
+        for host in edgeCluster.pendingReset where edgeCluster.awaitsReset(host) && scope.machine(ofHost: host) == nil {
             guard let node = scope.node(ofHost: host) else { continue }
             let author = ObjectName.machine(host, of: scope.name)
-            switch NodeDrain(of: node, in: scope.snapshot, author: author, awaitsEnd: false).advance(&decision) {
+            switch NodeDrain(of: node, in: scope.snapshot, author: author, awaitsTermination: false).advance(&decision)
+            {
             case .drained: continue
             case .cordoning: break
             case .draining(let waits): decision.wait(waits)
@@ -157,14 +160,5 @@ public struct TopologyReconciler: Reconciler {
             // Pods do not wake this reconciler.
             decision.requeue(after: .seconds(20))
         }
-    }
-}
-
-extension Node {
-    /// Whether the host has registered once more after it was given up, and has gone silent since: it has been reset.
-    fileprivate var isAbandoned: Bool {
-        let taints = spec["taints"]?.arrayValue ?? []
-        return condition("Ready")?.status == .unknown
-            && taints.contains { $0["key"] == .string(WellKnown.uninitializedNode) }
     }
 }

@@ -23,43 +23,43 @@ struct TopologyTemplate {
         var deployment = MachineDeployment(namespace: scope.namespace, name: name)
         deployment.labels = scope.labels(of: pool)
         deployment.setController(cluster)
-        deployment.spec = [
-            "clusterName": .string(scope.name),
-            "replicas": JSONValue(scale.replicas),
-            "selector": ["matchLabels": JSONValue(scope.labels(of: pool))],
-            "template": [
-                "metadata": [
-                    "labels": JSONValue(scope.labels(of: pool)),
-                    "annotations": [Annotation.revision: .string(revision.name)],
-                ],
-                "spec": [
-                    "clusterName": .string(scope.name), "version": .string("v\(revision.kubernetesVersion)"),
-                    "bootstrap": ["configRef": reference(HostConfigTemplate.groupKind, name)],
-                    "infrastructureRef": reference(HostMachineTemplate.groupKind, name),
-                ],
-            ],
-            "rollout": ["strategy": ["type": "OnDelete"]],
-        ]
+        deployment.clusterName = scope.name
+        deployment.replicas = scale.replicas
+        deployment.selector = ["matchLabels": JSONValue(scope.labels(of: pool))]
+        deployment.template = machineTemplate(pool, name: name)
+        deployment.strategyType = "OnDelete"
         return deployment
     }
 
-    /// Returns the health check of a pool. A host has failed when its node has been unhealthy for five minutes, or for
-    /// longer while it joins or is updated.
+    private func machineTemplate(_ pool: HostPool, name: String) -> MachineTemplate {
+        var machine = Machine(json: [:])
+        machine.clusterName = scope.name
+        machine.version = "v\(revision.kubernetesVersion)"
+        machine.configRef = ContractReference(HostConfigTemplate.groupKind, name: name)
+        machine.infrastructureRef = ContractReference(HostMachineTemplate.groupKind, name: name)
+        var template = MachineTemplate()
+        template.metadata.labels = scope.labels(of: pool)
+        template.metadata.annotations = [Annotation.revision: revision.name]
+        template.spec = machine.spec
+        return template
+    }
+
+    /// Returns the health check of a pool. A host has failed when its Node has not been ready for the default timeout,
+    /// or for `returnTimeout` while it joins or is updated.
     func healthCheck(_ pool: HostPool) -> MachineHealthCheck {
         var check = MachineHealthCheck(namespace: scope.namespace, name: ObjectName.pool(pool.name, of: scope.name))
         check.labels = scope.labels(of: pool)
         check.ownerReferences = [OwnerReference(to: cluster, isController: false)]
-        check.spec = [
-            "clusterName": .string(scope.name),
-            "selector": selector(of: pool),
-            "checks": [
-                "nodeStartupTimeoutSeconds": .integer(scope.returnLimit.components.seconds),
-                "unhealthyNodeConditions": [
-                    ["type": "Ready", "status": "Unknown", "timeoutSeconds": 300],
-                    ["type": "Ready", "status": "False", "timeoutSeconds": 300],
-                ],
-            ],
-        ]
+        check.clusterName = scope.name
+        check.selector = selector(of: pool)
+        check.nodeStartupTimeoutSeconds = Int(scope.returnTimeout.components.seconds)
+        check.unhealthyNodeConditions = [Condition.Status.unknown, .isFalse].map { status in
+            var rule = MachineHealthCheck.Rule()
+            rule.type = ConditionType.ready.rawValue
+            rule.status = status
+            rule.timeoutSeconds = MachineHealthCheck.Rule.fields.timeoutSeconds.absentValue
+            return rule
+        }
         return check
     }
 

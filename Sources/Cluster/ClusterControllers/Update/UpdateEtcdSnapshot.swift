@@ -1,18 +1,18 @@
 import ControlLoop
 import CorbelAPI
 
-/// The etcd snapshot taken before a step that may change the storage format: another minor version of Kubernetes.
+/// Takes an etcd snapshot before an upgrade to another Kubernetes minor version, which may change the storage format.
 struct UpdateEtcdSnapshot {
     let context: RolloutContext
     let hosts: [HostRollout]
 
-    /// After how many failures another host is asked.
-    private static let attemptsOnOneHost = 3
+    /// The number of failures after which another host takes over.
+    private static let attemptsPerHost = 3
 
     private var name: String { "\(context.update.name)-before" }
 
-    /// Whether the update brings another minor version of Kubernetes to a control-plane host. What the hosts run
-    /// decides: an earlier update to that version may have ended before it took a snapshot, or weeks ago.
+    /// Whether a control-plane host changes its minor version. This compares what the hosts run, not the revisions: an
+    /// earlier update to the same version may have ended before its snapshot, or weeks ago.
     private var isNeeded: Bool {
         guard let new = SemanticVersion(context.target.kubernetesVersion) else { return false }
         return hosts.contains { host in
@@ -28,46 +28,47 @@ struct UpdateEtcdSnapshot {
     func ensure(_ decision: inout Decision) -> Wait? {
         guard isNeeded else { return nil }
         let present: EtcdSnapshot? = context.scope.find(name)
-        if present?.json["status", "completedAt"] != nil { return nil }
-        guard let present else { return create(on: free.first ?? members.first, &decision) }
-        let hostName = present.spec["hostName"]?.stringValue ?? ""
-        // A member that seems unhealthy while it is being saved can still finish.
-        let isReplaceable = !free.isEmpty && !available.contains { $0.host == hostName }
+        if present?.completedAt != nil { return nil }
+        guard let present else { return create(on: candidates.first ?? members.first, &decision) }
+        let hostName = present.hostName
+        // Only an unavailable host is replaced here. An unhealthy member may still finish a running snapshot.
+        let isReplaceable = !candidates.isEmpty && !available.contains { $0.host == hostName }
         guard !isReplaceable, let machine = context.scope.hostMachine(ofHost: hostName), machine.hasBootstrapped,
             !isLeaving(machine)
         else { return replace(present, on: hostName, &decision) }
-        let saving = RetriedTask(name: "snapshot-\(present.uid)")
-        let told = saving.attempt(in: machine.task?.id ?? "")
-        var id = saving.id(attempt: told ?? 1)
-        if let told, let status = machine.currentTaskStatus, status.phase.isFinal {
+        let retried = RetriedTask(name: "snapshot-\(present.uid)")
+        let lastAttempt = retried.attempt(in: machine.task?.id ?? "")
+        var id = retried.id(attempt: lastAttempt ?? 1)
+        if let lastAttempt, let status = machine.currentTaskStatus, status.phase.isFinal {
             if status.phase == .done {
                 // The host's next task replaces this status, so its result is kept in the EtcdSnapshot.
                 complete(present, status.result, &decision)
-            } else if let rest = RetriedTask.rest(of: machine, after: told, now: context.now) {
-                decision.requeue(after: rest)
+            } else if let backoff = RetriedTask.backoff(of: machine, after: lastAttempt, now: context.now) {
+                decision.requeue(after: backoff)
                 return failed(status, machine)
-            } else if !free.isEmpty, !free.contains(where: { $0.host == hostName }) {
+            } else if !candidates.isEmpty, !candidates.contains(where: { $0.host == hostName }) {
                 // The member is still unhealthy, and others are not.
                 return replace(present, on: hostName, &decision)
-            } else if told.isMultiple(of: Self.attemptsOnOneHost), let next = successor(of: hostName),
-                saving.attempt(in: next.machine.task?.id ?? "") ?? 0 < told
+            } else if lastAttempt.isMultiple(of: Self.attemptsPerHost), let next = successor(of: hostName),
+                retried.attempt(in: next.machine.task?.id ?? "") ?? 0 < lastAttempt
             {
                 var moved = present
-                moved.spec["hostName"] = .string(next.host)
+                moved.hostName = next.host
                 decision.update(moved, from: present)
                 return wait(on: next.machine.key, next.host)
             } else {
-                id = saving.id(attempt: told + 1)
+                id = retried.id(attempt: lastAttempt + 1)
             }
         }
-        // The host may have prepared already, for this update before its window or for one that never began.
+        // This may replace a prepared update task, which the rollout assigns again afterwards.
         if machine.task?.id != id, machine.canTakeUpdateTask {
-            var told = machine
+            var updated = machine
             let task = HostTask(
-                id: id, type: .snapshotEtcd, epoch: context.scope.epoch, leaseTransitions: context.term.transitions,
-                parameters: ["snapshot": present.name])
-            told.attempt(task, now: context.now)
-            decision.update(told, from: machine)
+                id: id, type: .snapshotDatastore, epoch: context.scope.epoch,
+                leaseTransitions: context.term.transitions,
+                parameters: TaskParameters { $0.snapshot = present.name })
+            updated.attempt(task, now: context.now)
+            decision.update(updated, from: machine)
         }
         return wait(on: machine.key, hostName)
     }
@@ -75,75 +76,74 @@ struct UpdateEtcdSnapshot {
     /// The hosts whose etcd members are healthy, as far as they have reported.
     private var members: [HostRollout] { hosts.filter(isHealthyMember) }
 
-    /// The hosts that can carry out tasks now. One that is joining may fail to, and maintenance may last for weeks.
+    /// The hosts that can run a task now: they have joined, are reachable, and are not in maintenance.
     private var available: [HostRollout] {
-        hosts.filter { $0.machine.hasJoined && $0.maintenance == nil && $0.silence == nil }
+        hosts.filter { $0.machine.hasJoined && $0.maintenance == nil && $0.unreachableWait == nil }
     }
 
-    /// Those of them that can take the snapshot.
-    private var free: [HostRollout] { available.filter(isHealthyMember) }
+    /// The available hosts with a healthy member.
+    private var candidates: [HostRollout] { available.filter(isHealthyMember) }
 
-    /// Returns the next host that can take the snapshot after one that has failed to.
+    /// Returns the candidate after `host`, or `nil` if there is no other.
     private func successor(of host: String) -> HostRollout? {
-        let names = free.map(\.host)
+        let names = candidates.map(\.host)
         let next = names.firstIndex(of: host).map { ($0 + 1) % names.count }
-        return next.flatMap { names[$0] == host ? nil : free[$0] }
+        return next.flatMap { names[$0] == host ? nil : candidates[$0] }
     }
 
     private func isHealthyMember(_ host: HostRollout) -> Bool {
-        host.machine.role == .controlPlane && EtcdMember(of: host.machine)?.isHealthy == true
+        host.machine.role == .controlPlane && host.machine.datastoreMember?.isHealthy == true
     }
 
-    /// Deletes the snapshot. Another member is asked once it is gone.
+    /// Deletes the EtcdSnapshot, so that the next pass creates it for another host.
     private func replace(_ present: EtcdSnapshot, on host: String, _ decision: inout Decision) -> Wait {
         decision.delete(present)
         return wait(on: present.key, host)
     }
 
-    /// Whether the host is leaving the control plane, and may never answer.
+    /// Whether the host is leaving the control plane, and may never respond.
     private func isLeaving(_ machine: HostMachine) -> Bool {
         let owner: Machine? = context.scope.find(machine.name)
         return machine.isDeleting || owner?.isDeleting ?? true
     }
 
     /// Records that the snapshot is complete, with what etcd reports about it.
-    private func complete(_ present: EtcdSnapshot, _ result: JSONValue?, _ decision: inout Decision) {
+    private func complete(_ present: EtcdSnapshot, _ result: SnapshotResult?, _ decision: inout Decision) {
         var completed = present
-        completed.json["status", "path"] = result?["path"]
-        completed.json["status", "revision"] = result?["revision"]
-        completed.json["status", "bytes"] = result?["totalSize"]
-        completed.json["status", "completedAt"] = .string(context.now.rfc3339)
+        completed.path = result?.path
+        completed.revision = result?.revision
+        completed.bytes = result?.bytes
+        completed.completedAt = context.now
         decision.updateStatus(completed, from: present)
     }
 
     private func create(on host: HostRollout?, _ decision: inout Decision) -> Wait {
         guard let host else {
             return Wait(
-                "NoHealthyEtcdMember", "no etcd member is healthy enough for a snapshot", on: context.update.key,
+                .noHealthyDatastoreMember, "no etcd member is healthy enough for a snapshot", on: context.update.key,
                 unblockedBy: "an etcd member becomes healthy")
         }
         var snapshot = EtcdSnapshot(namespace: context.scope.namespace, name: name)
         snapshot.labels = [WellKnown.clusterName: context.scope.name]
         snapshot.ownerReferences = [OwnerReference(to: context.update, isController: true)]
-        snapshot.spec = [
-            "clusterName": .string(context.scope.name), "hostName": .string(host.host),
-            "reason": .string("before the update to \(context.target.name)"),
-        ]
+        snapshot.clusterName = context.scope.name
+        snapshot.hostName = host.host
+        snapshot.reason = "before the update to \(context.target.name)"
         decision.create(snapshot)
         return wait(on: host.machine.key, host.host)
     }
 
     private func wait(on key: ObjectKey, _ host: String) -> Wait {
         Wait(
-            "TakingSnapshot", "etcd is being saved on \(host) before the minor version of Kubernetes changes",
+            .takingSnapshot, "etcd is being saved on \(host) before the minor version of Kubernetes changes",
             on: key,
-            unblockedBy: "the agent of \(host) finishes its task SnapshotEtcd")
+            unblockedBy: "the agent of \(host) finishes its task SnapshotDatastore")
     }
 
     private func failed(_ status: HostTaskStatus, _ machine: HostMachine) -> Wait {
         Wait(
-            "SnapshotFailed", "the etcd snapshot on \(machine.hostName) failed: \(status.message)", on: machine.key,
+            .snapshotFailed, "the etcd snapshot on \(machine.hostName) failed: \(status.message)", on: machine.key,
             since: status.since,
-            unblockedBy: "the snapshot succeeds; it is retried within \(RetriedTask.longestDelayInMinutes) minutes")
+            unblockedBy: "the snapshot succeeds; it is retried within \(RetriedTask.longestDelay.goNotation)")
     }
 }

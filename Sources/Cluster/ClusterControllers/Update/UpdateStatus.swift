@@ -1,164 +1,139 @@
-import ControlLoop
-import CorbelAPI
-import Revisions
+public import ControlLoop
+public import CorbelAPI
 
-/// The status of a ClusterUpdate.
-struct UpdateStatus {
-    private static let draining = "Draining"
-
+/// Builds the status of a ClusterUpdate.
+public struct UpdateStatus {
     private var update: ClusterUpdate
 
-    init(_ update: ClusterUpdate) { self.update = update }
+    public init(_ update: ClusterUpdate) { self.update = update }
 
-    mutating func begin(now: Timestamp) {
+    mutating func start(now: Timestamp) {
         update.phase = .progressing
-        if update.json["status", "startedAt"] == nil { update.json["status", "startedAt"] = .string(now.rfc3339) }
-        if update.json["status", "attempt"] == nil { update.json["status", "attempt"] = 1 }
-        set("Approved", .isTrue, "Approved", "", now)
-        set("Halted", .isFalse, "NotHalted", "", now)
-        set("Completed", .isFalse, "NotCompleted", "", now)
+        if update.startedAt == nil { update.startedAt = now }
+        if !update.has(\.attempt) { update.attempt = 1 }
+        set(.approved, .isTrue, .approved, "", now)
+        set(.halted, .isFalse, .notHalted, "", now)
+        set(.completed, .isFalse, .notCompleted, "", now)
     }
 
     mutating func pause(now: Timestamp) {
-        guard update.json["status", "startedAt"] != nil else { return }
-        update.phase = .paused
+        if update.startedAt != nil { update.phase = .paused }
     }
 
     /// Pauses until a maintenance window opens.
     mutating func awaitWindow(_ message: String, now: Timestamp) {
         pause(now: now)
-        set("Approved", .isTrue, ClusterUpdate.outsideWindow, message, now)
+        set(.approved, .isTrue, .outsideWindow, message, now)
     }
 
-    mutating func halt(reason: String, message: String, now: Timestamp) {
-        begin(now: now)
+    mutating func halt(reason: ConditionReason, message: String, now: Timestamp) {
+        start(now: now)
         update.phase = .halted
-        set("Halted", .isTrue, reason, message, now)
+        set(.halted, .isTrue, reason, message, now)
     }
 
     mutating func retry(attempt: Int, now: Timestamp) {
-        update.json["status", "attempt"] = JSONValue(attempt)
-        begin(now: now)
+        update.attempt = attempt
+        start(now: now)
     }
 
     mutating func abort(now: Timestamp) {
         update.phase = .aborted
-        set("Halted", .isFalse, "Aborted", "", now)
-        set("Completed", .isFalse, "Aborted", "", now)
+        set(.halted, .isFalse, .aborted, "", now)
+        set(.completed, .isFalse, .aborted, "", now)
     }
 
-    mutating func supersede(because reason: String, now: Timestamp) {
+    public mutating func supersede(because reason: String, now: Timestamp) {
         update.phase = .superseded
-        set("Approved", .isFalse, "Superseded", reason, now)
-        set("Completed", .isFalse, "Superseded", "", now)
+        set(.approved, .isFalse, .superseded, reason, now)
+        set(.completed, .isFalse, .superseded, "", now)
     }
 
     mutating func complete(now: Timestamp) {
         update.phase = .completed
-        update.json["status", "completedAt"] = .string(now.rfc3339)
-        set("Completed", .isTrue, "Completed", "", now)
+        update.completedAt = now
+        set(.completed, .isTrue, .completed, "", now)
     }
 
-    /// Records each host's progress. A host whose phase stays the same keeps the time at which it began. Each host
-    /// also keeps when it was first disrupted and when it finished, for comparison with its forecast, and when the
-    /// phases of its task began, from which later forecasts take their durations.
-    mutating func note(_ hosts: [HostRollout], watchedSince: Timestamp?, now: Timestamp) {
-        let before = update.json["status", "hosts"]?.arrayValue ?? []
-        let entries = hosts.map { host -> JSONValue in
-            let phase = Self.phase(of: host)
-            let previous = before.first { $0["name"]?.stringValue == host.host }
-            let since = previous?["phase"]?.stringValue == phase ? previous?["since"] : nil
-            var entry: JSONValue = [
-                "name": .string(host.host), "phase": .string(phase), "since": since ?? .string(now.rfc3339),
-            ]
-            let drained = interruptedDrains(of: host, previous, watchedSince, now: now)
-            entry["drainedSeconds"] = drained.map { JSONValue($0) }
-            entry["beganAt"] = previous?["beganAt"] ?? (host.isDisrupted ? .string(now.rfc3339) : nil)
-            if host.taskStatus?.phase == .done || host.stage == .done {
-                entry["endedAt"] = previous?["endedAt"] ?? (host.hasTask ? .string(now.rfc3339) : nil)
-            }
-            let hasFailed = host.stage == .failed || previous.map(Self.hasFailed) == true
-            entry["failed"] = hasFailed && host.stage != .done ? true : nil
-            if let task = host.taskStatus {
-                entry["task"] = .string(task.phase.rawValue)
-                entry["phases"] = Self.phases(previous?["phases"]?.arrayValue ?? [], task, now: now)
-                entry["message"] = task.message.isEmpty ? nil : .string(task.message)
-                entry["cause"] = task.cause.map { .string($0.rawValue) }
-            }
-            return entry
+    /// Records the progress of each host in `status.hosts`.
+    mutating func record(_ hosts: [HostRollout], watchedSince: Timestamp?, now: Timestamp) {
+        let before = update.hostStatuses
+        let entries = hosts.map { host in
+            entry(of: host, after: before.first { $0.name == host.host }, watchedSince: watchedSince, now: now)
         }
-        update.json["status", "hosts"] = .array(entries)
-        let touched = hosts.filter(\.impact.touchesHosts)
-        update.json["status", "totalHosts"] = JSONValue(touched.count)
-        update.json["status", "updatedHosts"] = JSONValue(touched.filter { $0.stage == .done }.count)
+        let affected = hosts.filter(\.impact.touchesHosts)
+        update.hostStatuses = entries
+        update.affectedHosts = affected.count
+        update.updatedHosts = affected.count { $0.stage == .done }
     }
 
-    /// Whether the host of an entry has failed in this update, and has not finished since.
-    static func hasFailed(in entry: JSONValue) -> Bool { entry["failed"]?.boolValue == true }
+    /// Returns the status of a host. Its times are compared with the forecast, and later forecasts take their step
+    /// durations from its `transitions`.
+    private func entry(
+        of host: HostRollout, after previous: HostRolloutStatus?, watchedSince: Timestamp?, now: Timestamp
+    ) -> HostRolloutStatus {
+        var entry = HostRolloutStatus()
+        entry.name = host.host
+        entry.phase = host.phase
+        entry.since = (previous?.phase == host.phase ? previous?.since : nil) ?? now
+        entry.drainedSeconds = interruptedDrains(of: host, previous, watchedSince, now: now)
+        entry.startedAt = previous?.startedAt ?? (host.hasStartedDisruption ? now : nil)
+        if host.taskStatus?.phase == .done || host.stage == .done {
+            entry.completedAt = previous?.completedAt ?? (host.hasTask ? now : nil)
+        }
+        entry.hasFailed = host.stage == .failed || previous?.hasFailed == true && host.stage != .done
+        if let task = host.taskStatus {
+            entry.taskPhase = task.phase
+            entry.transitions = Self.transitions(previous?.transitions ?? [], adding: task, now: now)
+            entry.message = task.message
+            entry.cause = task.cause
+        }
+        return entry
+    }
 
-    /// Returns an update that ended before its last host, without the progress of hosts that have left the cluster
-    /// since. If they join again, they start with what the cluster runs, and the next plan has to show what they lack.
-    static func forgettingLeavers(_ update: ClusterUpdate, members: [String], now: Timestamp) -> ClusterUpdate {
-        guard update.phase != .completed else { return update }
+    /// Resets the hosts that have left the cluster to Pending, in an update that ended without completing. If they join
+    /// again, they get the cluster's revision, and the next plan must not count them as updated.
+    static func resettingRemovedHosts(_ update: ClusterUpdate, members: [String], now: Timestamp) -> ClusterUpdate {
+        guard update.phase != .completed, update.has(\.hostStatuses) else { return update }
         var status = update
-        let entries = update.json["status", "hosts"]?.arrayValue?.map { entry -> JSONValue in
-            let isDone = entry["phase"]?.stringValue == HostRollout.Stage.done.rawValue
-            guard isDone, !members.contains(entry["name"]?.stringValue ?? "") else { return entry }
-            var forgotten = entry
-            forgotten["phase"] = .string(HostRollout.Stage.pending.rawValue)
-            forgotten["since"] = .string(now.rfc3339)
-            return forgotten
+        status.hostStatuses = update.hostStatuses.map { entry in
+            guard entry.phase == .done, !members.contains(entry.name) else { return entry }
+            var reset = entry
+            reset.phase = .pending
+            reset.since = now
+            return reset
         }
-        status.json["status", "hosts"] = entries.map { .array($0) }
         return status
     }
 
-    /// Returns how many seconds the host has been drained before it had to serve again, such as while another host was
-    /// lost. They count towards the time limit of the next drain: if the other host keeps coming and going, the update
-    /// would otherwise never halt. The limit begins anew after a pause of the update, and after a drain that has ended.
+    /// Returns the seconds of the host's interrupted drains, which count towards the timeout of its next drain.
+    /// Otherwise a flapping neighbour would restart the timeout forever. A pause or a finished drain resets them.
     private func interruptedDrains(
-        of host: HostRollout, _ previous: JSONValue?, _ watchedSince: Timestamp?, now: Timestamp
+        of host: HostRollout, _ previous: HostRolloutStatus?, _ watchedSince: Timestamp?, now: Timestamp
     ) -> Int? {
-        guard let previous, update.phase == .progressing, host.canBeLeftAlone, !host.isDrained else { return nil }
-        if Self.phase(of: host) == Self.draining { return previous["drainedSeconds"]?.intValue }
-        let seconds = Self.drainedSeconds(in: previous, watchedSince: watchedSince, now: now)
+        guard let previous, update.phase == .progressing, host.isWithdrawable, !host.isDrained else { return nil }
+        if host.phase == .draining { return previous.drainedSeconds }
+        let seconds = previous.totalDrainSeconds(watchedSince: watchedSince, now: now)
         return seconds > 0 ? seconds : nil
     }
 
-    /// Returns how many seconds the drains of a host have taken together, according to its entry. The present one may
-    /// have begun by another clock, and counts only from `watchedSince`.
-    static func drainedSeconds(in entry: JSONValue, watchedSince: Timestamp?, now: Timestamp) -> Int {
-        let start = drainStart(in: entry)?.orNoticed(at: watchedSince, now: now)
-        let present = start.map { max(0, Int((now - $0).components.seconds)) } ?? 0
-        return (entry["drainedSeconds"]?.intValue ?? 0) + present
+    /// Returns `before` with the task's current phase, timed by the host's clock. A new attempt starts the list again,
+    /// which keeps it bounded.
+    private static func transitions(
+        _ before: [HostRolloutStatus.Transition], adding task: HostTaskStatus, now: Timestamp
+    ) -> [HostRolloutStatus.Transition] {
+        let last = before.last?.phase
+        if last == task.phase { return before }
+        let isNewAttempt =
+            task.phase == .accepted || last?.isFinal == true || before.count >= HostTaskStatus.Phase.allCases.count
+        var transition = HostRolloutStatus.Transition()
+        transition.phase = task.phase
+        transition.since = task.since ?? now
+        return (isNewAttempt ? [] : before) + [transition]
     }
 
-    /// Returns when the drain of a host began, according to its entry; `nil` if it is not being drained.
-    static func drainStart(in entry: JSONValue) -> Timestamp? {
-        guard entry["phase"]?.stringValue == draining else { return nil }
-        return entry["since"]?.stringValue.flatMap(Timestamp.init(rfc3339:))
-    }
-
-    /// Returns the phases with the task's current one, timed by the host's own clock. A new attempt starts the list
-    /// again, which keeps it bounded.
-    private static func phases(_ before: [JSONValue], _ task: HostTaskStatus, now: Timestamp) -> JSONValue {
-        let present = task.phase.rawValue
-        let last = before.last?["phase"]?.stringValue
-        if last == present { return .array(before) }
-        let beginsAnew =
-            task.phase == .accepted || last.flatMap(HostTaskStatus.Phase.init)?.isFinal == true
-            || before.count >= HostTaskStatus.Phase.allCases.count
-        let entry: JSONValue = ["phase": .string(present), "since": .string((task.since ?? now).rfc3339)]
-        return .array((beginsAnew ? [] : before) + [entry])
-    }
-
-    private static func phase(of host: HostRollout) -> String {
-        if host.stage == .prepared, host.isCordoned { return host.isDrained ? "Drained" : draining }
-        if host.stage == .failed, host.taskStatus?.phase == .reverted { return "Reverted" }
-        return host.stage.rawValue
-    }
-
-    func written(waits: [Wait], author: String, now: Timestamp) -> ClusterUpdate {
+    /// Returns the update with its new status and `waits`.
+    public func written(waits: [Wait], author: String, now: Timestamp) -> ClusterUpdate {
         var written = update
         written.phase = update.phase
         written.observedGeneration = update.generation
@@ -167,7 +142,8 @@ struct UpdateStatus {
     }
 
     private mutating func set(
-        _ type: String, _ status: Condition.Status, _ reason: String, _ message: String, _ now: Timestamp
+        _ type: ConditionType, _ status: Condition.Status, _ reason: ConditionReason, _ message: String,
+        _ now: Timestamp
     ) {
         update.set(Condition(type, status, reason: reason, message: message), now: now)
     }

@@ -66,8 +66,8 @@ enum Composition {
         return problems
     }
 
-    /// Requires that the operating system contains the cluster's version of Kubernetes, if its pack says what it
-    /// contains. Otherwise the first host would find out.
+    /// Requires that the operating system contains the cluster's version of Kubernetes, if its pack lists
+    /// `kubernetesVersions`. Otherwise the bootstrap of the first host would fail.
     static func checkKubernetes(in layers: [LayerSource]) -> [ProfileProblem] {
         guard let system = layers.first(where: { $0.layer.type == .os })?.pack, !system.kubernetesVersions.isEmpty,
             let source = layers.first(where: { $0.layer.type == .k8s }), let kubernetes = source.layer.pack,
@@ -78,8 +78,8 @@ enum Composition {
             ProfileProblem(
                 .kubernetesNotInImage, profile: source.profile.title, layer: source.layer.name,
                 value: .string("\(kubernetes.name) \(kubernetes.version)"), field: "spec.layers[\(source.index)].pack",
-                "the image of pack \(system.packName) \(system.version) contains only Kubernetes \(contained): name a "
-                    + "system that contains this version, or a version that the system contains")
+                "the image of pack \(system.packName) \(system.version) contains only Kubernetes \(contained): use "
+                    + "one of these versions, or another image")
         ]
     }
 

@@ -1,9 +1,9 @@
 import CorbelAPI
 import Revisions
 
-/// Checks a new revision's stack for changes from the running one that an existing cluster cannot make.
+/// Rejects changes that a running cluster does not allow.
 enum ContinuityChecks {
-    /// - Parameter newestKubernetes: The version on the host that an update has taken furthest.
+    /// - Parameter newestKubernetes: The newest version of Kubernetes on any host.
     static func problems(
         from running: ClusterRevision, newestKubernetes: SemanticVersion?, to layers: [LayerSource]
     ) -> [ProfileProblem] {

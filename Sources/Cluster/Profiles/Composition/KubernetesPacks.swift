@@ -1,7 +1,7 @@
 import CorbelAPI
 import Distributions
 
-/// The packs of the Kubernetes layer. Each stands for a distribution.
+/// Maps the packs of the Kubernetes layer to distributions.
 enum KubernetesPacks {
     private static let distributions: [(pack: String, distribution: Distribution)] = [
         ("edge-k8s", .kubeadm), ("edge-k3s", .k3s), ("edge-rke2", .rke2), ("edge-canonical", .canonical),

@@ -24,8 +24,8 @@ enum VariableValue: Hashable {
     case secret(RevisionVariable.SecretReference)
     /// The variable is optional and has no value.
     case absent
-    /// The value is invalid, which is reported where it was given.
-    case faulty
+    /// The value is invalid, which ``VariableResolution`` has reported already.
+    case invalid
 }
 
 /// A layer with parsed texts and unresolved macros.

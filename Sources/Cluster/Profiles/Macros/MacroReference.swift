@@ -12,12 +12,12 @@ enum MacroReference: Hashable {
             !part.isEmpty && !part.contains { $0.isWhitespace || "|(){}\"'".contains($0) }
         }
         guard isWellFormed, parts.count >= 4, parts[0].isEmpty else { return nil }
-        let rest = Array(parts[3...])
+        let names = Array(parts[3...])
         switch parts[2] {
-        case "var" where rest.count == 1: self = .variable(rest[0])
-        case "pack" where rest.count >= 2: self = .pack(rest[0], path: Array(rest.dropFirst()))
+        case "var" where names.count == 1: self = .variable(names[0])
+        case "pack" where names.count >= 2: self = .pack(names[0], path: Array(names.dropFirst()))
         case "system":
-            guard let system = SystemMacro(rawValue: rest.joined(separator: ".")) else { return nil }
+            guard let system = SystemMacro(rawValue: names.joined(separator: ".")) else { return nil }
             self = .system(system)
         default: return nil
         }
@@ -28,7 +28,7 @@ enum MacroReference: Hashable {
         "macros are {{ .corbel.var.<name> }}, {{ .corbel.pack.<pack>.<path> }} and {{ .corbel.system.<name> }} with "
         + SystemMacro.allCases.map(\.rawValue).joined(separator: ", ") + "; functions are not supported"
 
-    /// The name under which a revision records the reference as an input of its image's reference.
+    /// The reference as it appears in a revision's `imageInputs`.
     var inputName: String {
         switch self {
         case .variable(let name): "var.\(name)"
@@ -38,7 +38,7 @@ enum MacroReference: Hashable {
     }
 }
 
-/// A value that the platform provides about a cluster.
+/// A value that Corbel provides about a cluster.
 enum SystemMacro: String, CaseIterable, Hashable {
     case clusterName = "cluster.name"
     case clusterUID = "cluster.uid"

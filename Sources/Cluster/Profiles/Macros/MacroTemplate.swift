@@ -27,7 +27,7 @@ public struct MacroTemplate: Sendable {
         guard !Self.mayContainMarks(text) || !text.contains(where: marks.contains) else {
             throw YAMLError("characters U+10FFF1 to U+10FFF3 are not accepted", line: 1, column: 1)
         }
-        documents = try YAMLDocument.stream(parsing: Self.shielding(text), plainScalar: Self.markingBare)
+        documents = try YAMLDocument.stream(parsing: Self.encodingMacros(text), plainScalar: Self.markingBare)
     }
 
     /// Whether the text contains the byte with which the marks and few other characters start. Scanning bytes is cheap,
@@ -46,17 +46,17 @@ public struct MacroTemplate: Sendable {
 
     /// Encodes each expression between the marks as its UTF-8 bytes in hexadecimal, so that a tree needs
     /// no separate table.
-    private static func shielding(_ text: String) -> String {
-        var shielded = ""
-        var rest = text[...]
-        while let (range, expression) = MacroText.next(in: rest) {
-            shielded += rest[..<range.lowerBound]
-            shielded.append(mark)
-            shielded += expression.utf8.map { String($0, radix: 16) }.joined(separator: "_")
-            shielded.append(endMark)
-            rest = rest[range.upperBound...]
+    private static func encodingMacros(_ text: String) -> String {
+        var encoded = ""
+        var remaining = text[...]
+        while let (range, expression) = MacroText.next(in: remaining) {
+            encoded += remaining[..<range.lowerBound]
+            encoded.append(mark)
+            encoded += expression.utf8.map { String($0, radix: 16) }.joined(separator: "_")
+            encoded.append(endMark)
+            remaining = remaining[range.upperBound...]
         }
-        return shielded + rest
+        return encoded + remaining
     }
 
     private static func markingBare(_ scalar: String) -> String {
@@ -73,16 +73,18 @@ public struct MacroTemplate: Sendable {
     static func pieces(of text: String) -> [Piece] {
         guard mayContainMarks(text) else { return text.isEmpty ? [] : [.text(text)] }
         var pieces: [Piece] = []
-        var rest = text[...]
-        while let start = rest.firstIndex(where: { $0 == mark || $0 == bareMark }),
-            let end = rest[start...].firstIndex(of: endMark)
+        var remaining = text[...]
+        while let start = remaining.firstIndex(where: { $0 == mark || $0 == bareMark }),
+            let end = remaining[start...].firstIndex(of: endMark)
         {
-            if start > rest.startIndex { pieces.append(.text(String(rest[..<start]))) }
-            let bytes = rest[rest.index(after: start)..<end].split(separator: "_").compactMap { UInt8($0, radix: 16) }
+            if start > remaining.startIndex { pieces.append(.text(String(remaining[..<start]))) }
+            let bytes = remaining[remaining.index(after: start)..<end].split(separator: "_").compactMap {
+                UInt8($0, radix: 16)
+            }
             pieces.append(.macro(String(decoding: bytes, as: UTF8.self)))
-            rest = rest[rest.index(after: end)...]
+            remaining = remaining[remaining.index(after: end)...]
         }
-        return rest.isEmpty ? pieces : pieces + [.text(String(rest))]
+        return remaining.isEmpty ? pieces : pieces + [.text(String(remaining))]
     }
 
     /// Returns the expressions of all macros in a tree, in order, each with the path of its string.

@@ -15,7 +15,7 @@ struct Pattern: Sendable {
 
     /// The maximum number of instructions in a compiled pattern, since counted repetitions multiply.
     static let instructionLimit = 4000
-    /// The steps that matching all variables of a cluster may take: a fraction of a second. Each character takes one
+    /// The budget of steps for matching all variables of a cluster: a fraction of a second. Each character takes one
     /// step for each instruction that is reached there, mostly a few, but up to ``instructionLimit``.
     static let stepLimit = 20_000_000
 
@@ -29,9 +29,9 @@ struct Pattern: Sendable {
         program = compiler.program + [.match]
     }
 
-    /// Returns whether any part of the text matches; `nil` if there are not enough steps to tell.
+    /// Returns whether any part of the text matches; `nil` if the budget is exhausted.
     ///
-    /// - Parameter steps: The steps that may be taken, reduced by those taken.
+    /// - Parameter steps: The remaining budget of steps.
     func matches(_ text: String, steps: inout Int) -> Bool? {
         let scalars = Array(text.unicodeScalars)
         var search = Search(program: program, end: scalars.count)
@@ -61,7 +61,7 @@ struct Pattern: Sendable {
         /// The instructions that wait for the next character.
         var threads: [Int] = []
         var hasMatch = false
-        /// Measures the time taken: the instructions followed, and the ranges compared.
+        /// The number of instructions followed and ranges compared.
         var steps = 0
         /// The last position at which each instruction was reached. It is followed only once there.
         private var reached: [Int]

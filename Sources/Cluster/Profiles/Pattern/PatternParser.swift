@@ -24,7 +24,7 @@ struct PatternParser {
 
     private var current: Unicode.Scalar? { position < scalars.count ? scalars[position] : nil }
 
-    private mutating func step(_ scalar: Unicode.Scalar) -> Bool {
+    private mutating func consume(_ scalar: Unicode.Scalar) -> Bool {
         guard current == scalar else { return false }
         position += 1
         return true
@@ -35,7 +35,7 @@ struct PatternParser {
             throw PatternError(message: "groups nest deeper than \(Self.depthLimit)")
         }
         var branches = [try sequence(depth: depth)]
-        while step("|") { branches.append(try sequence(depth: depth)) }
+        while consume("|") { branches.append(try sequence(depth: depth)) }
         return branches.count == 1 ? branches[0] : .alternatives(branches)
     }
 
@@ -50,7 +50,7 @@ struct PatternParser {
     private mutating func repeated(_ atom: PatternNode) throws(PatternError) -> PatternNode {
         guard let (minimum, maximum) = try repetition() else { return atom }
         // Laziness decides what a match covers, not whether there is one.
-        _ = step("?")
+        _ = consume("?")
         if let next = current, "*+?".unicodeScalars.contains(next) {
             throw PatternError(message: "a repetition must not follow another one")
         }
@@ -58,9 +58,9 @@ struct PatternParser {
     }
 
     private mutating func repetition() throws(PatternError) -> (Int, Int?)? {
-        if step("*") { return (0, nil) }
-        if step("+") { return (1, nil) }
-        if step("?") { return (0, 1) }
+        if consume("*") { return (0, nil) }
+        if consume("+") { return (1, nil) }
+        if consume("?") { return (0, 1) }
         guard current == "{" else { return nil }
         let start = position
         position += 1
@@ -68,8 +68,8 @@ struct PatternParser {
             position = start
             return nil
         }
-        let maximum = step(",") ? number() : minimum
-        guard step("}") else {
+        let maximum = consume(",") ? number() : minimum
+        guard consume("}") else {
             position = start
             return nil
         }
@@ -99,7 +99,7 @@ struct PatternParser {
         case "$": return .end
         case ".": return .set(.anyButNewline)
         case "(": return try group(depth: depth)
-        case "[": return try set(ofClass: ())
+        case "[": return try characterClass()
         case "\\": return try escape()
         case "*", "+", "?": throw PatternError(message: "a repetition has nothing to repeat")
         default: return set(.one(scalar))
@@ -109,13 +109,13 @@ struct PatternParser {
     private func set(_ set: ScalarSet) -> PatternNode { .set(ignoresCase ? set.ignoringCase : set) }
 
     private mutating func group(depth: Int) throws(PatternError) -> PatternNode {
-        if step("?") {
-            guard step(":") else {
+        if consume("?") {
+            guard consume(":") else {
                 throw PatternError(message: "of the groups (?…), only (?:…) and a leading (?i) are supported")
             }
         }
         let node = try alternatives(depth: depth + 1)
-        guard step(")") else { throw PatternError(message: "missing )") }
+        guard consume(")") else { throw PatternError(message: "missing )") }
         return node
     }
 
@@ -156,8 +156,8 @@ struct PatternParser {
         }
     }
 
-    private mutating func set(ofClass: Void) throws(PatternError) -> PatternNode {
-        let isNegated = step("^")
+    private mutating func characterClass() throws(PatternError) -> PatternNode {
+        let isNegated = consume("^")
         var ranges: [ClosedRange<UInt32>] = []
         var isFirst = true
         while isFirst || current != "]" {

@@ -16,8 +16,8 @@ struct ManifestRendering {
         for manifest in source.manifests {
             for document in manifest.documents where !document.value.isNull {
                 let line = "\(manifest.name), line \(document.line)"
-                let place = MacroEvaluator.Place(layer: layer, text: line, field: manifest.field)
-                let object = Unstructured(json: evaluator.evaluate(document.value, at: place).value)
+                let location = MacroEvaluator.Location(layer: layer, text: line, field: manifest.field)
+                let object = Unstructured(json: evaluator.evaluate(document.value, at: location).value)
                 check(object, of: source, line: line, field: manifest.field)
                 objects.append(object.withoutSchemaDescriptions)
             }

@@ -3,9 +3,9 @@ import Revisions
 
 /// The problems that a check finds, each listed once.
 ///
-/// A text of a megabyte can have tens of thousands. One is enough to refuse it, so a check stops once the list is full.
+/// A text of a megabyte can have tens of thousands, so a check stops once the list is full.
 struct ProblemList {
-    /// The number of problems, including repeated ones.
+    /// The maximum number of problems, including duplicates.
     private static let limit = 50
 
     private var problems: [ProfileProblem] = []
@@ -16,18 +16,18 @@ struct ProblemList {
     var isEmpty: Bool { problems.isEmpty }
     var isFull: Bool { count >= Self.limit }
 
-    /// The problems for the user, with a last one that says so if there may be more.
+    /// The problems for the user, followed by a notice if the list is full.
     var listed: [ProfileProblem] {
         guard isFull, let last = problems.last else { return problems }
-        let rest = ProfileProblem(
+        let notice = ProfileProblem(
             last.reason, profile: last.profile, field: last.field, "there may be more problems: correct these first")
-        return problems + [rest]
+        return problems + [notice]
     }
 
     mutating func append(_ problem: ProfileProblem) {
         guard !isFull else { return }
         count += 1
-        let problem = problem.abridged
+        let problem = problem.truncated
         if !problems.contains(problem) { problems.append(problem) }
     }
 
@@ -37,19 +37,19 @@ struct ProblemList {
 }
 
 extension ProfileProblem {
-    /// The problem with long texts cut. Keys, macros and names can be as long as the text that contains them.
-    fileprivate var abridged: ProfileProblem {
+    /// The problem with long strings truncated. Keys, macros and names can be as long as the text that contains them.
+    fileprivate var truncated: ProfileProblem {
         var problem = self
-        problem.path = path?.abridged
-        problem.message = message.abridged
-        problem.field = field.abridged
-        if let text = value?.stringValue { problem.value = .string(text.abridged) }
+        problem.path = path?.truncated
+        problem.message = message.truncated
+        problem.field = field.truncated
+        if let text = value?.stringValue { problem.value = .string(text.truncated) }
         return problem
     }
 }
 
 extension String {
-    fileprivate var abridged: String {
+    fileprivate var truncated: String {
         let limit = 2000
         return utf8.count <= limit ? self : String(unicodeScalars.prefix(limit)) + "…"
     }

@@ -9,15 +9,15 @@ public struct ProfileResolver: RevisionResolver {
 
     private let parse: Parser
 
-    /// - Parameter parse: Parses the texts. Clusters share most of them, so a function that remembers its results saves
-    ///   most of the time if many are resolved.
+    /// - Parameter parse: Parses the texts. Clusters share most of them, so a caching parser saves most of the
+    ///   time.
     public init(parse: @escaping Parser = MacroTemplate.init(parsing:)) { self.parse = parse }
 
-    /// Resolves the profiles of a cluster to a revision, or reports the problems of a phase at once. Later phases do
-    /// not run on broken input, where they would report only consequential problems.
+    /// Resolves the profiles of a cluster to a revision, or reports all problems of the first phase that fails. Later
+    /// phases would report only follow-on errors.
     public func resolve(_ input: ResolutionInput) -> Resolution {
         let (profiles, notFound) = Composition.select(input)
-        if !notFound.isEmpty { return Self.refusal(notFound) }
+        if !notFound.isEmpty { return Self.invalid(notFound) }
         var patternSteps = Pattern.stepLimit
         var structural: [ProfileProblem] = []
         for profile in profiles {
@@ -25,7 +25,7 @@ public struct ProfileResolver: RevisionResolver {
             structural += validation.run(patternSteps: &patternSteps)
         }
         structural += Composition.check(profiles)
-        if !structural.isEmpty { return Self.refusal(structural) }
+        if !structural.isEmpty { return Self.invalid(structural) }
 
         var variables = VariableResolution(input, patternSteps: patternSteps)
         var loading = LayerLoading(packs: input.packs, parse: parse)
@@ -43,15 +43,15 @@ public struct ProfileResolver: RevisionResolver {
             } ?? []
         let problems =
             variables.problems.listed + loading.problems + Composition.checkKubernetes(in: layers) + continuity
-        if !loading.problems.isEmpty { return Self.refusal(problems) }
+        if !loading.problems.isEmpty { return Self.invalid(problems) }
 
         var rendering = RevisionRendering(input: input, profiles: profiles.map(ProfileSource.init), layers: layers)
         let resolved = rendering.render(variables: variables.recorded)
         let all = problems + rendering.problems + RevisionSize.problems(of: resolved.spec)
-        return all.isEmpty ? .resolved(resolved) : Self.refusal(all)
+        return all.isEmpty ? .resolved(resolved) : Self.invalid(all)
     }
 
-    private static func refusal(_ problems: [ProfileProblem]) -> Resolution { .refused(ProblemList(problems).listed) }
+    private static func invalid(_ problems: [ProfileProblem]) -> Resolution { .invalid(ProblemList(problems).listed) }
 
     /// Returns the problems of a profile that do not depend on a cluster, for admission. The API server reports their
     /// ``ProfileProblem/fieldError``.

@@ -25,13 +25,13 @@ extension EdgeCluster {
 
 extension ClusterProfile {
     fileprivate func matches(_ reference: ProfileReference) -> Bool {
-        (profileName == reference.name || name == reference.name) && version == reference.version
+        (profileName == reference.name || name == reference.name) && self.version == reference.version
     }
 }
 
 extension Pack {
     fileprivate func matches(_ reference: PackReference) -> Bool {
-        packName == reference.name && version == reference.version
-            && (reference.registry == nil || registry == reference.registry)
+        self.packName == reference.name && self.version == reference.version
+            && (reference.registry == nil || self.registry == reference.registry)
     }
 }

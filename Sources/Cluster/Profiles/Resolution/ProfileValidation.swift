@@ -18,7 +18,7 @@ struct ProfileValidation {
         declared = Set(profile.variables.map(\.name))
     }
 
-    /// - Parameter patternSteps: The steps that may be taken to match regexes, reduced by those taken.
+    /// - Parameter patternSteps: The remaining budget of steps for matching regexes.
     mutating func run(patternSteps: inout Int) -> [ProfileProblem] {
         if SemanticVersion(profile.version) == nil {
             let message = "must be a semantic version such as 1.2.3 or 1.2.3-rc.1, without a leading v"
@@ -35,11 +35,13 @@ struct ProfileValidation {
         return problems.listed
     }
 
-    // Checks the order of the layers, and which layers the profile's type requires and allows.
+    /// Checks the order of the layers, and which layers the profile's type requires and allows.
     private mutating func checkOrder() {
         guard let type = profile.type else {
-            let message = "must be one of infra, add-on, full"
-            return report(.composition, value: profile.json["spec", "type"], field: "spec.type", message)
+            let message =
+                "must be one of " + ClusterProfile.ProfileType.allCases.map(\.rawValue).joined(separator: ", ")
+            let value = profile.json[path: ClusterProfile.fields.type.path]
+            return report(.composition, value: value, field: "spec.type", message)
         }
         var previous: ProfileLayer?
         for (index, layer) in profile.layers.enumerated() {

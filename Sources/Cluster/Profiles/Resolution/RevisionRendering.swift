@@ -26,28 +26,27 @@ struct RevisionRendering {
         for index in layers.indices { rendered.append(layer(index)) }
         let kubernetes = layers.first { $0.layer.type == .k8s }?.layer.pack
         let distribution = kubernetes.flatMap { KubernetesPacks.distribution(ofPack: $0.name) } ?? .kubeadm
-        let spec: JSONValue = [
-            "clusterName": .string(input.cluster.name), "distribution": .string(distribution.rawValue),
-            "kubernetesVersion": .string(kubernetes?.version ?? ""), "os": operatingSystem(rendered),
-            "profiles": .array(
-                profiles.map { RevisionProfile(name: $0.name, version: $0.version, type: $0.type).json }),
-            "layers": .array(rendered.map(\.json)), "variables": .array(variables.map(\.json)),
-        ]
-        return ResolvedRevision(spec: spec, warnings: warnings)
+        // Every field that is set here is hashed. Empty lists are stored too.
+        var content = ClusterRevision(json: [:])
+        content.clusterName = input.cluster.name
+        content.distribution = distribution
+        content.kubernetesVersion = kubernetes?.version ?? ""
+        content.profiles = profiles.map { RevisionProfile(name: $0.name, version: $0.version, type: $0.type) }
+        content.layers = rendered
+        content.variables = variables
+        setOperatingSystem(of: &content, from: rendered)
+        return ResolvedRevision(spec: content.spec, warnings: warnings)
     }
 
-    /// Real machines need the products that sample packs are named after, such as a pod network. A sample that has only
-    /// values is as good as any other pack.
-    private var warnings: [ProfileWarning] {
+    /// Warns about sample packs with manifests, which lack the products that they are named after, such as a pod
+    /// network. A sample that has only values works like the real pack.
+    private var warnings: [Notice] {
         let samples = layers.compactMap(\.pack).filter {
-            $0.annotation(Pack.standInAnnotation) != nil && !$0.manifests.isEmpty
+            $0.annotation(Pack.sampleAnnotation) != nil && !$0.manifests.isEmpty
         }
         guard !samples.isEmpty else { return [] }
         let names = samples.map(\.packName).joined(separator: ", ")
-        return [
-            ProfileWarning(
-                "SamplePacks", "these packs are samples, and contain nothing of the products that they name: \(names)")
-        ]
+        return [Notice(reason: "SamplePacks", message: "these packs are samples, not the real products: \(names)")]
     }
 
     private mutating func layer(_ index: Int) -> RevisionLayer {
@@ -66,7 +65,7 @@ struct RevisionRendering {
         return layer
     }
 
-    /// Refuses stages that hosts would skip.
+    /// Rejects stages that hosts would skip.
     private mutating func checkStages(of layer: RevisionLayer, at index: Int) {
         guard let stages = layer.values["stages"] else { return }
         if layer.type == .k8s {
@@ -79,7 +78,7 @@ struct RevisionRendering {
         }
     }
 
-    /// Refuses a configuration that every host would refuse. Skipped if macros are unresolved, since
+    /// Rejects a configuration that every host would reject. Skipped if macros are unresolved, since
     /// values are then missing.
     private mutating func checkInstallation(of layer: RevisionLayer, at index: Int) {
         guard layer.type == .k8s, evaluator.problems.isEmpty,
@@ -90,8 +89,8 @@ struct RevisionRendering {
             let path = String(error.field.trimmingPrefix("values."))
             report(.invalidConfiguration, index, path: path, value: error.value, error.detail)
         }
-        let field = ["spec", "network", "podCIDR"]
-        guard let text = input.cluster.json[path: field]?.stringValue else { return }
+        guard let network = input.cluster.network, network.has(\.podCIDR) else { return }
+        let text = network.podCIDR
         for range in text.split(separator: ",") {
             let allowed = installer.podPrefixes(isIPv6: range.contains(":"), values: layer.values)
             guard let prefix = range.split(separator: "/").last.flatMap({ Int($0) }), !allowed.contains(prefix) else {
@@ -99,39 +98,39 @@ struct RevisionRendering {
             }
             ownProblems.append(
                 ProfileProblem(
-                    .invalidConfiguration, value: .string(text), field: field.joined(separator: "."),
+                    .invalidConfiguration, value: .string(text), field: "spec.network.podCIDR",
                     "must have a prefix length from /\(allowed.lowerBound) to /\(allowed.upperBound), of which each "
                         + "host gets a /\(allowed.upperBound)"))
         }
     }
 
-    /// Refuses sensitive variables in the values that hosts use directly. Only manifests receive their values.
+    /// Rejects sensitive variables in the values that hosts use directly. Only manifests receive their values.
     private mutating func checkSecrets(of layer: RevisionLayer, at index: Int) {
-        let (taken, instead): ([String], String)
+        let (usedPath, remedy): ([String], String)
         switch layer.type {
-        case .os: (taken, instead) = (["stages"], "put the stages into the Secret of spec.userDataFrom instead")
+        case .os: (usedPath, remedy) = (["stages"], "put the stages into the Secret of spec.userDataFrom instead")
         case .k8s:
             let file = "let the user data in the Secret of spec.userDataFrom write a file, and refer to that file here"
-            (taken, instead) = (["cluster", "config"], file)
+            (usedPath, remedy) = (["cluster", "config"], file)
         case .cni, .csi, .addon: return
         }
-        let start = ValuePath(taken.map { .field($0) })
-        for (path, variable) in SecretPlaceholder.places(in: layer.values[path: taken] ?? [:], at: start)
+        let start = ValuePath(usedPath.map { .field($0) })
+        for (path, variable) in SecretPlaceholder.occurrences(in: layer.values[path: usedPath] ?? [:], at: start)
         where !ownProblems.isFull {
             report(
                 .sensitiveValue, index, path: path.description, value: .string("{{ .corbel.var.\(variable) }}"),
-                "hosts do not receive the value of a sensitive variable: \(instead)")
+                "hosts do not receive the value of a sensitive variable: \(remedy)")
         }
     }
 
-    private mutating func operatingSystem(_ rendered: [RevisionLayer]) -> JSONValue {
+    private mutating func setOperatingSystem(of content: inout ClusterRevision, from rendered: [RevisionLayer]) {
         guard let index = layers.firstIndex(where: { $0.layer.type == .os }), let pack = layers[index].layer.pack else {
-            return [:]
+            return
         }
         let path = ["options", "system", "uri"]
         let uri = rendered[index].values[path: path]
         let image = uri?.stringValue ?? ""
-        let place = MacroEvaluator.Place(layer: index, field: layers[index].valuesField)
+        let location = MacroEvaluator.Location(layer: index, field: layers[index].valuesField)
         if image.isEmpty || image.contains(where: \.isWhitespace) {
             report(.imageMissing, index, value: uri, "options.system.uri must specify the operating-system image")
         }
@@ -143,11 +142,11 @@ struct RevisionRendering {
                 "the image reference must end with its digest, @sha256: and 64 hexadecimal digits: a tag may refer "
                     + "to a different image later")
         }
-        let inputs = uri == nil ? [] : evaluator.reference(pack.name, path, at: place)?.inputs ?? []
-        return [
-            "pack": .string(pack.name), "version": .string(pack.version), "image": .string(image),
-            "imageInputs": JSONValue(inputs.sorted()),
-        ]
+        let inputs = uri == nil ? [] : evaluator.reference(pack.name, path, at: location)?.inputs ?? []
+        content.osPack = pack.name
+        content.osVersion = pack.version
+        content.osImage = image
+        content.imageInputs = inputs.sorted()
     }
 
     private mutating func report(

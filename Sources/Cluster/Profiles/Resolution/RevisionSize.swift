@@ -1,7 +1,7 @@
 import CorbelAPI
 import Revisions
 
-/// Checks whether a revision is small enough to be stored. Each profile is, but a revision contains all of them,
+/// Checks whether a revision is small enough to be stored. A revision contains all profiles of a cluster,
 /// together with the values of their packs.
 enum RevisionSize {
     /// The maximum size of the content in bytes. The API server stores objects of up to 1,500,000 bytes; the
@@ -14,9 +14,9 @@ enum RevisionSize {
     static func problems(of spec: JSONValue) -> [ProfileProblem] {
         let size = spec.encoded.count
         guard size > limit else { return [] }
-        let layers = (spec["layers"]?.arrayValue ?? []).map { layer in
-            (name: layer["layer"]?.stringValue ?? "", size: layer.encoded.count)
-        }
+        var revision = ClusterRevision(json: [:])
+        revision.spec = spec
+        let layers = revision.layers.map { (name: $0.name, size: $0.json.encoded.count) }
         let largest = layers.sorted { ($1.size, $0.name) < ($0.size, $1.name) }.prefix(namedLayers).map {
             "\($0.name) with \($0.size)"
         }

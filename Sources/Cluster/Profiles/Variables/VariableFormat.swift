@@ -53,24 +53,24 @@ extension ProfileVariable {
 
     /// Returns the value as macros interpolate it, or an error that says what is allowed.
     ///
-    /// - Parameter patternSteps: The steps that may be taken to match the regex, reduced by those taken.
+    /// - Parameter patternSteps: The remaining budget of steps for matching regexes.
     func checked(_ value: JSONValue, patternSteps: inout Int) -> Result<JSONValue, VariableError> {
-        guard let normalized = format.normalized(value) else {
-            return .failure(VariableError("must be \(format.requirement)"))
+        guard let normalized = self.format.normalized(value) else {
+            return .failure(VariableError("must be \(self.format.requirement)"))
         }
         let text = normalized.interpolated
-        let limit = inputType == .multiline ? Self.multilineLengthLimit : Self.lengthLimit
+        let limit = self.inputType == .multiline ? Self.multilineLengthLimit : Self.lengthLimit
         guard text.utf8.count <= limit else { return .failure(VariableError("must be at most \(limit) bytes long")) }
-        if MacroText.holdsMacro(text) {
+        if MacroText.containsMacro(text) {
             return .failure(VariableError("must not contain a macro: variables cannot be nested"))
         }
-        if inputType != .multiline, text.contains(where: \.isNewline) {
-            return .failure(VariableError("must be a single line, because its inputType is \(inputType.rawValue)"))
+        if self.inputType != .multiline, text.contains(where: \.isNewline) {
+            return .failure(VariableError("must be a single line, because its inputType is \(self.inputType.rawValue)"))
         }
-        if inputType == .dropdown, !options.contains(text) {
+        if self.inputType == .dropdown, !options.contains(text) {
             return .failure(VariableError("must be one of \(options.joined(separator: ", "))"))
         }
-        guard let regex, !regex.isEmpty else { return .success(normalized) }
+        guard let regex = self.regex, !regex.isEmpty else { return .success(normalized) }
         // An invalid regex matches nothing; it is reported with the profile.
         let isMatch: Bool? = (try? Pattern(regex)).map { $0.matches(text, steps: &patternSteps) } ?? false
         switch isMatch {

@@ -11,7 +11,7 @@ struct VariableResolution {
     private(set) var recorded: [RevisionVariable] = []
     private var patternSteps: Int
 
-    /// - Parameter patternSteps: The steps that may be taken to match regexes.
+    /// - Parameter patternSteps: The budget of steps for matching regexes.
     init(_ input: ResolutionInput, patternSteps: Int) {
         cluster = input.cluster
         secrets = input.secrets
@@ -24,14 +24,14 @@ struct VariableResolution {
         var values: [String: VariableValue] = [:]
         let source = ProfileSource(profile)
         for variable in profile.variables {
-            let value = variable.isSensitive ? secret(for: variable, source) : given(variable, source)
+            let value = variable.isSensitive ? secret(for: variable, source) : plainValue(of: variable, source)
             values[variable.name] = value
             record(value, of: variable, source)
         }
         return values
     }
 
-    /// Reports variables that no profile declares, since a misspelt variable would silently keep its default.
+    /// Reports variables that no profile declares, since a misspelled variable would keep its default unnoticed.
     mutating func checkNames(against profiles: [ClusterProfile]) {
         let declared = Set(profiles.flatMap { $0.variables.map(\.name) })
         let known = declared.sorted().joined(separator: ", ")
@@ -43,7 +43,7 @@ struct VariableResolution {
         }
     }
 
-    private mutating func given(_ variable: ProfileVariable, _ source: ProfileSource) -> VariableValue {
+    private mutating func plainValue(of variable: ProfileVariable, _ source: ProfileSource) -> VariableValue {
         guard
             let value = cluster.variables[variable.name].flatMap({ $0.isNull ? Optional.none : $0 })
                 ?? variable.defaultValue
@@ -53,9 +53,9 @@ struct VariableResolution {
         }
         switch variable.checked(value, patternSteps: &patternSteps) {
         case .success(let checked): return .value(checked)
-        case .failure(let fault):
-            report(.invalidVariable, variable, source, value: value, fault.message)
-            return .faulty
+        case .failure(let error):
+            report(.invalidVariable, variable, source, value: value, error.message)
+            return .invalid
         }
     }
 
@@ -66,13 +66,13 @@ struct VariableResolution {
                 "the variable is sensitive: set its value in an entry \(variable.name) of a Secret in "
                     + "spec.variablesFrom"
             )
-            return .faulty
+            return .invalid
         }
         for name in cluster.variableSecretNames {
             guard let entry = secrets.first(where: { $0.name == name })?.text(variable.name) else { continue }
-            if case .failure(let fault) = variable.checked(.string(entry), patternSteps: &patternSteps) {
-                report(.invalidVariable, variable, source, "the entry of Secret \(name) \(fault.message)")
-                return .faulty
+            if case .failure(let error) = variable.checked(.string(entry), patternSteps: &patternSteps) {
+                report(.invalidVariable, variable, source, "the entry of Secret \(name) \(error.message)")
+                return .invalid
             }
             return .secret(RevisionVariable.SecretReference(name: name, key: variable.name))
         }
@@ -89,7 +89,7 @@ struct VariableResolution {
         _ variable: ProfileVariable, _ source: ProfileSource, _ message: String
     ) -> VariableValue {
         report(.missingVariable, variable, source, message)
-        return .faulty
+        return .invalid
     }
 
     private mutating func record(_ value: VariableValue, of variable: ProfileVariable, _ source: ProfileSource) {
@@ -97,7 +97,7 @@ struct VariableResolution {
         switch value {
         case .value(let value): record.value = value
         case .secret(let secret): record.secret = secret
-        case .absent, .faulty: return
+        case .absent, .invalid: return
         }
         recorded.append(record)
         guard variable.isImmutable,
@@ -106,10 +106,10 @@ struct VariableResolution {
             old.value?.withWholeNumbersAsIntegers != record.value?.withWholeNumbersAsIntegers
                 || old.secret != record.secret
         else { return }
-        let was = old.secret == nil ? old.value?.encodedText ?? "unset" : "in Secret \(old.secret?.name ?? "")"
+        let previous = old.secret == nil ? old.value?.encodedText ?? "unset" : "in Secret \(old.secret?.name ?? "")"
         report(
             .immutableVariable, variable, source, value: record.value,
-            "the variable is immutable: the cluster's value is \(was) and cannot be changed")
+            "the variable is immutable: the cluster's value is \(previous) and cannot be changed")
     }
 
     private mutating func report(
@@ -127,7 +127,7 @@ extension Secret {
     /// Returns an entry as text, or `nil` if it is missing or is not text.
     fileprivate func text(_ key: String) -> String? {
         if let plain = json["stringData", key]?.stringValue { return plain }
-        guard let bytes = json["data", key]?.stringValue.flatMap(Base64.decode) else { return nil }
+        guard let bytes = encodedData[key].flatMap(Base64.decode) else { return nil }
         return String(validating: bytes, as: UTF8.self)
     }
 }

@@ -58,13 +58,13 @@ struct VariableValidation {
                 "default",
                 "a sensitive variable must not have a default: everyone who can read the profile would see it"
             )
-        } else if case .failure(let fault) = variable.checked(value, patternSteps: &patternSteps), !hasFaultyRegex {
-            report("default", value: value, fault.message)
+        } else if case .failure(let error) = variable.checked(value, patternSteps: &patternSteps), !hasInvalidRegex {
+            report("default", value: value, error.message)
         }
     }
 
     /// Whether the regex is invalid. It is reported once, not again for the default that it cannot match.
-    private var hasFaultyRegex: Bool { variable.regex.map { !$0.isEmpty && (try? Pattern($0)) == nil } ?? false }
+    private var hasInvalidRegex: Bool { variable.regex.map { !$0.isEmpty && (try? Pattern($0)) == nil } ?? false }
 
     private mutating func report(_ property: String, value: JSONValue? = nil, _ message: String) {
         problems.append(

@@ -2,8 +2,8 @@ public import CorbelAPI
 
 /// The state that a cluster has reached while a client waits for it.
 public enum ClusterOutcome: Sendable, Hashable {
-    /// Every host is ready, the cluster runs the current intent, and its health is Green, or Yellow only because hosts
-    /// are busy or their disks fill up.
+    /// Every host is ready, the cluster runs the desired revision, and its health is Green, or Yellow only because of
+    /// resource pressure.
     case healthy
     /// A change to a running cluster awaits approval.
     case pendingApproval(update: String)
@@ -16,7 +16,7 @@ public enum ClusterOutcome: Sendable, Hashable {
     case deleted
 
     /// The machine-readable outcome, such as `Healthy`.
-    public var word: String {
+    public var name: String {
         switch self {
         case .healthy: "Healthy"
         case .pendingApproval: "PendingApproval"
@@ -27,10 +27,10 @@ public enum ClusterOutcome: Sendable, Hashable {
         }
     }
 
-    /// Returns advice for a cluster whose change was aborted. The hub creates another update for the same change
-    /// only once the cluster has requested something else in between.
+    /// Returns advice for a cluster whose update was aborted. The hub creates a new update for the same change only if
+    /// the spec has changed in between.
     public static func remedy(afterAbortIn cluster: EdgeCluster) -> String {
-        "run `corbel rollout revert \(cluster.name) -n \(cluster.namespace)` to undo the change; to make it after all, "
-            + "apply it again after that"
+        "run `corbel rollout revert \(cluster.name) -n \(cluster.namespace)` to undo the change, then apply it "
+            + "again if you still want it"
     }
 }

@@ -5,34 +5,33 @@ public import CorbelAPI
 ///
 /// The decision follows from the clusters and their updates, so a rollout can be interrupted and continued at any time.
 ///
-///     standing      condition                                                      the next wave
+///     status        condition                                                      the next wave
 ///     Pending       the update awaits approval                                     approves it
-///     LeftOut       the update awaits approval, and may not be approved in a wave  begins without it
+///     LeftOut       the update awaits approval, and has a blocker                  starts without it
 ///     Updating      the update is approved and not complete                        waits
 ///     Unhealthy     the update is complete, and the cluster reports a problem      waits
 ///     Soaking       the cluster has not been healthy for the soak time yet         waits
-///     Updated       the cluster has been healthy for the soak time                 begins
-///     Unreachable   the site has been silent since the approval                    waits, but not longer than a day
-///     Failed        the update halted or was aborted, or the cluster's health is   does not begin
-///                   Red after it
+///     Updated       the cluster has been healthy for the soak time                 starts
+///     Unreachable   the site became unreachable after the approval                 waits for up to a day
+///     Failed        the update halted or was aborted, or left the cluster Red      does not start
 public struct FleetRollout: Sendable {
-    /// How far a cluster is.
-    public enum Standing: Sendable, Hashable {
+    /// A cluster's progress in the rollout.
+    public enum Status: Sendable, Hashable {
         case pending
         case leftOut(String)
         case updating
         case unhealthy(String)
         case soaking
         case updated
-        /// `isAwaited` is false if the next wave begins without the cluster.
+        /// `isAwaited` is false if the next wave starts without the cluster.
         case unreachable(isAwaited: Bool)
         case failed(String)
     }
 
-    /// A cluster with one of its updates, and its standing.
+    /// A cluster with one of its updates, and its status.
     public struct Entry: Sendable {
         public let member: FleetMember
-        public let standing: Standing
+        public let status: Status
     }
 
     /// Clusters whose updates are approved together.
@@ -51,60 +50,57 @@ public struct FleetRollout: Sendable {
         case finished
     }
 
-    /// How long after its approval a cluster that has become unreachable holds up the next wave. Sites that have a link
-    /// for a few minutes a day report within this time.
-    static let patience = Duration.seconds(86_400)
+    /// How long an unreachable cluster blocks the next wave, from its approval. A site that connects only once a day
+    /// reports within this time.
+    static let unreachableTimeout = Duration.seconds(86_400)
 
-    /// The clusters that the rollout concerns, in the order in which they are updated. One that has got another change
-    /// since is listed with both updates.
+    /// The rollout's clusters, in update order. A cluster that has received a newer change is listed with both updates.
     public let entries: [Entry]
-    /// The waves to come.
+    /// The remaining waves.
     public let waves: [Wave]
-    /// The clusters beyond the last wave. They take the place of others that turn out to be left out.
+    /// The clusters beyond the last wave. They replace clusters that are left out.
     public let reserve: [FleetMember]
-    /// When the first and the last of the updates that the rollout is about were created.
-    private let offered: ClosedRange<Timestamp>?
+    /// The range of the creation times of the rollout's updates.
+    private let created: ClosedRange<Timestamp>?
     /// When each cluster was last seen with a problem.
     private let lastProblems: [ObjectKey: Timestamp]
 
     /// - Parameters:
-    ///   - members: The clusters, in the order in which they are to be updated, each with its newest update and the one
-    ///     before.
-    ///   - soak: How long the clusters of a wave have to be healthy before the next wave begins.
-    ///   - previous: The last decision, if the caller has followed the clusters since.
+    ///   - members: The clusters in update order, each with its two newest updates.
+    ///   - soak: How long the clusters of a wave have to be healthy before the next wave starts.
+    ///   - previous: The previous decision, if the caller has been watching the clusters.
     public init(
         of members: [FleetMember], in waves: RolloutWaves, soak: Duration, after previous: FleetRollout? = nil,
         now: Timestamp
     ) {
-        let offered: ClosedRange<Timestamp>? = previous.map(\.offered) ?? Self.creationTimes(of: members)
+        let created: ClosedRange<Timestamp>? = previous.map(\.created) ?? Self.creationTimes(of: members)
         var lastProblems = previous?.lastProblems ?? [:]
         for member in members where member.problem != nil { lastProblems[member.cluster.key] = now }
         entries = members.compactMap { member in
-            member.standing(among: offered, soak: soak, lastProblem: lastProblems[member.cluster.key], now: now)
-                .map { Entry(member: member, standing: $0) }
+            member.status(among: created, soak: soak, lastProblem: lastProblems[member.cluster.key], now: now)
+                .map { Entry(member: member, status: $0) }
         }
-        self.offered = offered
+        self.created = created
         self.lastProblems = lastProblems
 
-        var pending = entries.filter { $0.standing == .pending }.map(\.member)[...]
-        // An update that was created after the first approval is another change, such as a revert, and proves nothing.
-        let approvals = members.compactMap(\.update.approvalTime).filter { $0 >= offered?.upperBound ?? $0 }
-        let began = approvals.min() ?? now
+        var pending = entries.filter { $0.status == .pending }.map(\.member)[...]
+        // An update that is newer than the first approval is another change, such as a revert, and fills no wave.
+        let approvals = members.compactMap { $0.update.approval.time }.filter { $0 >= created?.upperBound ?? $0 }
+        let started = approvals.min() ?? now
         var reached = entries.count {
-            $0.standing.isReached && $0.member.update.creationTimestamp ?? began <= began
+            $0.status.isReached && $0.member.update.creationTimestamp ?? started <= started
         }
-        var ahead: [Wave] = []
+        var remaining: [Wave] = []
         for (index, count) in waves.counts(of: reached + pending.count).enumerated() where count > reached {
-            ahead.append(Wave(number: index + 1, members: Array(pending.prefix(count - reached))))
+            remaining.append(Wave(number: index + 1, members: Array(pending.prefix(count - reached))))
             pending = pending.dropFirst(count - reached)
             reached = count
         }
-        self.waves = ahead
+        self.waves = remaining
         reserve = Array(pending)
     }
 
-    /// Returns when the first and the last update of the rollout were created: of those that await approval or, after
-    /// the last wave, of those that have not finished.
+    /// Returns the range of the creation times of the pending updates or, after the last wave, of the unfinished ones.
     private static func creationTimes(of members: [FleetMember]) -> ClosedRange<Timestamp>? {
         let pending = members.filter(\.isPending)
         let open = pending.isEmpty ? members.filter { !$0.update.isFinal } : pending
@@ -119,15 +115,15 @@ public struct FleetRollout: Sendable {
         return waves.first.map(Step.approve) ?? .finished
     }
 
-    /// The clusters because of which no further update is approved.
+    /// The clusters that stop the rollout.
     public var failures: [Entry] {
-        entries.filter { if case .failed = $0.standing { true } else { false } }
+        entries.filter { if case .failed = $0.status { true } else { false } }
     }
 
-    /// The clusters that hold up the next wave, or the end of the rollout, which takes no soak time.
+    /// The clusters that block the next wave or the end of the rollout. The last wave has no soak time.
     public var awaited: [Entry] {
         entries.filter { entry in
-            switch entry.standing {
+            switch entry.status {
             case .updating, .unhealthy, .unreachable(isAwaited: true): true
             case .soaking: !waves.isEmpty
             case .pending, .leftOut, .updated, .unreachable(isAwaited: false), .failed: false
@@ -135,10 +131,10 @@ public struct FleetRollout: Sendable {
         }
     }
 
-    /// The clusters that have to be dealt with one by one.
+    /// The clusters that the rollout has skipped or cannot confirm, which a user must handle individually.
     public var missed: [Entry] {
         entries.filter { entry in
-            switch entry.standing {
+            switch entry.status {
             case .leftOut, .unreachable: true
             case .pending, .updating, .unhealthy, .soaking, .updated, .failed: false
             }
@@ -146,7 +142,7 @@ public struct FleetRollout: Sendable {
     }
 }
 
-extension FleetRollout.Standing {
+extension FleetRollout.Status {
     /// Whether the cluster counts towards the size of a wave.
     fileprivate var isReached: Bool {
         switch self {
@@ -155,8 +151,8 @@ extension FleetRollout.Standing {
         }
     }
 
-    /// The machine-readable standing, such as `Updating`.
-    public var word: String {
+    /// The machine-readable status, such as `Updating`.
+    public var name: String {
         switch self {
         case .pending: "Pending"
         case .leftOut: "LeftOut"
@@ -169,7 +165,7 @@ extension FleetRollout.Standing {
         }
     }
 
-    /// The reason for the standing, if the word does not say it.
+    /// The reason for the status, if it has one.
     public var message: String? {
         switch self {
         case .leftOut(let message), .unhealthy(let message), .failed(let message): message

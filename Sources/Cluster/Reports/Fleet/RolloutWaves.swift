@@ -1,4 +1,4 @@
-/// The waves in which a change reaches a fleet: how many clusters it has reached by the end of each.
+/// The sizes of a fleet rollout's waves, as cumulative numbers or percentages of clusters.
 public struct RolloutWaves: Sendable, Hashable {
     private struct Limit: Sendable, Hashable {
         var value: Int
@@ -7,7 +7,7 @@ public struct RolloutWaves: Sendable, Hashable {
 
     private let limits: [Limit]
 
-    /// Reads a list such as `1,10,100%`; `nil` unless it consists of rising numbers and rising percentages.
+    /// Parses a list such as `1,10,100%`; `nil` unless it consists of increasing numbers and increasing percentages.
     public init?(_ text: String) {
         var limits: [Limit] = []
         for word in text.split(separator: ",", omittingEmptySubsequences: false) {
@@ -22,7 +22,7 @@ public struct RolloutWaves: Sendable, Hashable {
         self.limits = limits
     }
 
-    /// Returns how many clusters of a fleet the change has reached by the end of each wave. Percentages are rounded up.
+    /// Returns the cumulative number of clusters after each wave. Percentages are rounded up.
     func counts(of total: Int) -> [Int] {
         limits.map { $0.isPercentage ? (total * $0.value + 99) / 100 : min($0.value, total) }
     }

@@ -10,34 +10,35 @@ public struct HostApproval: Sendable {
 
     /// Returns the merge patch that approves the host, or `nil` if it is already approved.
     ///
-    /// - Throws: ``Refusal`` if the host is revoked, or if a key is expected and the host has another key or none yet.
-    public func patch(_ host: EdgeHost) throws(Refusal) -> JSONValue? {
-        let digest = host.json["status", "publicKeyDigest"]?.stringValue
+    /// - Throws: ``UserFacingError`` if the host is revoked, or does not have ``expectedKey``.
+    public func patch(_ host: EdgeHost) throws(UserFacingError) -> JSONValue? {
+        let digest = host.publicKeyDigest
         if let expectedKey {
             guard let digest else {
-                throw Refusal(
-                    "the host \(host.name) has not registered yet, so its key cannot be compared",
+                throw UserFacingError(
+                    "\(host.name) has not registered yet, so its key cannot be compared",
                     hint: "start corbel-agent on it, then repeat the command")
             }
             guard expectedKey.count >= 8 else {
-                throw Refusal(
+                throw UserFacingError(
                     "\"\(expectedKey)\" is too short to identify a key",
                     hint: "give at least the first eight digits that the host's console shows")
             }
             guard digest.hasPrefix(expectedKey.lowercased()) else {
-                throw Refusal(
-                    "the host \(host.name) has another key: \(digest)",
+                throw UserFacingError(
+                    "\(host.name) has another key: \(digest)",
                     hint: "if its console shows a different one, another machine is using the host's name")
             }
         }
         guard !host.isRevoked else {
-            throw Refusal(
-                "the host \(host.name) is revoked",
+            throw UserFacingError(
+                "\(host.name) is revoked",
                 hint: "clear spec.revoked if you have the machine back; register any other machine under another name")
         }
         guard !host.isApproved else { return nil }
-        var patch: JSONValue = ["spec": ["approved": true]]
-        patch["spec", "signingRequestDigest"] = digest.map { .string($0) }
-        return patch
+        var patch = EdgeHost(json: [:])
+        patch.isApproved = true
+        patch.signingRequestDigest = digest
+        return patch.json
     }
 }

@@ -22,40 +22,45 @@ public struct Approval: Sendable {
         self.ignoresSystemPods = ignoresSystemPods
     }
 
-    /// - Throws: ``Refusal`` if the update has finished.
-    public static func check(_ update: ClusterUpdate) throws(Refusal) {
+    /// - Throws: ``UserFacingError`` if the update has finished.
+    public static func check(_ update: ClusterUpdate) throws(UserFacingError) {
         guard update.isFinal else { return }
-        throw Refusal(
-            "the update \(update.name) is \(update.phase.rawValue): there is nothing to approve",
+        throw UserFacingError(
+            "update \(update.name) is \(update.phase.rawValue): there is nothing to approve",
             hint: "run `corbel plan \(update.clusterName) -n \(update.namespace)` to see whether there are changes")
     }
 
     /// Returns the merge patch that approves an update, or `nil` if everything that this approval allows is already
     /// approved.
     ///
-    /// - Throws: ``Refusal`` if the update has finished, or if it causes downtime that this approval does not include.
-    public func patch(_ update: ClusterUpdate) throws(Refusal) -> JSONValue? {
+    /// - Throws: ``UserFacingError`` if the update has finished, or causes downtime that this approval excludes.
+    public func patch(_ update: ClusterUpdate) throws(UserFacingError) -> JSONValue? {
         try Self.check(update)
         let downtime = update.missingDowntime
         if let downtime, !allowsDowntime {
-            throw Refusal(
-                "the update \(update.name) causes downtime: \(downtime)", hint: "to approve that too, pass --downtime")
+            throw UserFacingError(
+                "update \(update.name) causes downtime: \(downtime)", hint: "to approve that too, pass --downtime")
         }
         // What was approved before stays approved.
-        let before = update.isApproved ? update.json["spec", "approval"] : nil
-        let ignoresWindows = ignoresWindows || before?["outsideWindows"] == true
-        let ignoresSystemPods = ignoresSystemPods || before?["ignoreSystemPods"] == true
-        let allowsMore = ignoresWindows != update.mayIgnoreWindows || ignoresSystemPods != update.mayIgnoreSystemPods
-        if before != nil, downtime == nil, !allowsMore { return nil }
-        return [
-            "spec": [
-                "approval": [
-                    "approved": true, "revision": .string(update.toRevision), "by": .string(by),
-                    "time": .string(time.rfc3339), "downtime": .bool(allowsDowntime || before?["downtime"] == true),
-                    "outsideWindows": ignoresWindows ? true : .null,
-                    "ignoreSystemPods": ignoresSystemPods ? true : .null,
-                ]
-            ]
-        ]
+        let previous = update.isApproved ? update.approval : UpdateApproval()
+        var approval = UpdateApproval()
+        approval.isApproved = true
+        approval.revision = update.toRevision
+        approval.approver = by
+        approval.time = time
+        approval.allowsDowntime = allowsDowntime || previous.allowsDowntime
+        approval.ignoresWindows = ignoresWindows || previous.ignoresWindows
+        approval.ignoresSystemPods = ignoresSystemPods || previous.ignoresSystemPods
+        let allowsMore =
+            approval.ignoresWindows != previous.ignoresWindows
+            || approval.ignoresSystemPods != previous.ignoresSystemPods
+        if update.isApproved, downtime == nil, !allowsMore { return nil }
+        // A merge patch needs an explicit null to clear a flag that an invalid approval has left behind.
+        for flag in [UpdateApproval.fields.ignoresWindows, UpdateApproval.fields.ignoresSystemPods] {
+            if !flag.value(in: approval.json) { approval.json[path: flag.path] = JSONValue.null }
+        }
+        var patch = ClusterUpdate(json: [:])
+        patch.approval = approval
+        return patch.json
     }
 }

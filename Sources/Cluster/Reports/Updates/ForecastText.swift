@@ -1,20 +1,19 @@
-import APIMachinery
 public import CorbelAPI
 public import Revisions
 
 /// A human-readable summary of an update's forecast.
 public struct ForecastText: Sendable {
-    /// The number of items that a list names before it is cut short.
+    /// The maximum number of items in a list.
     private static let limit = 3
 
     private let update: ClusterUpdate
-    private let forecast: UpdateForecast?
+    private let forecast: ForecastRecord?
 
     /// - Parameter preflight: The current findings about the cluster and its hosts. Without it, the findings of
     ///   the rehearsal apply.
     public init(update: ClusterUpdate, after preflight: Preflight? = nil) {
         self.update = update
-        forecast = UpdateForecast(of: update, after: preflight)
+        forecast = ForecastRecord(of: update, after: preflight)
     }
 
     /// Whether the update is safe, as far as the forecast can tell.
@@ -23,35 +22,35 @@ public struct ForecastText: Sendable {
     /// The forecast as one sentence, such as `2m29s (2m9s to 2m54s), safe; till/till: 1 of 2 pods stay ready, fewer
     /// than all for 40s`, or `nil` if there is none.
     public var sentence: String? {
-        if let refused = update.forecast?["refused"] {
-            return "none: \(refused["message"]?.stringValue ?? refused["reason"]?.stringValue ?? "")"
+        if let refused = update.forecast?.refusal {
+            return "none: \(refused.message.isEmpty ? refused.reason : refused.message)"
         }
         guard let forecast else { return update.awaitsApproval ? "not rehearsed yet" : nil }
         let time = forecast.total.map { $0.text + ", " } ?? ""
-        let parts = [Self.judgement(forecast), Self.workloads(forecast), Self.findings(forecast)]
+        let parts = [Self.verdict(forecast), Self.workloads(forecast), Self.findings(forecast)]
         return time + parts.compactMap(\.self).joined(separator: "; ")
     }
 
-    private static func judgement(_ forecast: UpdateForecast) -> String {
-        guard forecast.ending == "Completes" else {
-            let why = forecast.message.isEmpty ? "" : ": " + forecast.message
-            return "not safe: it does not complete (\(forecast.ending))\(why)"
+    private static func verdict(_ forecast: ForecastRecord) -> String {
+        guard forecast.ending == .completes else {
+            let why = forecast.message.map { ": " + $0 } ?? ""
+            return "not safe: it does not complete (\(forecast.ending?.rawValue ?? ""))\(why)"
         }
-        if forecast.isSafe { return "safe" }
+        if forecast.isSafe == true { return "safe" }
         let unknown = list(forecast.notRehearsed)
         guard forecast.isUnsafe else { return "not known to be safe: \(unknown)" }
-        let verdict = forecast.dangers.isEmpty ? "not safe" : "not safe: " + list(forecast.dangers)
-        return unknown.isEmpty ? verdict : "\(verdict); unknown: \(unknown)"
+        let text = forecast.dangers.isEmpty ? "not safe" : "not safe: " + list(forecast.dangers)
+        return unknown.isEmpty ? text : "\(text); unknown: \(unknown)"
     }
 
     /// Describes the most affected workload.
-    private static func workloads(_ forecast: UpdateForecast) -> String? {
+    private static func workloads(_ forecast: ForecastRecord) -> String? {
         guard let worst = forecast.workloads.worst else { return nil }
         let others = forecast.workloads.count(where: \.isHarmed) - 1
         return worst.line(\.text) + (others > 0 ? " (\(others) more are affected)" : "")
     }
 
-    private static func findings(_ forecast: UpdateForecast) -> String? {
+    private static func findings(_ forecast: ForecastRecord) -> String? {
         let (count, blocking) = (forecast.findings.count, forecast.findings.count { $0.severity == .blocks })
         guard count > 0 else { return nil }
         let found = count == 1 ? "1 finding" : "\(count) findings"
@@ -59,16 +58,15 @@ public struct ForecastText: Sendable {
     }
 
     private static func list(_ texts: [String]) -> String {
-        let rest = texts.count - limit
-        return texts.prefix(limit).joined(separator: "; ") + (rest > 0 ? "; and \(rest) more" : "")
+        let omitted = texts.count - limit
+        return texts.prefix(limit).joined(separator: "; ") + (omitted > 0 ? "; and \(omitted) more" : "")
     }
 }
 
-extension UpdateForecast.Estimate {
+extension ForecastRecord.Estimate {
     /// The time with its range, such as `2m29s (2m9s to 2m54s)`, or the time alone if all runs took equally long.
     public var text: String {
-        let (least, most) = (HumanDuration.text(atLeast), HumanDuration.text(atMost))
-        let typical = HumanDuration.text(typical)
-        return least == most ? typical : "\(typical) (\(least) to \(most))"
+        let (least, most) = (atLeast.goNotation, atMost.goNotation)
+        return least == most ? typical.goNotation : "\(typical.goNotation) (\(least) to \(most))"
     }
 }

@@ -1,5 +1,5 @@
-public import CorbelAPI
 import ClusterControllers
+public import CorbelAPI
 
 /// A user's intervention in an existing update.
 public enum RolloutAction: String, Sendable, CaseIterable {
@@ -12,16 +12,19 @@ public enum RolloutAction: String, Sendable, CaseIterable {
 
     /// Returns the merge patch that requests the action, or `nil` if it is already requested or does not apply.
     public func patch(_ update: ClusterUpdate) -> JSONValue? {
+        var patch = ClusterUpdate(json: [:])
         switch self {
-        case .pause: return update.isPaused ? nil : ["spec": ["paused": true]]
-        case .abort: return update.isAborted ? nil : ["spec": ["aborted": true]]
+        case .pause:
+            guard !update.isPaused else { return nil }
+            patch.isPaused = true
+        case .abort:
+            guard !update.isAborted else { return nil }
+            patch.isAborted = true
         case .resume:
             guard update.isPaused || update.phase == .halted else { return nil }
-            var patch: JSONValue = ["spec": ["paused": false]]
-            if update.phase == .halted {
-                patch["metadata"] = ["annotations": [Annotation.retry: .string(String(update.attempt + 1))]]
-            }
-            return patch
+            patch.isPaused = false
+            if update.phase == .halted { patch.annotations = [Annotation.retry: String(update.attempt + 1)] }
         }
+        return patch.json
     }
 }

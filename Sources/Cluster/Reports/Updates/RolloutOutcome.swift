@@ -7,7 +7,7 @@ public enum RolloutOutcome: Sendable, Hashable {
     case halted(String)
 
     /// The machine-readable outcome, such as `Completed`.
-    public var word: String {
+    public var name: String {
         switch self {
         case .completed: "Completed"
         case .aborted: "Aborted"

@@ -1,50 +1,52 @@
 public import CorbelAPI
+import Digests
 
 extension ClusterRevision {
-    /// The spec without the fields that may differ between revisions with the same meaning.
+    /// The spec without the fields that differ between revisions of the same content.
     public var content: JSONValue {
-        var content = spec
-        for field in ["epoch", "sequence", "digest", "signature"] { content[field] = nil }
-        return content
+        let fields = Self.fields
+        return specRemoving([fields.epoch.key, fields.sequence.key, fields.digest.key, fields.signature.key])
     }
 
-    /// The digest of the content: `sha256:` and 64 hexadecimal digits. Epoch and sequence do not affect it.
-    public var contentDigest: String { ContentDigest.sha256(content.encoded) }
+    /// The digest of the content: `sha256:` and 64 hexadecimal digits.
+    public var contentDigest: String { SHA256Digest.prefixed(of: content.encoded) }
 
     /// The bytes that ``CorbelAPI/ClusterRevision/signature`` signs: the canonical encoding of `spec` without it.
-    public var signedBytes: [UInt8] {
-        var signed = spec
-        signed["signature"] = nil
-        return signed.encoded
+    public var signedBytes: [UInt8] { specRemoving([Self.fields.signature.key]).encoded }
+
+    private func specRemoving(_ keys: [String]) -> JSONValue {
+        var reduced = spec
+        for key in keys { reduced[key] = nil }
+        return reduced
     }
 
     /// The bytes that ``CorbelAPI/ClusterRevision/objectSignature`` signs: the canonical encoding of `spec` with the
     /// namespace and the name.
     ///
-    /// - Parameter key: The key that the revision is stored under. A reader passes the key that it asked for, so that
-    ///   no other signed revision passes for this one.
+    /// - Parameter key: The key that the revision is stored under. A client passes the key that it requested, so that
+    ///   a server cannot substitute another signed revision.
     public func signedBytes(as key: ObjectKey) -> [UInt8] {
         let signed: JSONValue = ["namespace": .string(key.namespace), "name": .string(key.name), "spec": spec]
         return signed.encoded
     }
 
     /// Whether `spec.digest` matches the content.
-    public var hasValidDigest: Bool { digest == contentDigest }
+    public var hasValidDigest: Bool { self.digest == contentDigest }
 
     /// Creates a revision from resolved content and its place in the history. The name is
     /// `<cluster>-<epoch>-<sequence>-<ten digits of the digest>`.
     public init(resolved: ResolvedRevision, namespace: String, epoch: Int, sequence: Int) {
         self.init(namespace: namespace, name: "")
-        // Hosts check the signature of the revision that their site's API server returns.
+        // A site's API server stores `1.0` as `1`, which would invalidate the digest and the signatures.
         spec = resolved.spec.withWholeNumbersAsIntegers
         self.epoch = epoch
         self.sequence = sequence
-        digest = contentDigest
-        name = "\(clusterName)-\(epoch)-\(sequence)-\(digest.dropFirst("sha256:".count).prefix(10))"
-        labels = [WellKnown.clusterName: clusterName]
+        self.digest = contentDigest
+        name = "\(self.clusterName)-\(epoch)-\(sequence)-\(self.digest.dropFirst("sha256:".count).prefix(10))"
+        labels = [WellKnown.clusterName: self.clusterName]
     }
 
-    /// Returns the revision for a cluster's intent: `latest` if that means the same, otherwise the one after it.
+    /// Returns the revision for resolved content: `latest` if it has that content, otherwise its successor.
     ///
     /// - Parameter latest: The newest revision of the cluster, if it has any.
     public static func next(
@@ -54,7 +56,7 @@ extension ClusterRevision {
         if let latest {
             let content = latest.content
             if content == resolved.spec || content == resolved.spec.withWholeNumbersAsIntegers
-                || content.withoutSchemaDescriptions == resolved.spec
+                || latest.withoutSchemaDescriptions.content == resolved.spec
             {
                 return latest
             }
@@ -66,6 +68,8 @@ extension ClusterRevision {
         return next
     }
 
-    /// Whether this revision came before `other` in the history of mutations.
-    public func precedes(_ other: ClusterRevision) -> Bool { (epoch, sequence) < (other.epoch, other.sequence) }
+    /// Whether this revision is older than `other`, by epoch and then by sequence.
+    public func precedes(_ other: ClusterRevision) -> Bool {
+        (self.epoch, self.sequence) < (other.epoch, other.sequence)
+    }
 }

@@ -7,19 +7,19 @@ public enum SecretPlaceholder {
 
     public static func text(for variable: String) -> String { start + variable + end }
 
-    /// Returns the sensitive variables that occur in texts of the tree, sorted.
+    /// Returns the sensitive variables that occur in strings of the tree, sorted.
     public static func variables(in tree: JSONValue) -> [String] {
         var names: Set<String> = []
         collect(from: tree, into: &names)
         return names.sorted()
     }
 
-    /// Returns the paths at which sensitive variables occur in texts of the tree, in the tree's order.
-    public static func places(in tree: JSONValue, at path: ValuePath) -> [(path: ValuePath, variable: String)] {
+    /// Returns the paths at which sensitive variables occur in strings of the tree, in the tree's order.
+    public static func occurrences(in tree: JSONValue, at path: ValuePath) -> [(path: ValuePath, variable: String)] {
         switch tree {
         case .string: variables(in: tree).map { (path, $0) }
-        case .array(let elements): elements.enumerated().flatMap { places(in: $1, at: path.index($0)) }
-        case .object(let object): object.flatMap { places(in: $0.value, at: path.field($0.key)) }
+        case .array(let elements): elements.enumerated().flatMap { occurrences(in: $1, at: path.index($0)) }
+        case .object(let object): object.flatMap { occurrences(in: $0.value, at: path.field($0.key)) }
         case .null, .bool, .integer, .double: []
         }
     }
@@ -49,7 +49,7 @@ public enum SecretPlaceholder {
     private static func collect(from tree: JSONValue, into names: inout Set<String>) {
         switch tree {
         case .string(let text):
-            // Nearly every text is plain, and scanning its bytes is cheap.
+            // Few strings contain a placeholder, and scanning bytes is cheap.
             guard text.utf8.contains(UInt8(ascii: "{")) else { return }
             for case .variable(let name) in pieces(of: text) { names.insert(name) }
         case .array(let elements):
@@ -72,12 +72,14 @@ public enum SecretPlaceholder {
 
     private static func pieces(of text: String) -> [Piece] {
         var pieces: [Piece] = []
-        var rest = Substring(text)
-        while let opening = rest.firstRange(of: start), let closing = rest[opening.upperBound...].firstRange(of: end) {
-            pieces.append(.text(String(rest[..<opening.lowerBound])))
-            pieces.append(.variable(String(rest[opening.upperBound..<closing.lowerBound])))
-            rest = rest[closing.upperBound...]
+        var remaining = Substring(text)
+        while let opening = remaining.firstRange(of: start),
+            let closing = remaining[opening.upperBound...].firstRange(of: end)
+        {
+            pieces.append(.text(String(remaining[..<opening.lowerBound])))
+            pieces.append(.variable(String(remaining[opening.upperBound..<closing.lowerBound])))
+            remaining = remaining[closing.upperBound...]
         }
-        return pieces + [.text(String(rest))]
+        return pieces + [.text(String(remaining))]
     }
 }

@@ -12,7 +12,7 @@ struct ValueDifference {
 /// Lists of equal length are compared element by element. Otherwise the whole list counts as changed, because an
 /// insertion would make every later element look changed.
 struct ValueDiff {
-    /// Sensitive variables that come from another Secret now. A text with one has changed although it reads the same.
+    /// Sensitive variables whose Secret has changed. A string that contains their placeholder counts as changed.
     var changedSecrets: Set<String> = []
 
     func differences(from old: JSONValue?, to new: JSONValue?) -> [ValueDifference] {

@@ -6,9 +6,9 @@ public enum ByteCount {
         for next in ["kB", "MB", "GB", "TB"] where bytes / scale >= 1000 { (scale, unit) = (scale * 1000, next) }
         guard scale > 1 else { return "\(bytes) B" }
         let hundredths = bytes / (scale / 100)
-        let (whole, rest) = (hundredths / 100, hundredths % 100)
+        let (whole, fraction) = (hundredths / 100, hundredths % 100)
         if whole >= 100 { return "\(whole) \(unit)" }
-        if whole >= 10 { return "\(whole).\(rest / 10) \(unit)" }
-        return "\(whole).\(rest < 10 ? "0" : "")\(rest) \(unit)"
+        if whole >= 10 { return "\(whole).\(fraction / 10) \(unit)" }
+        return "\(whole).\(fraction < 10 ? "0" : "")\(fraction) \(unit)"
     }
 }

@@ -1,4 +1,6 @@
-/// The rules that do not depend on a path of values.
+import CorbelAPI
+
+/// The rules that do not depend on the path of a value.
 enum FixedRule {
     static let systemURI = ImpactRule(
         "system-uri", .repave,
@@ -8,9 +10,9 @@ enum FixedRule {
         "same-image", .noOp, "another name or version for the image that hosts already have: nothing happens")
     static let unused = ImpactRule("unused", .noOp, "a value that hosts do not use: nothing happens")
     static let joining = ImpactRule(
-        "joining", .noOp, "a value that hosts use when they join: it changes nothing on those that have joined")
+        "joining", .noOp, "a value that hosts use only when they join: existing hosts are not affected")
     static let creating = ImpactRule(
-        "creating", .noOp, "a value that is used when a cluster is created: it changes nothing in one that exists")
+        "creating", .noOp, "a value that is used only to create a cluster: this cluster is not affected")
     static let osVersion = ImpactRule(
         "os-version", .repave,
         "another version of the operating-system pack: hosts write it to the other slot, then reboot")
@@ -30,9 +32,9 @@ enum FixedRule {
     static let created = ImpactRule("created", .repave, "a new cluster: hosts are set up from scratch")
     static let manifest = ImpactRule(
         "manifest", .workloadRollout, "an object of a layer: it is applied, pods restart by their workload's strategy")
-    static let gate = ImpactRule(
-        "ready-to-proceed", .noOp, "a probe between hosts: it counts from the next rollout on")
-    static let order = ImpactRule(
-        "install-priority", .noOp, "the order of installation: it counts when layers are next applied")
-    static let text = ImpactRule("values-text", .noOp, "comments or notation: the values are the same")
+    static let readinessProbes = ImpactRule(
+        "ready-to-proceed", .noOp, "a readiness probe: it applies from the next rollout on")
+    static let installPriority = ImpactRule(
+        "install-priority", .noOp, "the installation order: it takes effect when layers are next applied")
+    static let valuesText = ImpactRule("values-text", .noOp, "comments or notation: the values are the same")
 }

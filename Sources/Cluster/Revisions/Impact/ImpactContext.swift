@@ -1,14 +1,15 @@
 import CorbelAPI
 
-/// What determines the impact of a change, apart from the change itself.
+/// Selects the rule for a change between two revisions.
 struct ImpactContext {
-    /// `pack.<pack>.<path>`, `var.<name>`, `system.<name>`: everything that the image reference is built from in either
-    /// revision.
+    /// The `imageInputs` of both revisions.
     private var imageInputs: [String]
-    /// Whether hosts have to write another image. The digest alone identifies it.
+    /// Whether hosts have to write another image. Only the digest identifies an image.
     private var changesImage: Bool
+    private var distribution: Distribution
 
     init(from old: ClusterRevision, to new: ClusterRevision) {
+        distribution = new.distribution
         imageInputs = Set(old.imageInputs + new.imageInputs).sorted()
         let digest = ImageDigest.of(reference: new.osImage)
         changesImage = digest == nil || digest != ImageDigest.of(reference: old.osImage)
@@ -17,11 +18,12 @@ struct ImpactContext {
     /// Returns the rule for a value of a layer.
     func rule(for path: ValuePath, in layer: RevisionLayer) -> ImpactRule {
         if layer.type == .os, path.dotted == "options.system.uri" { return rule(forImage: FixedRule.systemURI) }
-        if let pack = layer.pack, changesImage, feedsImage("pack.\(pack).\(path.dotted)") {
+        if let pack = layer.pack, changesImage, isImageInput("pack.\(pack).\(path.dotted)") {
             return FixedRule.systemURI
         }
         switch layer.type {
-        case .os, .k8s: return ImpactTable.rule(for: path, in: layer.type)
+        case .os: return ImpactTable.rule(forOSValue: path)
+        case .k8s: return ImpactTable.rule(forKubernetesValue: path, of: distribution)
         case .cni, .csi, .addon: return FixedRule.packValue
         }
     }
@@ -31,7 +33,7 @@ struct ImpactContext {
         switch layer {
         case .os: rule(forImage: FixedRule.osVersion)
         case .k8s:
-            changesImage && feedsImage("system.kubernetes.version")
+            changesImage && isImageInput("system.kubernetes.version")
                 ? FixedRule.systemURI : FixedRule.kubernetesVersion
         case .cni, .csi, .addon: FixedRule.packVersion
         }
@@ -48,8 +50,8 @@ struct ImpactContext {
 
     private func rule(forImage rule: ImpactRule) -> ImpactRule { changesImage ? rule : FixedRule.sameImage }
 
-    /// Whether the image reference interpolates the value, something above it, or something below it.
-    private func feedsImage(_ value: String) -> Bool {
+    /// Whether the image reference interpolates the value, one of its ancestors, or one of its descendants.
+    private func isImageInput(_ value: String) -> Bool {
         imageInputs.contains { input in
             input == value || value.hasPrefix(input + ".") || input.hasPrefix(value + ".")
         }

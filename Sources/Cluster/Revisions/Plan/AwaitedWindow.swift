@@ -10,12 +10,12 @@ public struct AwaitedWindow: Sendable, Hashable {
     ///
     /// - Parameters:
     ///   - impact: The highest impact of the update on a host.
-    ///   - updates: The updates of the cluster. They show how long its hosts are away: none begins that is not expected
-    ///     to be back before the window closes.
+    ///   - updates: The updates of the cluster. They show how long a host is unavailable, which must fit into
+    ///     the window.
     public init?(before impact: Impact, in cluster: EdgeCluster, after updates: [ClusterUpdate], now: Timestamp) {
         guard impact.interruptsHosts, let windows = cluster.maintenanceWindows else { return nil }
-        let absence = StepDurations(observedIn: updates).absence(for: impact)
-        opensAt = windows.opening(at: now, lasting: absence)
+        let downtime = StepDurations(observedIn: updates).maximumDowntime(for: impact)
+        opensAt = windows.opening(at: now, lasting: downtime)
         guard opensAt > now else { return nil }
         text =
             "hosts are updated only while a maintenance window is open; the next one opens on "

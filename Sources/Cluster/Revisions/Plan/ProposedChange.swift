@@ -2,17 +2,16 @@ public import CorbelAPI
 
 /// A change of a cluster, with everything that its rehearsal needs.
 public struct ProposedChange: Sendable, Hashable {
-    /// The cluster as it is, or as it would be.
+    /// The stored cluster, or the cluster with the proposed spec.
     public var cluster: EdgeCluster
     /// The revision that the cluster runs.
     public var from: ClusterRevision
-    /// The revision that the cluster is to run.
+    /// The target revision.
     public var to: ClusterRevision
     public var plan: UpdatePlan
-    /// How long the cluster's hosts take for their steps.
+    /// How long the steps take on the cluster's hosts.
     public var durations: StepDurations
-    /// Revisions other than `from` and `to` that individual hosts run since a rollout stopped halfway, the oldest
-    /// first.
+    /// Revisions other than `from` and `to` that hosts run after an interrupted rollout, oldest first.
     public var origins: [ClusterRevision]
     /// The size of the operating-system image, if known.
     public var imageBytes: Int64?
@@ -28,7 +27,7 @@ public struct ProposedChange: Sendable, Hashable {
         self.plan = plan
         self.durations = durations
         self.imageBytes = imageBytes
-        let origins = Set(plan.hosts.compactMap(\.from)).subtracting([from.name, to.name])
+        let origins = Set(plan.hosts.compactMap { $0.fromRevision }).subtracting([from.name, to.name])
         self.origins = revisions.filter { origins.contains($0.name) }.sorted { $0.precedes($1) }
     }
 
@@ -44,14 +43,14 @@ public struct ProposedChange: Sendable, Hashable {
         revisions: [ClusterRevision], history: [ClusterUpdate], imageBytes: Int64? = nil
     ) {
         self.init(
-            cluster: cluster, from: from, to: to, plan: UpdatePlan(json: update.plan, from: from, to: to),
+            cluster: cluster, from: from, to: to, plan: UpdatePlan(update.plan, from: from, to: to),
             revisions: revisions, durations: StepDurations(observedIn: history), imageBytes: imageBytes)
     }
 
-    /// `{cluster, from, to, plan, origins, durations, imageBytes?}`, for another process.
+    /// The input of a rehearsal in a subprocess: `{cluster, from, to, plan, origins, durations, imageBytes?}`.
     public var json: JSONValue {
         var json: JSONValue = [
-            "cluster": cluster.json, "from": from.json, "to": to.json, "plan": plan.json,
+            "cluster": cluster.json, "from": from.json, "to": to.json, "plan": plan.record.json,
             "origins": .array(origins.map(\.json)), "durations": durations.json,
         ]
         json["imageBytes"] = imageBytes.map { .integer($0) }
@@ -69,7 +68,7 @@ public struct ProposedChange: Sendable, Hashable {
         let (from, to) = (ClusterRevision(json: try part("from")), ClusterRevision(json: try part("to")))
         self.init(
             cluster: EdgeCluster(json: try part("cluster")), from: from, to: to,
-            plan: UpdatePlan(json: try part("plan"), from: from, to: to),
+            plan: UpdatePlan(PlanRecord(json: try part("plan")), from: from, to: to),
             revisions: (json["origins"]?.arrayValue ?? []).map(ClusterRevision.init(json:)),
             durations: StepDurations(json: json["durations"] ?? []),
             imageBytes: json["imageBytes"]?.intValue.map(Int64.init))

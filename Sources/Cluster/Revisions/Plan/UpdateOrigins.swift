@@ -1,21 +1,19 @@
 public import CorbelAPI
 
-/// The revision that each host runs before an update, as far as the cluster's revisions and updates tell.
+/// The revision that each host runs before an update, derived from the cluster's revisions and updates.
 ///
-/// A rollout that stopped halfway leaves the cluster split: hosts that it finished run its target, the others what they
-/// ran before.
+/// After an interrupted rollout, the hosts that finished run its target, and the others their previous revision.
 public struct UpdateOrigins: Sendable, Hashable {
-    /// The revision that the update names as its start: the target of the last rollout that stopped halfway, or else
-    /// what the cluster runs.
+    /// The update's `fromRevision`: the target of the last interrupted rollout, or else the cluster's current revision.
     public let start: ClusterRevision?
     private let running: ClusterRevision?
-    private let moved: [String: ClusterRevision]
+    private let updatedHosts: [String: ClusterRevision]
 
-    /// Creates origins in which every host runs the same revision; `nil` for a cluster that does not exist yet.
+    /// Creates origins in which every host runs the same revision; `nil` for a new cluster.
     public init(_ revision: ClusterRevision?) {
         start = revision
         running = revision
-        moved = [:]
+        updatedHosts = [:]
     }
 
     /// - Parameters:
@@ -25,38 +23,40 @@ public struct UpdateOrigins: Sendable, Hashable {
     public init(current: String?, revisions: [ClusterRevision], updates: [ClusterUpdate]) {
         let running = revisions.first { $0.name == current }
         let interrupted = updates.compactMap { update -> (update: ClusterUpdate, target: ClusterRevision)? in
-            guard update.stoppedHalfway, let target = revisions.first(where: { $0.name == update.toRevision }),
+            guard update.wasInterrupted, let target = revisions.first(where: { $0.name == update.toRevision }),
                 let running, running.precedes(target)
             else { return nil }
             return (update, target)
         }.sorted { $0.target.precedes($1.target) }
         self.running = running
         start = interrupted.last?.target ?? running
-        moved = interrupted.reduce(into: [:]) { moved, entry in
-            for host in entry.update.finishedHosts { moved[host] = entry.target }
+        updatedHosts = interrupted.reduce(into: [:]) { updatedHosts, entry in
+            for host in entry.update.hostStatuses where host.phase == .done { updatedHosts[host.name] = entry.target }
         }
     }
 
-    public func revision(of host: String) -> ClusterRevision? { moved[host] ?? running }
+    public func revision(of host: String) -> ClusterRevision? { updatedHosts[host] ?? running }
 
     /// Returns the newest Kubernetes version that any of the hosts runs.
-    public func newestKubernetes(on hosts: [RolloutHost]) -> SemanticVersion? {
+    public func newestKubernetes(on hosts: [PlannedHost]) -> SemanticVersion? {
         hosts.compactMap { revision(of: $0.name).flatMap { SemanticVersion($0.kubernetesVersion) } }.max()
     }
 }
 
 extension ClusterUpdate {
-    /// Whether the update gave hosts their tasks but did not complete.
-    fileprivate var stoppedHalfway: Bool {
-        switch phase {
-        case .halted, .aborted, .superseded: json["status", "startedAt"] != nil
+    /// Whether the update started, and stopped before it completed.
+    fileprivate var wasInterrupted: Bool {
+        switch self.phase {
+        case .halted, .aborted, .superseded: self.startedAt != nil
         case .pendingApproval, .progressing, .paused, .completed: false
         }
     }
+}
 
-    /// The hosts that the update finished.
-    fileprivate var finishedHosts: [String] {
-        (json["status", "hosts"]?.arrayValue ?? []).filter { $0["phase"]?.stringValue == "Done" }
-            .compactMap { $0["name"]?.stringValue }
+extension [ClusterUpdate] {
+    /// The updates sorted by `startedAt` and then by name. Updates that have not started come first.
+    var sortedByStart: [ClusterUpdate] {
+        let keyed = map { (start: $0.startedAt?.microseconds ?? .min, name: $0.name, update: $0) }
+        return keyed.sorted { ($0.start, $0.name) < ($1.start, $1.name) }.map { $0.update }
     }
 }

@@ -18,25 +18,22 @@ extension UpdatePlan {
             ? [title, "Impact: \(impact.rawValue), \(effect)"] : [title, "No changes to what its hosts run."]
     }
 
-    /// After a rollout that stopped halfway, some hosts may need nothing.
+    /// After an interrupted rollout, some hosts may be up to date already.
     private var effect: String {
-        let touched = hosts.filter(\.impact.touchesHosts).map(\.host.name)
+        let touched = hosts.filter(\.impact.touchesHosts).map(\.name)
         guard impact.touchesHosts, touched.count < hosts.count else { return impact.effect }
         return touched.isEmpty
             ? "but no host needs it" : "for \(touched.joined(separator: ", ")); the other hosts are not affected"
     }
 
     private var layerLines: [String] {
-        diff.layers.filter { $0.kind != .unchanged }.flatMap { layer in
-            [
-                "\(sign(layer.kind)) \(layer.layer) (\(layer.type.rawValue), profile "
-                    + "\(layer.profile)): \(layer.impact.rawValue)"
-            ]
-                + layer.changes.flatMap(lines)
+        diff.changedLayers.flatMap { layer -> [String] in
+            let title = "\(sign(layer.change)) \(layer.name) (\(layer.type.rawValue), profile \(layer.profile))"
+            return ["\(title): \(layer.impact.rawValue)"] + layer.changes.flatMap(lines)
         }
     }
 
-    private func sign(_ kind: LayerDiff.Kind) -> String {
+    private func sign(_ kind: PlanRecord.Layer.Kind) -> String {
         switch kind {
         case .added: "+"
         case .removed: "-"
@@ -44,26 +41,25 @@ extension UpdatePlan {
         }
     }
 
-    private func lines(_ change: RevisionChange) -> [String] {
+    private func lines(_ change: PlanRecord.Change) -> [String] {
         let touched = hosts(touchedBy: change)
-        let isWhole = change.impact.touchesHosts && touched.count == hosts.count
-        let scope = isWhole ? "all hosts" : touched.isEmpty ? "no host" : touched.joined(separator: ", ")
+        let isAll = change.impact.touchesHosts && touched.count == hosts.count
+        let scope = isAll ? "all hosts" : touched.isEmpty ? "no host" : touched.joined(separator: ", ")
         return [
-            "    \(change.path): \(shown(change.from)) -> \(shown(change.to))",
-            "        \(change.impact.rawValue), \(scope); rule \(change.rule.id) (\(change.rule.text))",
+            "    \(change.path): \(display(change.from)) -> \(display(change.to))",
+            "        \(change.impact.rawValue), \(scope); rule \(change.ruleID) (\(change.ruleText))",
         ]
     }
 
     private var variableLines: [String] {
-        list("Variables", diff.variables.map { "\($0.name): \(shown($0.from)) -> \(shown($0.to))" })
+        list("Variables", diff.variables.map { "\($0.name): \(display($0.from)) -> \(display($0.to))" })
     }
 
     private var hostLines: [String] {
         guard hasChanges, !hosts.isEmpty else { return [] }
         return ["Hosts, in order:"]
-            + hosts.enumerated().map { index, entry in
-                "    \(index + 1). \(entry.host.name) (\(entry.host.role.rawValue), pool "
-                    + "\(entry.host.pool)): \(entry.impact.rawValue)"
+            + hosts.enumerated().map { index, host in
+                "    \(index + 1). \(host.name) (\(host.role.rawValue), pool \(host.pool)): \(host.impact.rawValue)"
             }
     }
 
@@ -71,9 +67,24 @@ extension UpdatePlan {
         items.isEmpty ? [] : ["\(title):"] + items.map { "    \($0)" }
     }
 
-    private func shown(_ value: JSONValue?) -> String {
+    private func display(_ value: JSONValue?) -> String {
         guard let value else { return "none" }
         let text = value.stringValue.map { $0.contains("\n") ? value.encodedText : $0 } ?? value.encodedText
         return text.count <= 120 ? text : "\(text.prefix(117))..."
+    }
+}
+
+extension Impact {
+    /// The effect, as the end of a sentence.
+    fileprivate var effect: String {
+        switch self {
+        case .noOp: "nothing happens"
+        case .configReload: "hosts reload their configuration, nothing restarts"
+        case .workloadRollout: "pods restart"
+        case .serviceRestart: "services restart on every host, the control plane first"
+        case .rollingUpgrade: "hosts are drained and upgraded one by one"
+        case .reboot: "every host reboots, the control plane first"
+        case .repave: "every host is repaved, the control plane first"
+        }
     }
 }

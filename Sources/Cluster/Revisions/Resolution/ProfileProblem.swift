@@ -1,6 +1,6 @@
 public import CorbelAPI
 
-/// A problem in a profile, or in a cluster's use of it: where it is, what was found, what is allowed.
+/// A validation error in a profile, or in a cluster's use of it.
 public struct ProfileProblem: Error, Sendable, Hashable {
     public enum Reason: String, Sendable, Hashable, CaseIterable {
         case invalidVersion = "InvalidVersion"
@@ -40,7 +40,7 @@ public struct ProfileProblem: Error, Sendable, Hashable {
     }
 
     public var reason: Reason
-    /// The profile's name and version, such as `infrastructure 1.0.0`; empty if the problem is the cluster's own.
+    /// The profile's name and version, such as `infrastructure 1.0.0`; empty for a problem in the EdgeCluster.
     public var profile: String
     public var layer: String?
     /// The path or line in the layer's values or manifests, or the variable.
@@ -49,7 +49,7 @@ public struct ProfileProblem: Error, Sendable, Hashable {
     public var value: JSONValue?
     /// What is wrong, and what is allowed.
     public var message: String
-    /// The field of the object that contains the mistake, such as `spec.layers[1].values`.
+    /// The field of the object that has the problem, such as `spec.layers[1].values`.
     public var field: String
 
     public init(

@@ -1,7 +1,7 @@
 public import CorbelAPI
 
-/// Resolves a cluster and its profiles into the content of a revision. The module that reads YAML implements this
-/// protocol, so that reconcilers, which host agents link too, do not depend on it.
+/// Resolves a cluster and its profiles into the content of a revision. The module `Profiles` implements this
+/// protocol, so that reconcilers do not depend on a YAML parser.
 public protocol RevisionResolver: Sendable {
     func resolve(_ input: ResolutionInput) -> Resolution
 }
@@ -9,17 +9,15 @@ public protocol RevisionResolver: Sendable {
 /// Everything that a resolution depends on.
 public struct ResolutionInput: Sendable, Hashable {
     public var cluster: EdgeCluster
-    /// The available profiles, from which those that the cluster names are selected.
+    /// The profiles in the cluster's namespace.
     public var profiles: [ClusterProfile]
     public var packs: [Pack]
     /// The Secrets of `spec.variablesFrom`. Their values are checked against the variables' formats, and used for
     /// nothing else.
     public var secrets: [Secret]
-    /// The revision that the cluster runs, against which another CNI, a downgrade or a changed immutable variable
-    /// shows.
+    /// The revision that the cluster runs, to detect a changed CNI, a downgrade or a changed immutable variable.
     public var running: ClusterRevision?
-    /// The newest Kubernetes version that any of its hosts runs. An update that stopped halfway leaves some ahead of
-    /// `running`.
+    /// The newest Kubernetes version on any host. After an interrupted update, it may be newer than in `running`.
     public var newestKubernetes: SemanticVersion?
 
     public init(
@@ -39,29 +37,17 @@ public struct ResolutionInput: Sendable, Hashable {
 public enum Resolution: Sendable, Hashable {
     case resolved(ResolvedRevision)
     /// The problems, in the order of profiles and layers; never empty.
-    case refused([ProfileProblem])
+    case invalid([ProfileProblem])
 }
 
 /// A revision's content, before it has an epoch, a sequence and a name.
 public struct ResolvedRevision: Sendable, Hashable {
     /// The spec of a ``ClusterRevision`` without epoch, sequence, digest and signature.
     public var spec: JSONValue
-    public var warnings: [ProfileWarning]
+    public var warnings: [Notice]
 
-    public init(spec: JSONValue, warnings: [ProfileWarning] = []) {
+    public init(spec: JSONValue, warnings: [Notice] = []) {
         self.spec = spec
         self.warnings = warnings
-    }
-}
-
-/// Something that is allowed but may be a surprise.
-public struct ProfileWarning: Sendable, Hashable {
-    /// One word in CamelCase that programs branch on.
-    public var reason: String
-    public var message: String
-
-    public init(_ reason: String, _ message: String) {
-        self.reason = reason
-        self.message = message
     }
 }

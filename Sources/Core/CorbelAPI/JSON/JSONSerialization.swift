@@ -103,7 +103,7 @@ extension UInt8 {
 
 extension String {
     fileprivate var needsEscapes: Bool {
-        let answer = utf8.withContiguousStorageIfAvailable { bytes in
+        let result = utf8.withContiguousStorageIfAvailable { bytes in
             // There is no early exit, so that the loop compares many bytes at a time.
             var found: UInt8 = 0
             for byte in bytes {
@@ -112,6 +112,6 @@ extension String {
             }
             return found != 0
         }
-        return answer ?? utf8.contains(where: \.needsEscape)
+        return result ?? utf8.contains(where: \.needsEscape)
     }
 }

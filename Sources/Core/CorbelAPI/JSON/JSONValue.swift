@@ -115,14 +115,16 @@ extension JSONValue {
     /// the last field and keeps the objects above it.
     public subscript(path path: [String]) -> JSONValue? {
         get {
-            var current = self
-            for key in path {
-                guard let next = current[key] else { return nil }
-                current = next
+            switch path.count {
+            case 1: return self[path[0]]
+            case 2: return self[path[0], path[1]]
+            case 3: return self[path[0], path[1], path[2]]
+            default: return path.reduce(self) { (value: JSONValue?, key) in value?[key] }
             }
-            return current
         }
-        set { write(newValue, at: path[...]) }
+        set {
+            if self[path: path] != newValue { write(newValue, at: path[...]) }
+        }
     }
 
     // Most fields are two or three levels deep, so these overloads avoid an array of keys. Most writes repeat the value

@@ -11,10 +11,10 @@ extension String {
     /// Whether this string's UTF-8 sorts before that of `other`, which is how stores and Go's encoder order keys.
     func precedesInBytes(_ other: String) -> Bool {
         // Every field access compares keys, and buffers are about four times as fast as the views.
-        let answer = utf8.withContiguousStorageIfAvailable { left in
+        let result = utf8.withContiguousStorageIfAvailable { left in
             other.utf8.withContiguousStorageIfAvailable { right in left.precedes(right) }
         }
-        return (answer ?? nil) ?? utf8.lexicographicallyPrecedes(other.utf8)
+        return (result ?? nil) ?? utf8.lexicographicallyPrecedes(other.utf8)
     }
 }
 

@@ -1,6 +1,6 @@
 extension ResourceRegistry {
-    /// The Cluster API and Corbel kinds that make up a cluster. Their objects are on the cluster's plane and move
-    /// with the pivot.
+    /// The Cluster API and Corbel kinds that make up a cluster. The cluster's owner stores their objects, so
+    /// they move with the pivot.
     private static let clusterKinds: [ResourceDefinition] = [
         Cluster.definition, Machine.definition, MachineSet.definition, MachineDeployment.definition,
         MachineHealthCheck.definition, EdgeControlPlane.definition, HostConfig.definition,
@@ -26,8 +26,8 @@ extension ResourceRegistry {
         Role.definition, ClusterRole.definition, RoleBinding.definition, ClusterRoleBinding.definition,
     ]
 
-    /// The kinds that clients of Kubernetes and Cluster API read for orientation.
-    private static let forGuidance: [ResourceDefinition] = [
+    /// The kinds that clients of Kubernetes and Cluster API expect every server to have.
+    private static let discoveryKinds: [ResourceDefinition] = [
         CustomResourceDefinition.definition, MachinePool.definition, Event.newerDefinition, ClusterService.definition,
         noNodes,
     ]
@@ -42,7 +42,7 @@ extension ResourceRegistry {
 
     /// The kinds that a hub serves.
     public static let hub = ResourceRegistry(
-        coreKinds + accessKinds + corbelKinds + clusterKinds + forGuidance, reviews: AccessReviews.definitions)
+        coreKinds + accessKinds + corbelKinds + clusterKinds + discoveryKinds, reviews: AccessReviews.definitions)
 
     /// The kinds that Corbel reads and writes at a site.
     public static let site = ResourceRegistry(
@@ -64,11 +64,9 @@ extension Schema {
     ///
     /// Unknown values are still rejected, which is better than misreading them.
     fileprivate var acrossReleases: Schema {
-        var schema = self
+        var schema = mappingElements(\.acrossReleases)
         schema.defaultValue = nil
         schema.properties = properties.mapValues(\.acrossReleases)
-        schema.items = items.map { Box($0.schema.acrossReleases) }
-        schema.additionalProperties = additionalProperties.map { Box($0.schema.acrossReleases) }
         if type == .object, additionalProperties == nil { schema.preservesUnknownFields = true }
         return schema
     }

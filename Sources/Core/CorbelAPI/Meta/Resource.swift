@@ -29,6 +29,13 @@ extension TypedResource {
     public static func key(namespace: String = "", name: String) -> ObjectKey {
         ObjectKey(groupKind, namespace: namespace, name: name)
     }
+
+    /// Returns a merge patch with the fields that `configure` sets. Setting a field to `nil` does not remove it.
+    public static func mergePatch(_ configure: (inout Self) -> Void) -> JSONValue {
+        var patch = Self(json: [:])
+        configure(&patch)
+        return patch.json
+    }
 }
 
 /// An object of any kind.

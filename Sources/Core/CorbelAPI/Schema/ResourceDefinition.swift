@@ -13,7 +13,7 @@ public struct ResourceDefinition: Sendable, Hashable {
             /// is computed for display and never stored.
             case field([String])
             /// The status of the condition with this type.
-            case condition(String)
+            case condition(ConditionType)
             /// The number of elements or fields.
             case count([String])
             /// Two fields as `2/3`.

@@ -153,7 +153,7 @@ extension Schema {
             "A condition.", required: ["type", "status", "reason", "lastTransitionTime"],
             [
                 "type": .string("The type of the condition in CamelCase."),
-                "status": .string("The status of the condition.", oneOf: ["True", "False", "Unknown"]),
+                "status": .string("The status of the condition.", oneOf: Condition.Status.allCases.map(\.rawValue)),
                 "reason": .string("The reason for the status in CamelCase, for programs."),
                 "message": .string("A human-readable message with details."),
                 "lastTransitionTime": .time("When the status last changed."),

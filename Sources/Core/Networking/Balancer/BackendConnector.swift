@@ -27,7 +27,7 @@ final class BackendConnector: Sendable {
     /// closes nothing.
     func currentBackends() async -> [SocketEndpoint] {
         let current = await backends()
-        if !current.isEmpty { table.closeDeparted(keeping: Set(current)) }
+        if !current.isEmpty { table.closeStale(keeping: Set(current)) }
         return current
     }
 
@@ -37,13 +37,13 @@ final class BackendConnector: Sendable {
         for backend in order.withLock({ $0.order(candidates, at: time.uptime) }) {
             do {
                 let upstream = try await open(backend, for: client)
-                order.withLock { $0.noteSuccess(of: backend) }
+                order.withLock { $0.recordSuccess(of: backend) }
                 return await join(client, upstream, backend)
             } catch {
                 // If the client has gone, so has the attempt. Any other failure counts against the backend, whatever
                 // the reason, and the next one is tried.
-                guard table.holds(client) else { return }
-                order.withLock { $0.noteFailure(of: backend, at: time.uptime) }
+                guard table.contains(client) else { return }
+                order.withLock { $0.recordFailure(of: backend, at: time.uptime) }
             }
         }
         client.close(promise: nil)
@@ -56,7 +56,7 @@ final class BackendConnector: Sendable {
             .channelOption(.allowRemoteHalfClosure, value: true)
             .channelOption(.socketOption(.so_keepalive), value: 1)
             .channelInitializer { [table] upstream in
-                guard table.note(upstream, for: client) else {
+                guard table.recordAttempt(upstream, for: client) else {
                     return upstream.eventLoop.makeFailedFuture(ChannelError.ioOnClosedChannel)
                 }
                 return upstream.eventLoop.makeCompletedFuture {
@@ -68,7 +68,7 @@ final class BackendConnector: Sendable {
     }
 
     private func join(_ client: any Channel, _ upstream: any Channel, _ backend: SocketEndpoint) async {
-        guard table.settle(client, at: backend, through: upstream) else {
+        guard table.recordEstablished(client, at: backend, through: upstream) else {
             return upstream.close(promise: nil)
         }
         do {

@@ -21,8 +21,8 @@ struct BackendOrder: Sendable {
     }
 
     /// Records that a backend refused a connection or timed out.
-    mutating func noteFailure(of backend: SocketEndpoint, at now: Duration) { penalized[backend] = now + penalty }
+    mutating func recordFailure(of backend: SocketEndpoint, at now: Duration) { penalized[backend] = now + penalty }
 
     /// Records that a backend accepted a connection, which lifts its penalty.
-    mutating func noteSuccess(of backend: SocketEndpoint) { penalized[backend] = nil }
+    mutating func recordSuccess(of backend: SocketEndpoint) { penalized[backend] = nil }
 }

@@ -43,12 +43,12 @@ final class ConnectionTable: Sendable {
     }
 
     /// Whether the client is still connected.
-    func holds(_ client: any Channel) -> Bool {
+    func contains(_ client: any Channel) -> Bool {
         state.withLock { !$0.isClosed && $0.connections[ObjectIdentifier(client)] != nil }
     }
 
     /// Records a channel that is connecting to a backend. Returns `false` if the client has gone in the meantime.
-    func note(_ upstream: any Channel, for client: any Channel) -> Bool {
+    func recordAttempt(_ upstream: any Channel, for client: any Channel) -> Bool {
         state.withLock { state in
             guard !state.isClosed else { return false }
             return state.connections[ObjectIdentifier(client)]?.upstreams.append(upstream) != nil
@@ -57,7 +57,7 @@ final class ConnectionTable: Sendable {
 
     /// Records the backend that accepted a client's connection. Returns `false` if the client has gone in the
     /// meantime.
-    func settle(_ client: any Channel, at backend: SocketEndpoint, through upstream: any Channel) -> Bool {
+    func recordEstablished(_ client: any Channel, at backend: SocketEndpoint, through upstream: any Channel) -> Bool {
         state.withLock { state in
             guard !state.isClosed, var connection = state.connections[ObjectIdentifier(client)] else { return false }
             connection.backend = backend
@@ -68,13 +68,13 @@ final class ConnectionTable: Sendable {
     }
 
     /// Closes the connections to backends that are not in the set.
-    func closeDeparted(keeping backends: Set<SocketEndpoint>) {
-        let departed = state.withLock { state in
+    func closeStale(keeping backends: Set<SocketEndpoint>) {
+        let stale = state.withLock { state in
             state.connections.values.filter { connection in
                 connection.backend.map { !backends.contains($0) } ?? false
             }
         }
-        Self.close(departed.flatMap(\.channels))
+        Self.close(stale.flatMap(\.channels))
     }
 
     /// Closes all connections and admits no more.

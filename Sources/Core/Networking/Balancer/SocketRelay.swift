@@ -2,12 +2,12 @@ public import Effects
 import NIOCore
 import NIOPosix
 
-/// Passes bytes between sockets and connections that are carried by something else.
+/// Relays bytes between TCP sockets and `ByteConnection`s.
 public enum SocketRelay {
-    /// The most bytes read from a socket at a time, and the most that the hub relays in one piece.
-    private static let pieceLimit = FixedSizeRecvByteBufferAllocator(capacity: 64 << 10)
-    /// The most clients for which the other side is being opened at a time. The hub answers fifty requests of a
-    /// connection at a time, and if all of them waited for a host, open connections could send nothing.
+    /// The maximum size of one read from a socket, which is the largest chunk that the hub relays.
+    private static let readAllocator = FixedSizeRecvByteBufferAllocator(capacity: 64 << 10)
+    /// The maximum number of concurrent calls of `open`. The hub handles fifty requests per HTTP/2 connection at a
+    /// time; if all of them waited for a host, established connections could send nothing.
     private static let openingLimit = 16
 
     /// Accepts connections on a free port of 127.0.0.1 while `body` runs.
@@ -15,20 +15,20 @@ public enum SocketRelay {
     /// - Parameters:
     ///   - open: Opens the other side of a connection. If it throws, the client is disconnected.
     ///   - body: Called with the port.
-    public static func accept<Answer: Sendable>(
+    public static func accept<Value: Sendable>(
         _ open: @escaping @Sendable () async throws -> ByteConnection,
-        during body: @escaping @Sendable (_ port: Int) async throws -> Answer
-    ) async throws -> Answer {
+        during body: @escaping @Sendable (_ port: Int) async throws -> Value
+    ) async throws -> Value {
         let server = try await ServerBootstrap(group: .singletonMultiThreadedEventLoopGroup)
             .childChannelOption(.autoRead, value: false)
-            .childChannelOption(.recvAllocator, value: pieceLimit)
+            .childChannelOption(.recvAllocator, value: readAllocator)
             .bind(host: "127.0.0.1", port: 0) { client in client.eventLoop.makeSucceededFuture(client) }
         let port = server.channel.localAddress?.port ?? 0
         let opening = AsyncSemaphore(width: openingLimit)
         let openInTurn: @Sendable (any Channel) async throws -> ByteConnection = { client in
             await opening.enter()
             defer { opening.leave() }
-            // The client may have given up while it waited.
+            // The client may have disconnected while it waited.
             guard client.isActive else { throw ChannelError.ioOnClosedChannel }
             return try await open()
         }
@@ -50,15 +50,15 @@ public enum SocketRelay {
         }
     }
 
-    /// Connects a server to the other side of a connection, as ``TCPBalancer`` does.
+    /// Relays `connection` to `server`, for ``TCPBalancer``.
     static func connect(_ connection: ByteConnection, to server: SocketEndpoint, timeout: Duration) async throws {
         // A connection may wait for its user for minutes. A server would not wait as long for the first bytes.
-        var pieces = connection.received.makeAsyncIterator()
-        guard let first = try await pieces.next() else { return }
+        var chunks = connection.received.makeAsyncIterator()
+        guard let first = try await chunks.next() else { return }
         let channel = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
             .connectTimeout(TimeAmount(timeout))
             .channelOption(.autoRead, value: false)
-            .channelOption(.recvAllocator, value: pieceLimit)
+            .channelOption(.recvAllocator, value: readAllocator)
             .connect(to: server).get()
         try await relay(channel, after: first) { connection }
     }
@@ -84,7 +84,7 @@ public enum SocketRelay {
                 {
                     try await withTaskCancellationHandler {
                         await write(first, to: channel)
-                        for try await piece in connection.received { await write(piece, to: channel) }
+                        for try await chunk in connection.received { await write(chunk, to: channel) }
                     } onCancel: {
                         // Ends a write to a client that does not read.
                         channel.close(promise: nil)

@@ -7,7 +7,7 @@ import Synchronization
 public final class HTTPClientCache: Sendable {
     private static let limit = 8
 
-    private let httpClients = Mutex<[(identity: ClientIdentity, httpClient: TLSHTTPClient)]>([])
+    private let clients = Mutex<[(identity: ClientIdentity, client: TLSHTTPClient)]>([])
 
     public init() {}
 
@@ -15,11 +15,11 @@ public final class HTTPClientCache: Sendable {
     ///
     /// - Throws: `invalid` if a certificate or a key cannot be read.
     public func httpClient(for identity: ClientIdentity) throws -> TLSHTTPClient {
-        try httpClients.withLock { httpClients in
-            if let known = httpClients.first(where: { $0.identity == identity }) { return known.httpClient }
-            let httpClient = try TLSHTTPClient(identity, isPatient: identity.retriesConnections)
-            httpClients = Array(([(identity, httpClient)] + httpClients).prefix(Self.limit))
-            return httpClient
+        try clients.withLock { clients in
+            if let known = clients.first(where: { $0.identity == identity }) { return known.client }
+            let client = try TLSHTTPClient(identity, retriesConnections: identity.retriesConnections)
+            clients = Array(([(identity, client)] + clients).prefix(Self.limit))
+            return client
         }
     }
 }

@@ -9,7 +9,7 @@ import NIOSSL
 
 /// Sends requests over TLS, with a client certificate if one is configured. No other code in the project uses
 /// AsyncHTTPClient.
-public struct TLSHTTPClient: HTTPClient {
+public struct TLSHTTPClient: Effects.HTTPClient {
     /// The number of connections to a server that does not speak HTTP/2. Each carries one request at a time, or one
     /// stream for as long as it is read.
     private static let connectionsPerServer = 64
@@ -21,12 +21,12 @@ public struct TLSHTTPClient: HTTPClient {
 
     /// - Parameter usesHTTP2: Whether to speak HTTP/2 if the server offers it. One connection then carries all
     ///   requests, so a server that is slow with one of them, as etcd's gateway is with a watch, delays the others.
-    /// - Parameter isPatient: Whether to retry a server that refuses connections until the time to connect is over.
-    ///   Callers with another server to try are better off without.
+    /// - Parameter retriesConnections: Whether to retry a server that refuses connections until `connectTimeout` has
+    ///   passed. Callers that can fail over to another server should pass `false`.
     /// - Throws: `invalid` if a certificate or a key cannot be read.
     public init(
         _ identity: ClientIdentity, connectTimeout: Duration = .seconds(5), usesHTTP2: Bool = true,
-        isPatient: Bool = true
+        retriesConnections: Bool = true
     ) throws {
         var configuration = AsyncHTTPClient.HTTPClient.Configuration()
         configuration.tlsConfiguration = try Self.tls(identity)
@@ -35,13 +35,15 @@ public struct TLSHTTPClient: HTTPClient {
         configuration.timeout.connect = TimeAmount(connectTimeout)
         configuration.httpVersion = usesHTTP2 ? .automatic : .http1Only
         configuration.redirectConfiguration = .disallow
-        configuration.connectionPool.retryConnectionEstablishment = isPatient
+        configuration.connectionPool.retryConnectionEstablishment = retriesConnections
         configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = Self.connectionsPerServer
         configuration.http1_1ConnectionDebugInitializer = TCPKeepAlive.enable(on:)
         configuration.http2ConnectionDebugInitializer = TCPKeepAlive.enable(on:)
-        connections = Connections(AsyncHTTPClient.HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration))
+        connections = Connections(
+            AsyncHTTPClient.HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration))
         configuration.httpVersion = .http1Only
-        bulkConnections = Connections(AsyncHTTPClient.HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration))
+        bulkConnections = Connections(
+            AsyncHTTPClient.HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration))
     }
 
     /// Closes all connections now, rather than when the last copy of the client is gone.
@@ -51,11 +53,11 @@ public struct TLSHTTPClient: HTTPClient {
     }
 
     /// Calls `body` with this client, and then closes all connections, even if `body` throws.
-    public func use<Answer>(_ body: (TLSHTTPClient) async throws -> Answer) async throws -> Answer {
+    public func use<Value>(_ body: (TLSHTTPClient) async throws -> Value) async throws -> Value {
         do {
-            let answer = try await body(self)
+            let value = try await body(self)
             await shutdown()
-            return answer
+            return value
         } catch {
             await shutdown()
             throw error
@@ -66,8 +68,8 @@ public struct TLSHTTPClient: HTTPClient {
         do {
             var tls = TLSConfiguration.makeClientConfiguration()
             tls.minimumTLSVersion = .tlsv12
-            if !identity.authorities.isEmpty {
-                tls.trustRoots = .certificates(try NIOSSLCertificate.fromPEMBytes(identity.authorities))
+            if !identity.caBundle.isEmpty {
+                tls.trustRoots = .certificates(try NIOSSLCertificate.fromPEMBytes(identity.caBundle))
             }
             if !identity.certificate.isEmpty {
                 tls.certificateChain = try NIOSSLCertificate.fromPEMBytes(identity.certificate).map { .certificate($0) }
@@ -80,9 +82,9 @@ public struct TLSHTTPClient: HTTPClient {
     }
 
     public func send(_ request: HTTPRequest, limit: Int) async throws -> HTTPResponse {
-        let answer = try await begin(request, idleTimeout: request.timeout)
+        let response = try await execute(request, idleTimeout: request.timeout)
         var body: [UInt8] = []
-        for try await chunk in answer.body {
+        for try await chunk in response.body {
             guard chunk.count <= limit - body.count else {
                 throw StatusError(.requestEntityTooLarge, "the response from \(request.url) is too long")
             }
@@ -90,14 +92,14 @@ public struct TLSHTTPClient: HTTPClient {
         }
         // If its reader is cancelled, a stream ends early and without an error.
         try Task.checkCancellation()
-        return HTTPResponse(status: answer.status, headers: answer.headers, body: body)
+        return HTTPResponse(status: response.status, headers: response.headers, body: body)
     }
 
     public func open(_ request: HTTPRequest) async throws -> HTTPStream {
-        try await begin(request, idleTimeout: request.idleTimeout)
+        try await execute(request, idleTimeout: request.idleTimeout)
     }
 
-    private func begin(_ request: HTTPRequest, idleTimeout: Duration?) async throws -> HTTPStream {
+    private func execute(_ request: HTTPRequest, idleTimeout: Duration?) async throws -> HTTPStream {
         let connections = request.isBulk ? bulkConnections : connections
         return try await mappingErrors(of: request) {
             let response = try await connections.client.execute(
@@ -123,9 +125,9 @@ public struct TLSHTTPClient: HTTPClient {
         response.headers.map { HTTPRequest.Header($0.name, $0.value) }
     }
 
-    private func mappingErrors<Answer>(
-        of request: HTTPRequest, _ body: () async throws -> Answer
-    ) async throws -> Answer {
+    private func mappingErrors<Value>(
+        of request: HTTPRequest, _ body: () async throws -> Value
+    ) async throws -> Value {
         do {
             return try await body()
         } catch {
@@ -139,7 +141,7 @@ public struct TLSHTTPClient: HTTPClient {
         case is CancellationError where Task.isCancelled: return error
         case let error as HTTPClientError where error == .cancelled && Task.isCancelled: return CancellationError()
         case let error as HTTPClientError where error == .deadlineExceeded || error == .readTimeout:
-            return failure(.timeout, "\(url) did not answer in time", .timedOut)
+            return failure(.timeout, "\(url) did not respond in time", .timedOut)
         default:
             let cause = StatusError.ConnectionFailure(diagnosing: error)
             let reason = cause == .refused ? "nothing is listening there" : "\(error)"
@@ -185,7 +187,7 @@ private final class Connections: Sendable {
 }
 
 /// Detects servers that lost their power or their link, and therefore never close their connections. The kernel
-/// probes a quiet connection periodically, and gives up if sent bytes are not acknowledged; see tcp(7).
+/// probes an idle connection periodically, and gives up if sent bytes are not acknowledged; see tcp(7).
 private enum TCPKeepAlive {
     private static let options = [
         (TCP_KEEPIDLE, 15), (TCP_KEEPINTVL, 5), (TCP_KEEPCNT, 3),
@@ -195,11 +197,11 @@ private enum TCPKeepAlive {
 
     @Sendable
     static func enable(on channel: any Channel) -> EventLoopFuture<Void> {
-        let isAsked = channel.setOption(.socketOption(.so_keepalive), value: 1)
+        let keepAlive = channel.setOption(.socketOption(.so_keepalive), value: 1)
         let others = options.map { name, value in
             channel.setOption(.tcpOption(NIOBSDSocket.Option(rawValue: name)), value: value)
         }
-        return .andAllSucceed([isAsked] + others, on: channel.eventLoop)
+        return .andAllSucceed([keepAlive] + others, on: channel.eventLoop)
     }
 }
 

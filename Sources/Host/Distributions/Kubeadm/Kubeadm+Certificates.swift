@@ -4,18 +4,17 @@ public import HostStateMachine
 /// Renewal of the certificates that kubeadm issues for one year, and of kubelet's own, which kubelet renews itself as
 /// long as it can reach an API server.
 extension Kubeadm {
-    private static let directory = "/etc/kubernetes/pki"
     private static let bootstrapKubeconfig = "/etc/kubernetes/bootstrap-kubelet.conf"
-    /// The least time that kubelet's certificate should have left. kubelet requests the next one with 10 to 30 % of a
-    /// year left, so with less than this it has failed to.
+    /// The minimum remaining validity of kubelet's certificate. kubelet rotates it with 10 to 30 % of a year left, so
+    /// less than this means that rotation has failed.
     private static let minimumKubeletValidity = Duration.seconds(30 * 86_400)
 
     /// The certificate that kubelet rotates. It comes before kubelet's kubeconfig, which refers to this file once it
     /// exists.
     private static let kubeletFile = "/var/lib/kubelet/pki/kubelet-client-current.pem"
     private static let kubelet = NodeCertificate("kubelet", kubeletFile, kubeletKubeconfig)
-    /// With less time left than this, the agent renews certificates on its own, so a worker's new one must last longer.
-    private static let workersReserve = Duration.seconds(600)
+    /// A worker's renewed certificate must be valid for longer than this, or the agent would renew it again at once.
+    private static let minimumRenewedValidity = Duration.seconds(600)
 
     public func certificates(_ role: HostPool.Role) -> [NodeCertificate] {
         guard role == .controlPlane else { return [Self.kubelet] }
@@ -24,26 +23,26 @@ extension Kubeadm {
             "etcd/peer", "etcd/healthcheck-client",
         ]
         let kubeconfigs = ["admin.conf", "super-admin.conf", "controller-manager.conf", "scheduler.conf"]
-        return files.map { NodeCertificate($0, "\(Self.directory)/\($0).crt") }
+        return files.map { NodeCertificate($0, "\(Self.certificateDirectory)/\($0).crt") }
             + kubeconfigs.map { NodeCertificate($0, "/etc/kubernetes/\($0)") } + [Self.kubelet]
     }
 
     public func renewCertificates(_ node: NodeSpecification) throws -> [HostStep] {
-        guard node.role == .controlPlane else { return renewKubelet(bootstrapping: node) }
-        // With `--config`, kubeadm does not look for its configuration in an API server that may not answer.
-        let renew = HostStep("renew certificates", kubeadm("certs", "renew", "all", timeout: Self.patience))
+        guard node.role == .controlPlane else { return renewWorkerKubelet }
+        // With `--config`, kubeadm does not look for its configuration in an API server that may be down.
+        let renew = HostStep("renew certificates", kubeadm("certs", "renew", "all", timeout: Self.stepTimeout))
         // kubelet restarts the container of a static pod after it exits. etcd keeps running: it reads its certificates
         // at every handshake (https://etcd.io/docs/v3.5/op-guide/security/), so the quorum is not at risk.
         let restart = Self.components.map { component in
             HostStep(
                 "restart \(component)",
-                .shell(Self.stop(component), timeout: Self.patience))
+                .shell(Self.stop(component), timeout: Self.stepTimeout))
         }
         // Neither kubeadm nor kubelet syncs what it writes.
         return try files(node) + [renew, sync] + renewKubelet + restart + [sync]
     }
 
-    /// Returns a script that ends the running containers of a component, by force if they take more than 30 seconds.
+    /// Returns a script that stops the running containers of a component, by force if they take more than 30 seconds.
     private static func stop(_ component: String) -> String {
         """
         set -eu
@@ -69,7 +68,7 @@ extension Kubeadm {
             HostStep("remove kubelet's certificate", .remove(path: Self.kubeletFile)),
             HostStep(
                 "create kubelet's kubeconfig",
-                kubeadm("init", "phase", "kubeconfig", "kubelet", timeout: Self.patience)),
+                kubeadm("init", "phase", "kubeconfig", "kubelet", timeout: Self.stepTimeout)),
             HostStep("restart kubelet", .restartService(Self.kubeletService)), finalizeKubelet,
         ]
     }
@@ -83,31 +82,34 @@ extension Kubeadm {
             .shell(
                 "grep -q client-certificate-data \(Self.kubeletKubeconfig) || exit 0; "
                     + "for i in $(seq 60); do [ -e \(Self.kubeletFile) ] && exec \(finalize); sleep 1; done; exit 1",
-                timeout: Self.patience),
+                timeout: Self.stepTimeout),
             mayFail: true)
     }
 
-    /// A worker has no certificate authority, so its kubelet requests a certificate as it did when it joined.
-    private func renewKubelet(bootstrapping node: NodeSpecification) -> [HostStep] {
-        let copy = ["install", "-m", "600", node.certificates.discoveryKubeconfig, Self.bootstrapKubeconfig]
+    /// A worker has no CA, so its kubelet requests a certificate as it did when it joined.
+    private var renewWorkerKubelet: [HostStep] {
+        let copy = ["install", "-m", "600", Self.discoveryKubeconfig, Self.bootstrapKubeconfig]
         return [
             HostStep(
-                "write the bootstrap credential", .run(copy, timeout: Self.patience), unless: kubeletCertificateLasts),
+                "write the bootstrap credential", .run(copy, timeout: Self.stepTimeout),
+                unless: kubeletCertificateIsValid),
             // kubelet uses the bootstrap credential only if it has no other.
             HostStep(
-                "remove kubelet's kubeconfig", .remove(path: Self.kubeletKubeconfig), unless: kubeletCertificateLasts),
-            HostStep("remove kubelet's certificate", .remove(path: Self.kubeletFile), unless: kubeletCertificateLasts),
-            HostStep("restart kubelet", .restartService(Self.kubeletService), unless: kubeletCertificateLasts),
+                "remove kubelet's kubeconfig", .remove(path: Self.kubeletKubeconfig), unless: kubeletCertificateIsValid),
+            HostStep(
+                "remove kubelet's certificate", .remove(path: Self.kubeletFile), unless: kubeletCertificateIsValid),
+            HostStep("restart kubelet", .restartService(Self.kubeletService), unless: kubeletCertificateIsValid),
             HostStep(
                 "wait for kubelet's certificate",
                 .waitFor(
-                    .certificateLasts(Self.kubelet.paths, longerThan: Self.workersReserve), timeout: Self.patience)),
+                    .certificateIsValid(Self.kubelet.paths, longerThan: Self.minimumRenewedValidity),
+                    timeout: Self.stepTimeout)),
             sync,
             HostStep("remove the bootstrap credential", .remove(path: Self.bootstrapKubeconfig)),
         ]
     }
 
-    private var kubeletCertificateLasts: [HostCondition] {
-        [.certificateLasts(Self.kubelet.paths, longerThan: Self.minimumKubeletValidity)]
+    private var kubeletCertificateIsValid: [HostCondition] {
+        [.certificateIsValid(Self.kubelet.paths, longerThan: Self.minimumKubeletValidity)]
     }
 }

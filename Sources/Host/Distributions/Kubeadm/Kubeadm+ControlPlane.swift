@@ -5,22 +5,23 @@ import HostStateMachine
 ///
 /// A component that is only starting is not broken, so every repair of one that does not respond has a grace period.
 extension Kubeadm {
-    private static let etcdLog = "/var/lib/etcd/member/wal"
+    private static let etcdLog = etcdDataDirectory + "/member/wal"
     private static let kubeletGracePeriod = Duration.seconds(60)
     /// After a power cut of a whole site, an etcd member also waits for the others, and the API server for etcd.
     private static let staticPodGracePeriod = Duration.seconds(180)
 
-    /// Has kubelet run, with a manifest for each static pod.
+    /// Starts kubelet, with a manifest for each static pod.
     ///
     /// Both slots share kubelet's configuration, and one version may refuse to start with the other's, because of a
     /// feature gate for example. `kubeadm upgrade` writes it last, but first needs an API server, which needs kubelet.
     ///
-    /// A worker does not need this: its API servers run on other hosts, and on a rollback it restores its previous
-    /// configuration. Nor could it run the steps: kubeadm takes a certificate authority without its key for an external
-    /// one, and then fails for want of the control plane's certificates.
+    /// A worker does not need this: its API servers run on other hosts, and a rollback restores its previous
+    /// configuration. Nor could it run the steps: kubeadm treats a CA without a key as external, and then fails because
+    /// the control plane's certificates are missing.
     func startControlPlane(_ node: NodeSpecification) throws -> [HostStep] {
         let start = HostStep(
-            "start kubelet with its configuration", kubeadm("init", "phase", "kubelet-start", timeout: Self.patience),
+            "start kubelet with its configuration",
+            kubeadm("init", "phase", "kubelet-start", timeout: Self.stepTimeout),
             unless: [.serviceRuns(Self.kubeletService)], gracePeriod: Self.kubeletGracePeriod)
         // In this order, since a kubelet that keeps failing with the other configuration writes its state each time.
         return try renderMissingManifests + [start] + removeFormerPolicies(node)
@@ -38,25 +39,26 @@ extension Kubeadm {
         return phases.map { component, phase, part in
             HostStep(
                 "write the manifest of \(component)",
-                kubeadm("init", "phase", phase, part, timeout: Self.patience),
+                kubeadm("init", "phase", phase, part, timeout: Self.stepTimeout),
                 // The manifest names no other member. etcd knows them from its write-ahead log; without that it would
                 // start a cluster of its own.
                 onlyIf: component == "etcd" ? [.fileExists(Self.etcdLog)] : [],
-                unless: [.fileHasContent("/etc/kubernetes/manifests/\(component).yaml")])
+                unless: [.fileHasContent(Self.manifest(of: component))])
         }
     }
 
-    /// Replaces the manifests of an etcd member and an API server that do not start, as with an argument that they do
-    /// not know. The member keeps its version, since its data may not work with an earlier one.
+    /// Replaces the manifests of an etcd member and an API server that do not start, for example because of an unknown
+    /// flag. The member keeps its version, since its data may not work with an earlier one.
     func repairControlPlane(_ node: NodeSpecification) -> [HostStep] {
         let keepsVersion =
             "image=$(kubeadm config images list --config \(Self.configurationPath) | grep /etcd:) && "
             + "grep -qF \"$image\" /etc/kubernetes/manifests/etcd.yaml"
         return [
             HostStep(
-                "write the manifest of an etcd member that does not answer",
-                kubeadm("init", "phase", "etcd", "local", timeout: Self.patience),
-                onlyIf: [.fileExists(Self.etcdLog), .shell(keepsVersion)], unless: [.etcdMemberVotes(node.nodeName)],
+                "write the manifest of an unresponsive etcd member",
+                kubeadm("init", "phase", "etcd", "local", timeout: Self.stepTimeout),
+                onlyIf: [.fileExists(Self.etcdLog), .shell(keepsVersion)],
+                unless: [.datastoreMemberVotes(node.nodeName)],
                 gracePeriod: Self.staticPodGracePeriod),
             HostStep(
                 "write the manifests of the control plane", renderManifests, unless: [.localAPIServerReady],
@@ -66,10 +68,10 @@ extension Kubeadm {
 
     /// Needs no API server.
     var renderManifests: HostStep.Operation {
-        kubeadm("init", "phase", "control-plane", "all", timeout: Self.patience)
+        kubeadm("init", "phase", "control-plane", "all", timeout: Self.stepTimeout)
     }
 
-    /// Has kubelet use the API server at an address.
+    /// Points kubelet at the API server with this address.
     ///
     /// kubelet normally uses the host's own, which is never older than it. While that server's etcd member restarts, it
     /// uses the balancer, or the node would become NotReady although other servers work. kubelet stops before the
@@ -89,19 +91,19 @@ extension Kubeadm {
 
     /// Waits until kubeadm sees the static pods as they are, and until the host's own API server is ready.
     ///
-    /// kubeadm takes any change of a mirror pod's hash for the restart that it waits for, and another kubelet may give
-    /// the same manifest another hash. An API server that is starting refuses even the administrator.
+    /// kubeadm treats any change of a mirror pod's hash as the restart that it waits for, and another kubelet version
+    /// may hash the same manifest differently. An API server that is starting rejects even the administrator.
     func waitForControlPlane(_ node: NodeSpecification, requiresMirrorPods: Bool = true) -> [HostStep] {
         let mirrorPods = HostCondition.mirrorPodsCurrent(["etcd"] + Self.components, node: node.nodeName)
         return [
             HostStep(
-                "wait for the mirror pods of the control plane", .waitFor(mirrorPods, timeout: Self.patience),
+                "wait for the mirror pods of the control plane", .waitFor(mirrorPods, timeout: Self.stepTimeout),
                 mayFail: !requiresMirrorPods),
             waitForLocalAPIServer,
         ]
     }
 
     var waitForLocalAPIServer: HostStep {
-        HostStep("wait for this host's API server", .waitFor(.localAPIServerReady, timeout: Self.patience))
+        HostStep("wait for this host's API server", .waitFor(.localAPIServerReady, timeout: Self.stepTimeout))
     }
 }

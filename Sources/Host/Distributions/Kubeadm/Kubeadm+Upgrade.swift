@@ -2,7 +2,7 @@ import CorbelAPI
 public import HostStateMachine
 
 /// Moves a running node to another version or another configuration, both with `kubeadm upgrade`. It restarts the
-/// static pods that change, and restores those that do not come up. kubelet keeps the arguments (`nodeRegistration`)
+/// static pods that change, and restores those that fail to start. kubelet keeps the arguments (`nodeRegistration`)
 /// with which the host joined, as long as it starts with them.
 extension Kubeadm {
     public func upgrade(
@@ -10,7 +10,7 @@ extension Kubeadm {
     ) throws -> [HostStep] {
         let problems = VersionSkew.check(upgradeFrom: current, to: node.kubernetesVersion)
         if !problems.isEmpty { throw StatusError.invalid(GroupKind("", "NodeSpecification"), node.nodeName, problems) }
-        // `upgrade apply` also upgrades what the cluster has only once.
+        // `upgrade apply` also upgrades the cluster-wide components.
         let applies = isFirst && node.role == .controlPlane
         var first = removeObsoleteFlag(node)
         if node.role == .controlPlane {
@@ -18,79 +18,81 @@ extension Kubeadm {
         }
         if applies {
             // kubeadm refuses to apply while a control-plane node is not Ready.
-            first.append(HostStep("wait for the node", .waitFor(.nodeReady(node.nodeName), timeout: Self.patience)))
+            first.append(HostStep("wait for the node", .waitFor(.nodeReady(node.nodeName), timeout: Self.stepTimeout)))
         }
         let words = applies ? ["apply", "--yes", "v\(node.kubernetesVersion)"] : ["node"]
-        return try files(node) + apply(node, by: words, after: first, restartsKubelet: restartsNode) + ready(node)
+        return try files(node) + apply(node, by: words, after: first, restartsNode: restartsNode) + ready(node)
     }
 
     public func confirmVersion(_ node: NodeSpecification) -> [HostStep] {
-        [HostStep("check the version of kubelet", .confirmKubelet(version: node.kubernetesVersion))]
+        [HostStep("check the version of kubelet", .confirmVersion(of: "kubelet", node.kubernetesVersion))]
     }
 
     public func configure(_ node: NodeSpecification, restartsNode: Bool = false) throws -> [HostStep] {
         // An agent that starts during an upgrade renders the previous configuration, and leaves the rest to the
         // upgrade.
-        let isOwn = HostCondition.hasVersion(component: "kubelet", version: node.kubernetesVersion)
+        let hasTargetVersion = HostCondition.hasVersion(program: "kubelet", version: node.kubernetesVersion)
         return try files(node)
-            + takeOver(node, restartsKubelet: restartsNode).map { step in
+            + reconfigure(node, restartsNode: restartsNode).map { step in
                 var step = step
-                step.onlyIf.append(isOwn)
+                step.onlyIf.append(hasTargetVersion)
                 return step
             }
     }
 
-    private func takeOver(_ node: NodeSpecification, restartsKubelet: Bool) throws -> [HostStep] {
+    private func reconfigure(_ node: NodeSpecification, restartsNode: Bool) throws -> [HostStep] {
         guard node.role == .controlPlane else {
-            return try restoreKubelet(node, restartsKubelet: restartsKubelet)
-                + apply(node, by: ["node"], restartsKubelet: restartsKubelet)
+            return try restoreKubelet(node, restartsNode: restartsNode)
+                + apply(node, by: ["node"], restartsNode: restartsNode)
         }
         let changesEtcd = try KubeadmValues(node).clusterConfiguration["etcd", "local"] != nil
         let etcd = HostStep(
-            "wait until etcd can spare its member", .waitFor(.etcdSpares(node.nodeName), timeout: Self.patience),
+            "wait until etcd keeps its quorum without this member",
+            .waitFor(.datastoreKeepsQuorum(node.nodeName), timeout: Self.stepTimeout),
             unless: [.fileIs(try applied(node))])
         var first = try startControlPlane(node) + repairControlPlane(node)
         if changesEtcd { first += pointKubelet(at: node.balancer) }
         // The configuration that is being replaced may be what keeps the API server from reaching kubelet.
         first += waitForControlPlane(node, requiresMirrorPods: false)
         let words = ["node", "--certificate-renewal=false", "--etcd-upgrade=\(changesEtcd)"]
-        return try (changesEtcd ? [etcd] : []) + apply(node, by: words, after: first, restartsKubelet: restartsKubelet)
+        return try (changesEtcd ? [etcd] : []) + apply(node, by: words, after: first, restartsNode: restartsNode)
     }
 
     public func undoUpgrade(_ node: NodeSpecification, from current: String) throws -> UndoPlan {
+        let image = "kube-apiserver:v\(node.kubernetesVersion)"
         let manifests = HostStep(
             "write the manifests of Kubernetes \(node.kubernetesVersion)", renderManifests,
-            unless: [.hasVersion(component: "kube-apiserver", version: node.kubernetesVersion)])
-        let steps = try files(node) + [noteChange] + (node.role == .controlPlane ? [manifests, sync] : [])
-        return UndoPlan(steps: steps, cannotBeUndone: lost(node, from: current))
+            unless: [.fileContains(Self.manifest(of: "kube-apiserver"), text: image)])
+        let steps = try files(node) + [clearApplied] + (node.role == .controlPlane ? [manifests, sync] : [])
+        return UndoPlan(steps: steps, cannotBeUndone: irreversibleChanges(node, from: current))
     }
 
     /// The changes that a rollback cannot undo.
-    private func lost(_ node: NodeSpecification, from current: String) -> [String] {
+    private func irreversibleChanges(_ node: NodeSpecification, from current: String) -> [String] {
         guard node.role == .controlPlane, let from = SemanticVersion(current),
             let to = SemanticVersion(node.kubernetesVersion),
             from.minor != to.minor
         else { return [] }
         return [
-            "objects in a storage version that only Kubernetes \(from.major).\(from.minor) knows stay in it; "
-                + "the etcd snapshot from before the upgrade contains the earlier ones",
-            "if Kubernetes \(current) has upgraded CoreDNS and kube-proxy, they may stay so",
+            "objects may remain in a storage version that only Kubernetes \(from.major).\(from.minor) can read; "
+                + "the etcd snapshot from before the upgrade has the earlier versions",
+            "CoreDNS and kube-proxy may keep their versions from Kubernetes \(current)",
         ]
     }
 
-    /// Runs `kubeadm upgrade` with these words, unless it has already completed with this exact configuration.
+    /// Runs `kubeadm upgrade` with these arguments, unless it has already completed with this exact configuration.
     ///
     /// - Parameter first: The steps that make this host ready for kubeadm.
     private func apply(
-        _ node: NodeSpecification, by words: [String], after first: [HostStep] = [], restartsKubelet: Bool
+        _ node: NodeSpecification, by words: [String], after first: [HostStep] = [], restartsNode: Bool
     ) throws -> [HostStep] {
         let isControlPlane = node.role == .controlPlane
-        var steps = [noteChange] + first
-        steps.append(HostStep("wait for the API server", .waitFor(.apiServerReady, timeout: Self.patience)))
+        var steps = [clearApplied] + first
+        steps.append(HostStep("wait for the API server", .waitFor(.apiServerReady, timeout: Self.stepTimeout)))
         if isControlPlane { steps.append(publish) }
         steps += [
-            // kubeadm copies etcd's data at every upgrade and keeps the copies. Now that the cluster answers, the older
-            // ones are no longer needed.
+            // kubeadm copies etcd's data at every upgrade and keeps the copies. Now that the API server is ready, the
+            // older ones are no longer needed.
             HostStep("remove the files of earlier upgrades", .remove(path: "/etc/kubernetes/tmp")),
             HostStep(
                 "run kubeadm upgrade", .run(["kubeadm", "upgrade"] + words, timeout: Self.imagePullTimeout),
@@ -99,14 +101,14 @@ extension Kubeadm {
         steps += try removeFormerPolicies(node)
         // kubeadm only waits until the new API server's pod runs.
         if isControlPlane { steps += [waitForLocalAPIServer] + pointKubelet(at: node.localAPIServer) }
-        if restartsKubelet { steps.append(restartKubelet) }
+        if restartsNode { steps.append(restartKubelet) }
         let isApplied = HostCondition.fileIs(try applied(node))
         return steps.map { step in
             var step = step
             // First, since it is the quickest to check.
             step.unless.insert(isApplied, at: 0)
             return step
-        } + (try noteApplied(node))
+        } + (try recordApplied(node))
     }
 
     /// The preflight checks of `kubeadm upgrade` that depend on other nodes, on the cluster's objects or on a registry.
@@ -116,7 +118,8 @@ extension Kubeadm {
 
     /// Uploads the configuration to the cluster's ConfigMaps, from which `kubeadm upgrade` reads it.
     private var publish: HostStep {
-        HostStep("publish the configuration", kubeadm("init", "phase", "upload-config", "all", timeout: Self.patience))
+        HostStep(
+            "publish the configuration", kubeadm("init", "phase", "upload-config", "all", timeout: Self.stepTimeout))
     }
 
     /// kubelet refuses to start with an argument that it no longer knows. `kubeadm upgrade` removes the argument from
@@ -138,8 +141,8 @@ extension Kubeadm {
     /// (https://kubernetes.io/docs/tasks/administer-cluster/cpu-management-policies/).
     func removeFormerPolicies(_ node: NodeSpecification) throws -> [HostStep] {
         let configuration = try KubeadmValues(node).kubeletConfiguration
-        return [("cpu", "none"), ("memory", "None")].map { manager, preset in
-            let policy = configuration["\(manager)ManagerPolicy"]?.stringValue ?? preset
+        return [("cpu", "none"), ("memory", "None")].map { manager, defaultValue in
+            let policy = configuration["\(manager)ManagerPolicy"]?.stringValue ?? defaultValue
             let state = "/var/lib/kubelet/\(manager)_manager_state"
             return HostStep(
                 "remove the state of kubelet's former \(manager) policy", .remove(path: state),
@@ -160,46 +163,46 @@ extension Kubeadm {
         return file
     }
 
-    func noteApplied(_ node: NodeSpecification) throws -> [HostStep] {
+    func recordApplied(_ node: NodeSpecification) throws -> [HostStep] {
         var sync = sync
         sync.unless = [.fileExists(Self.appliedPath)]
         let applied = try applied(node)
-        let note = HostStep(
+        let record = HostStep(
             "record that the configuration is applied", .writeFile(applied), unless: [.fileExists(Self.appliedPath)])
-        let keep = HostStep(
+        let save = HostStep(
             "save kubelet's configuration",
             .concatenate([Self.kubeletConfiguration], into: try savedKubeletConfiguration(node)),
             onlyIf: [.fileIs(applied)], unless: [.fileExists(try savedKubeletConfiguration(node))], mayFail: true)
-        return [sync, note] + (node.role == .worker ? [keep] : [])
+        return [sync, record] + (node.role == .worker ? [save] : [])
     }
 
     /// kubeadm does not sync what it writes.
-    var sync: HostStep { HostStep("sync the disk", .run(["sync"], timeout: Self.patience), mayFail: true) }
+    var sync: HostStep { HostStep("sync the disk", .run(["sync"], timeout: Self.stepTimeout), mayFail: true) }
 
-    private var noteChange: HostStep {
+    private var clearApplied: HostStep {
         HostStep("record that the configuration is changing", .remove(path: Self.appliedPath))
     }
 }
 
-/// A worker keeps kubelet's configuration for each configuration that it has had. kubelet's comes from the cluster, and
-/// the control plane is upgraded first, so by the time that a worker rolls back, the cluster has only the next
-/// revision's. The files are small, and are removed with the cluster.
+/// A worker saves kubelet's configuration for every kubeadm configuration that it has applied. kubeadm fetches it from
+/// the cluster, and the control plane is upgraded first, so a worker that rolls back would get the next revision's. The
+/// files are small, and a reset removes them.
 extension Kubeadm {
     private static let kubeletConfiguration = "/var/lib/kubelet/config.yaml"
 
     private func savedKubeletConfiguration(_ node: NodeSpecification) throws -> String {
         let name = String(StableHash.of(try configuration(node).content), radix: 16)
-        return "/etc/kubernetes/corbel/kubelet-\(name).yaml"
+        return "\(Self.stateDirectory)/kubelet-\(name).yaml"
     }
 
     /// Restores kubelet's configuration from the host's own copy, if there is one. kubeadm then has nothing left to do.
-    private func restoreKubelet(_ node: NodeSpecification, restartsKubelet: Bool) throws -> [HostStep] {
+    private func restoreKubelet(_ node: NodeSpecification, restartsNode: Bool) throws -> [HostStep] {
         let saved = try savedKubeletConfiguration(node)
         let isApplied = HostCondition.fileIs(try applied(node))
         let restore = HostStep(
             "restore kubelet's configuration", .concatenate([saved], into: Self.kubeletConfiguration))
-        let steps = try [noteChange, restore] + removeFormerPolicies(node) + (restartsKubelet ? [restartKubelet] : [])
-        return try (steps + noteApplied(node)).map { step in
+        let steps = try [clearApplied, restore] + removeFormerPolicies(node) + (restartsNode ? [restartKubelet] : [])
+        return try (steps + recordApplied(node)).map { step in
             var step = step
             step.onlyIf.append(.fileExists(saved))
             step.unless.append(isApplied)

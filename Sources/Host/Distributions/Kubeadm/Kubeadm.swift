@@ -3,25 +3,24 @@ public import HostStateMachine
 
 /// Kubernetes as set up by kubeadm, with etcd on the control-plane hosts (stacked).
 ///
-/// A new etcd member joins as a learner, and kubeadm promotes it once it has caught up, so a host that never comes up
+/// A new etcd member joins as a learner, and kubeadm promotes it once it has caught up, so a host that never starts
 /// cannot cost the cluster its quorum (`EtcdLearnerMode`, on since Kubernetes 1.29).
 public struct Kubeadm: KubernetesDistribution {
     public init() {}
 
     public var name: String { "kubeadm" }
-    public var nodeService: String { "kubelet" }
+    public var nodeService: String { Self.kubeletService }
     public var programs: Set<String> { ["kubeadm", "kubelet"] }
 
-    static let configurationPath = "/etc/kubernetes/corbel/kubeadm.json"
+    static let configurationPath = stateDirectory + "/kubeadm.json"
     /// The configuration with which kubeadm has completed; absent while kubeadm runs and after it was interrupted.
-    static let appliedPath = "/etc/kubernetes/corbel/kubeadm-applied.json"
-    /// Exists from the moment at which `kubeadm init` may leave traces.
-    private static let begunPath = "/etc/kubernetes/corbel/begun"
+    static let appliedPath = stateDirectory + "/kubeadm-applied.json"
+    /// Exists once `kubeadm init` may have changed the host.
+    private static let initStartedPath = stateDirectory + "/init-started"
     static let kubeletService = "kubelet"
-    static let kubeletKubeconfig = "/etc/kubernetes/kubelet.conf"
     /// The static pods of the control plane, apart from etcd.
     static let components = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"]
-    static let patience: Duration = .seconds(300)
+    static let stepTimeout: Duration = .seconds(300)
     static let imagePullTimeout: Duration = .seconds(900)
 
     /// Returns the file that kubeadm reads. Equal specifications give equal bytes.
@@ -38,48 +37,48 @@ public struct Kubeadm: KubernetesDistribution {
     public func initialize(_ node: NodeSpecification) throws -> [HostStep] {
         guard node.role == .controlPlane else {
             let problem = FieldError.invalid(
-                "role", .string(node.role.rawValue), "only a control-plane host can initialise a cluster")
+                "role", .string(node.role.rawValue), "only a control-plane host can initialize a cluster")
             throw StatusError.invalid(GroupKind("", "NodeSpecification"), node.nodeName, [problem])
         }
         // The flag replaces the configuration's own list.
         let skipped = try ["preflight"] + (KubeadmValues(node).initConfiguration["skipPhases"]?.stringList ?? [])
         return try files(node) + [
-            // Only an interrupted attempt of our own can have left traces. It is repeated from the start, which every
-            // phase tolerates, and etcd keeps its data.
+            // Preflight would fail on the files of an interrupted attempt. Every other phase can be repeated, and etcd
+            // keeps its data.
             HostStep(
                 "run the preflight checks",
                 kubeadm("init", "phase", "preflight", timeout: Self.imagePullTimeout),
-                unless: [.fileExists(Self.begunPath)]),
+                unless: [.fileExists(Self.initStartedPath)]),
             HostStep(
-                "record that the cluster is being initialised",
-                .writeFile(HostFile(path: Self.begunPath, content: []))),
-        ] + firstClientAuthorities(node) + [
+                "record that the cluster is being initialized",
+                .writeFile(HostFile(path: Self.initStartedPath, content: []))),
+        ] + firstClientCAs(node) + [
             HostStep(
-                "initialise the cluster",
+                "initialize the cluster",
                 kubeadm(
                     "init", "--skip-phases=\(skipped.joined(separator: ","))", "--skip-token-print",
                     timeout: Self.imagePullTimeout),
                 unless: [.fileExists(Self.appliedPath)])
-        ] + noteApplied(node) + ready(node)
+        ] + recordApplied(node) + ready(node)
     }
 
     public func join(_ node: NodeSpecification) throws -> [HostStep] {
         try files(node) + [
-            HostStep("wait for the API server", .waitFor(.apiServerReady, timeout: Self.patience)),
+            HostStep("wait for the API server", .waitFor(.apiServerReady, timeout: Self.stepTimeout)),
             // kubeadm does not continue an interrupted join. It fails, and the host is reset and joins again.
             HostStep(
                 "join the cluster", kubeadm("join", timeout: Self.imagePullTimeout),
                 unless: [.fileExists(Self.appliedPath)]),
-        ] + noteApplied(node) + ready(node)
+        ] + recordApplied(node) + ready(node)
     }
 
     public func reset(_ node: NodeSpecification) -> [HostStep] {
         let directories = [
-            "/etc/kubernetes", "/var/lib/etcd", "/var/lib/kubelet", "/var/lib/cni",
+            "/etc/kubernetes", Self.etcdDataDirectory, "/var/lib/kubelet", "/var/lib/cni",
         ]
         return [
             HostStep("stop kubelet", .stopService(Self.kubeletService), mayFail: true),
-            HostStep("reset", .run(["kubeadm", "reset", "--force"], timeout: Self.patience), mayFail: true),
+            HostStep("reset", .run(["kubeadm", "reset", "--force"], timeout: Self.stepTimeout), mayFail: true),
         ] + directories.map { HostStep("remove \($0)", .remove(path: $0)) } + resetNetwork
     }
 
@@ -101,7 +100,7 @@ public struct Kubeadm: KubernetesDistribution {
                 "remove kube-proxy's nftables for \(family)",
                 .run(["nft", "delete", "table", family, "kube-proxy"], timeout: timeout), mayFail: true)
         }
-        // containerd watches the directory that it found at startup, and would notice nothing in a new one.
+        // containerd watches the directory that it found at startup, and would miss changes in a new one.
         let networks = "/etc/cni/net.d"
         return links + rules + tables + [
             HostStep(
@@ -113,33 +112,32 @@ public struct Kubeadm: KubernetesDistribution {
 }
 
 extension Kubeadm {
-    /// Writes the files that kubeadm and the API server read, as far as they can exist yet.
+    /// Writes the files that kubeadm and the API server read, apart from those whose inputs do not exist yet.
     func files(_ node: NodeSpecification) throws -> [HostStep] {
-        [HostStep("write \(Self.configurationPath)", .writeFile(try configuration(node)))] + clientAuthorities(node)
+        [HostStep("write \(Self.configurationPath)", .writeFile(try configuration(node)))] + clientCAs(node)
     }
 
-    /// Does the same as `clientAuthorities` before kubeadm has created the cluster's own authority.
-    private func firstClientAuthorities(_ node: NodeSpecification) -> [HostStep] {
-        let steps = clientAuthorities(node)
+    /// Does the same as `clientCAs` before kubeadm has created the cluster's own CA.
+    private func firstClientCAs(_ node: NodeSpecification) -> [HostStep] {
+        let steps = clientCAs(node)
         if steps.isEmpty { return [] }
-        let authority = HostStep(
-            "create the cluster's authority", kubeadm("init", "phase", "certs", "ca", timeout: Self.patience),
-            unless: [.fileExists(node.certificates.clusterAuthority)])
-        return [authority] + steps
+        let createCA = HostStep(
+            "create the cluster's CA", kubeadm("init", "phase", "certs", "ca", timeout: Self.stepTimeout),
+            unless: [.fileExists(Self.clusterCA)])
+        return [createCA] + steps
     }
 
-    /// Has the API server accept the certificates of Corbel's hosts as well as those that the cluster itself issues.
-    private func clientAuthorities(_ node: NodeSpecification) -> [HostStep] {
-        guard node.role == .controlPlane, !node.hostAuthority.isEmpty else { return [] }
-        let places = node.certificates
+    /// Writes the CA bundle with which the API server accepts both the hosts' certificates and the cluster's own.
+    private func clientCAs(_ node: NodeSpecification) -> [HostStep] {
+        guard node.role == .controlPlane, !node.hostCA.isEmpty else { return [] }
         return [
             HostStep(
-                "write \(places.hostAuthority)",
-                .writeFile(HostFile(path: places.hostAuthority, text: node.hostAuthority))),
+                "write \(Self.hostCA)",
+                .writeFile(HostFile(path: Self.hostCA, text: node.hostCA))),
             HostStep(
-                "write \(places.clientAuthorities)",
-                .concatenate([places.clusterAuthority, places.hostAuthority], into: places.clientAuthorities),
-                onlyIf: [.fileExists(places.clusterAuthority)]),
+                "write \(Self.clientCABundle)",
+                .concatenate([Self.clusterCA, Self.hostCA], into: Self.clientCABundle),
+                onlyIf: [.fileExists(Self.clusterCA)]),
         ]
     }
 
@@ -151,9 +149,10 @@ extension Kubeadm {
     /// becomes Ready is left to validation: without a network it cannot.
     func ready(_ node: NodeSpecification) -> [HostStep] {
         let member = HostStep(
-            "wait for the etcd member to vote", .waitFor(.etcdMemberVotes(node.nodeName), timeout: Self.patience))
+            "wait for the etcd member to vote",
+            .waitFor(.datastoreMemberVotes(node.nodeName), timeout: Self.stepTimeout))
         let registered = HostStep(
-            "wait for the node to register", .waitFor(.nodeRegistered(node.nodeName), timeout: Self.patience))
+            "wait for the node to register", .waitFor(.nodeRegistered(node.nodeName), timeout: Self.stepTimeout))
         return (node.role == .controlPlane ? [member] : []) + [registered]
     }
 }

@@ -9,8 +9,8 @@ struct KubeadmConfiguration {
     var values: KubeadmValues
 
     private static let apiVersion: JSONValue = "kubeadm.k8s.io/v1beta4"
-    /// The API server's argument for the authorities whose client certificates it accepts.
-    static let clientAuthorityFlag = "client-ca-file"
+    /// The API server's argument for the CAs whose client certificates it accepts.
+    static let clientCAFlag = "client-ca-file"
     /// The API server's argument that lets the agent listen on the same port at the site's address.
     static let portSharingFlag = "permit-port-sharing"
     private static let taintsFlag = "register-with-taints"
@@ -25,20 +25,20 @@ struct KubeadmConfiguration {
         var over: JSONValue = [
             "apiVersion": Self.apiVersion, "kind": "ClusterConfiguration",
             "clusterName": .string(node.clusterName), "kubernetesVersion": .string("v\(node.kubernetesVersion)"),
-            "controlPlaneEndpoint": .string(node.balancer), "certificatesDir": .string(node.certificates.directory),
+            "controlPlaneEndpoint": .string(node.balancer), "certificatesDir": .string(Kubeadm.certificateDirectory),
             "networking": ["podSubnet": .string(node.podCIDR), "serviceSubnet": .string(node.serviceCIDR)],
         ]
         over["apiServer"] = ["certSANs": JSONValue(certificateNames), "extraArgs": .array(apiServerArguments)]
         return values.clusterConfiguration.overlaid(with: over)
     }
 
-    /// By default, kubeadm has the API server trust only the cluster's own authority for client certificates.
+    /// By default, kubeadm makes the API server trust only the cluster's own CA for client certificates.
     private var apiServerArguments: [JSONValue] {
         let given = values.clusterConfiguration["apiServer", "extraArgs"]?.arrayValue ?? []
         let arguments = given + [["name": .string(Self.portSharingFlag), "value": "true"]]
-        if node.hostAuthority.isEmpty { return arguments }
+        if node.hostCA.isEmpty { return arguments }
         return arguments + [
-            ["name": .string(Self.clientAuthorityFlag), "value": .string(node.certificates.clientAuthorities)]
+            ["name": .string(Self.clientCAFlag), "value": .string(Kubeadm.clientCABundle)]
         ]
     }
 
@@ -58,7 +58,7 @@ struct KubeadmConfiguration {
     private var joinConfiguration: JSONValue {
         var over: JSONValue = [
             "apiVersion": Self.apiVersion, "kind": "JoinConfiguration",
-            "discovery": ["file": ["kubeConfigPath": .string(node.certificates.discoveryKubeconfig)]],
+            "discovery": ["file": ["kubeConfigPath": .string(Kubeadm.discoveryKubeconfig)]],
             "nodeRegistration": registration(values.joinConfiguration),
         ]
         if node.role == .controlPlane { over["controlPlane"] = ["localAPIEndpoint": localEndpoint] }
@@ -89,7 +89,7 @@ struct KubeadmConfiguration {
     }
 
     /// Returns the taints that the node registers with: the usual ones, and one that keeps pods away until the site
-    /// knows that the host belongs to the cluster. A host that was given up as dead may come back at any time.
+    /// knows that the host belongs to the cluster. A host that was replaced as dead may return at any time.
     private func registeredTaints(_ given: JSONValue) -> String {
         let registration = given["nodeRegistration"]
         let argument = registration?["kubeletExtraArgs"]?.arrayValue?.last { $0["name"] == .string(Self.taintsFlag) }
@@ -112,8 +112,8 @@ struct KubeadmConfiguration {
         ])
     }
 
-    /// Has kubelet end the pods before the machine shuts down, unless kubelet would refuse that beside the layer's
-    /// values (https://kubernetes.io/docs/concepts/cluster-administration/node-shutdown/).
+    /// Enables graceful node shutdown, unless the layer's values conflict with it
+    /// (https://kubernetes.io/docs/concepts/cluster-administration/node-shutdown/).
     private var shutdownDefaults: JSONValue {
         let given = values.kubeletConfiguration
         let isOverridden =
@@ -130,7 +130,7 @@ struct KubeadmConfiguration {
 }
 
 extension JSONValue {
-    /// Returns this tree with another laid over it: objects merge, everything else is replaced.
+    /// Merges `over` into this tree: objects merge, everything else is replaced.
     func overlaid(with over: JSONValue) -> JSONValue {
         guard case .object(let fields) = over, objectValue != nil else { return over }
         var result = self

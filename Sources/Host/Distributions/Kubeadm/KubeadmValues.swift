@@ -66,7 +66,7 @@ struct KubeadmValues {
         ["joinConfiguration", "nodeRegistration", "kubeletExtraArgs"],
     ]
 
-    /// Refuses the form that arguments had before v1beta4: an object with a field for each.
+    /// Rejects the form that arguments had before v1beta4: an object with a field for each.
     private static func argumentProblem(_ config: JSONValue, _ path: String, _ place: [String]) -> FieldError? {
         guard let given = config[path: place], !given.isNull else { return nil }
         let isList = given.arrayValue?.allSatisfy { argument in
@@ -75,12 +75,12 @@ struct KubeadmValues {
         if isList == true { return nil }
         return FieldError(
             .invalid, "\(path).\(place.joined(separator: "."))",
-            #"must be a list such as [{name: profiling, value: "false"}], with texts as values"#)
+            #"must be a list such as [{name: profiling, value: "false"}], with strings as values"#)
     }
 
     /// The arguments of the API server that the layer may not set, with the reasons.
     private static let ownedArguments = [
-        KubeadmConfiguration.clientAuthorityFlag:
+        KubeadmConfiguration.clientCAFlag:
             "the API server has to accept the certificates of the cluster's hosts",
         KubeadmConfiguration.portSharingFlag: "the agent listens on the API server's port at the site's address",
     ]
@@ -123,6 +123,13 @@ struct KubeadmValues {
 }
 
 extension Kubeadm {
+    public var valueUses: [(path: String, use: ValueUse)] {
+        [
+            ("cluster.config.initConfiguration", .join), ("cluster.config.joinConfiguration", .join),
+            ("cluster.config.kubeProxyConfiguration", .clusterCreation), ("cluster", .reconfiguration),
+        ]
+    }
+
     public func problems(kubernetesVersion: String, values: JSONValue) -> [FieldError] {
         KubeadmValues.problems(kubernetesVersion: kubernetesVersion, values: values)
     }
@@ -131,8 +138,8 @@ extension Kubeadm {
     /// issuer, and the cluster's DNS would still serve the former one.
     public func problems(changing old: JSONValue, to new: JSONValue) -> [FieldError] {
         let path = ["cluster", "config", "clusterConfiguration", "networking", "dnsDomain"]
-        let preset: JSONValue = "cluster.local"
-        let (running, wanted) = (old[path: path] ?? preset, new[path: path] ?? preset)
+        let defaultValue: JSONValue = "cluster.local"
+        let (running, wanted) = (old[path: path] ?? defaultValue, new[path: path] ?? defaultValue)
         if wanted == running { return [] }
         let message = "the domain of an existing cluster cannot change: it is \(running.encodedText)"
         return [.invalid("values.\(path.joined(separator: "."))", wanted, message)]

@@ -1,11 +1,12 @@
 import CorbelAPI
+import Datastores
 import Distributions
 import Effects
 import HostStateMachine
 import Logging
 import ResourceClient
 
-/// Carries out the actions of `HostStateMachine`. Every operation is idempotent, since it may be repeated after a crash.
+/// Performs the actions of `HostStateMachine`. Every operation is idempotent, since it may be repeated after a crash.
 struct ActionExecutor: Sendable {
     let configuration: AgentConfiguration
     let effects: HostEffects
@@ -14,10 +15,12 @@ struct ActionExecutor: Sendable {
     let settings: SettingsReader
     let site: SiteAccess
     let logger: Logger
-    /// Admits one at a time to the configuration of the system: an action, or the hourly stages.
-    let turn = AsyncSemaphore(width: 1)
+    /// Serializes changes to the system's configuration by actions and by the hourly `reconcile` stage.
+    let configurationLock = AsyncSemaphore(width: 1)
 
-    private var etcd: EtcdClient { EtcdClient(effects: effects, address: configuration.address) }
+    private var datastore: any Datastore {
+        get async throws { try await effects.datastore(at: configuration.address) }
+    }
 
     private var certificates: CertificateWatcher { CertificateWatcher(effects: effects, record: record) }
 
@@ -25,7 +28,7 @@ struct ActionExecutor: Sendable {
 
     private var steps: StepRunner { stepRunner(effects) }
 
-    /// Returns a runner of steps that takes the distribution's programs from the slot that is not booted.
+    /// Returns a step runner that uses the distribution's programs from the inactive slot.
     private func stepsFromNewSlot(_ distribution: any KubernetesDistribution) -> StepRunner {
         var routed = effects
         routed.commands = RoutedCommands(
@@ -40,8 +43,8 @@ struct ActionExecutor: Sendable {
             logger: logger)
     }
 
-    /// - Parameter isLeavingCluster: Whether the host has been told to leave its cluster. A reset then waits for
-    ///   nothing in that cluster: etcd has already removed this host's member, or ends with it.
+    /// - Parameter isLeavingCluster: Whether the spec asks for a reset. The reset then does not wait for the datastore,
+    ///   which has already removed this host's member or is being deleted.
     /// - Throws: ``HostFailure``.
     func perform(
         _ operation: HostAction.Operation, isLeavingCluster: Bool = false,
@@ -58,73 +61,78 @@ struct ActionExecutor: Sendable {
             case .prepareSlot(let version): try await prepareSlot(kubernetesVersion: version)
             case .setBootVariables(let write): try await effects.bootLoader.writeBlock(write.copy, write.bytes)
             case .commit(let write):
-                // First, so that a crash between the two cannot leave a committed system with a strict kernel.
-                try await steps.run([Self.endOfStrictness])
+                // Before the commit, so that a crash in between cannot leave a committed system that still panics.
+                try await steps.run([Self.disablePanics])
                 try await effects.bootLoader.writeBlock(write.copy, write.bytes)
-            case .confirmEtcdQuorum:
-                if let refusal = try await etcd.downtimeCheck(of: configuration.name).refusal { throw refusal }
+            case .confirmQuorum:
+                if let blocker = try await datastore.downtimeCheck(of: configuration.name).blocker { throw blocker }
             case .reboot: try await effects.power.reboot()
             case .applyConfiguration(let state, let occasion):
-                try await alone { try await applyConfiguration(state, at: occasion) }
+                try await exclusively { try await applyConfiguration(state, at: occasion) }
             case .restartServices(let names):
-                try await alone { for name in names { try await effects.services.restart(name) } }
-            case .runSteps(let procedure): return try await alone { try await run(procedure) }
-            case .removeEtcdMember(_, configuration.name):
-                try await etcd.leave(as: configuration.name, asking: otherServers())
-            case .removeEtcdMember(let id, let host): try await etcd.remove(id, of: host)
-            case .moveEtcdLeader(let name): try await etcd.moveLeader(to: name, from: configuration.name)
-            case .snapshotEtcd(let name, let task):
-                return HostResult(value: try await snapshot(name, before: task))
+                try await exclusively { try await restart(names) }
+            case .runSteps(let procedure): return try await exclusively { try await run(procedure) }
+            case .removeDatastoreMember(_, configuration.name):
+                try await datastore.leave(as: configuration.name, through: otherServers())
+            case .removeDatastoreMember(let id, let host): try await datastore.remove(id, of: host)
+            case .moveDatastoreLeader(let name): try await datastore.moveLeader(to: name, from: configuration.name)
+            case .snapshotDatastore(let name, let task):
+                return HostResult(snapshot: try await snapshot(name, before: task))
             case .renewCertificates(let state, let time):
-                try await alone { try await renewCertificates(of: state, within: time) }
+                try await exclusively { try await renewCertificates(of: state, within: time) }
                 return HostResult(certificates: try? await certificates.check())
-            case .resetHost: try await alone { try await reset(isLeavingCluster: isLeavingCluster) }
+            case .resetHost: try await exclusively { try await reset(isLeavingCluster: isLeavingCluster) }
             case .forgetSite: try await site.directory.forget()
-            case .report, .scheduleTick, .cancel: preconditionFailure("the driver carries out \(operation) itself")
+            case .report, .scheduleTick, .cancel: preconditionFailure("the driver handles \(operation)")
             }
             return HostResult()
         }
     }
 
     /// Runs `body` when nothing else changes the configuration of the system.
-    private func alone<Value: Sendable>(_ body: () async throws -> Value) async throws -> Value {
-        await turn.enter()
-        defer { turn.leave() }
-        // The plan may have cancelled the action while it waited.
+    private func exclusively<Value: Sendable>(_ body: () async throws -> Value) async throws -> Value {
+        await configurationLock.enter()
+        defer { configurationLock.leave() }
+        // The state machine may have cancelled the action while it waited.
         try Task.checkCancellation()
         return try await body()
     }
 
-    /// Ends the panics that `packaging/boot/grub.cfg` asks for while a system is on trial. A committed system has to
+    /// Disables the kernel panics that `packaging/boot/grub.cfg` enables for a system on trial. A committed system must
     /// survive a disk that stalls for minutes.
-    private static let endOfStrictness = HostStep(
-        "stop the kernel from panicking when a task hangs or a processor locks up",
+    private static let disablePanics = HostStep(
+        "disable kernel panics on hung tasks and lockups",
         .shell(
             "cd /proc/sys/kernel && echo 0 | tee hung_task_panic softlockup_panic hardlockup_panic",
             timeout: HostStep.commandTimeout),
         mayFail: true)
 
-    private func snapshot(_ name: String, before task: String?) async throws -> JSONValue {
-        // The first attempt's snapshot is kept unchecked: etcdctl names a file only once it is complete, and a check
-        // also fails if the agent stops.
+    private func restart(_ services: [String]) async throws {
+        let names = services.isEmpty ? [try await effects.files.installedDistribution().nodeService] : services
+        for name in names { try await effects.services.restart(name) }
+    }
+
+    private func snapshot(_ name: String, before task: String?) async throws -> SnapshotResult {
+        // The first attempt's snapshot is kept without verification: its file exists only once it is complete, and
+        // verification also fails if the agent stops.
         guard let task, let first = try await record.snapshot(named: Self.fileName(name)) else {
             return try await save(name)
         }
         let own = "\(name)-\(task)"
-        if let saved = try await present(own) { return saved }
-        return try await save(own, sparing: first)
+        if let saved = try await verifiedSnapshot(own) { return saved }
+        return try await save(own, keeping: first)
     }
 
-    /// Returns the report on the snapshot with the given name. One that etcd's tools cannot read counts as missing.
-    private func present(_ name: String) async throws -> JSONValue? {
+    /// Returns the status of the snapshot with the given name. One that cannot be verified counts as missing.
+    private func verifiedSnapshot(_ name: String) async throws -> SnapshotResult? {
         guard let path = try await record.snapshot(named: Self.fileName(name)) else { return nil }
-        return try? await etcd.snapshot(at: path)
+        return try? await datastore.snapshotStatus(at: path)
     }
 
-    private func save(_ name: String, sparing first: String? = nil) async throws -> JSONValue {
-        let size = try await etcd.databaseSize()
-        return try await etcd.snapshot(
-            to: try await record.place(forSnapshot: Self.fileName(name), of: size, sparing: first))
+    private func save(_ name: String, keeping first: String? = nil) async throws -> SnapshotResult {
+        let size = try await datastore.databaseSize()
+        return try await datastore.saveSnapshot(
+            to: try await record.preparePath(forSnapshot: Self.fileName(name), of: size, keeping: first))
     }
 
     private static func fileName(_ name: String) -> String {
@@ -136,7 +144,7 @@ struct ActionExecutor: Sendable {
     private func applyConfiguration(_ state: HostState, at occasion: ConfigurationOccasion) async throws {
         guard let node = try await settings.node(for: state) else { return }
         if occasion != .start { try await confirmVersion(node) }
-        let restarts = occasion != .task(restartsKubelet: false)
+        let restarts = occasion != .task(restartsNode: false)
         let list = try node.distribution.configure(node.specification, restartsNode: restarts)
         try await change(node.specification.role, by: list, with: steps)
         try await stages.run(node.stages)
@@ -147,11 +155,11 @@ struct ActionExecutor: Sendable {
     }
 
     /// Runs the `reconcile` stage once an hour, until it is cancelled.
-    func keepReconciling() async throws {
+    func runReconcileStage() async throws {
         while true {
             try await effects.time.sleep(for: .seconds(3600))
             // A reset removes the settings, so read them only now.
-            try await alone {
+            try await exclusively {
                 if let node = try await settings.lastNode() { try await stages.run(node.stages) }
             }
         }
@@ -160,7 +168,7 @@ struct ActionExecutor: Sendable {
     private func run(_ procedure: HostProcedure) async throws -> HostResult {
         switch procedure {
         case .bootstrap(let state):
-            let node = try await required(state)
+            let node = try await requiredSettings(state)
             try await confirmVersion(node)
             let list =
                 node.isFirst ? try node.distribution.initialize(node.specification) : try join(node)
@@ -170,7 +178,7 @@ struct ActionExecutor: Sendable {
         case .upgradeKubernetes(let from, let to, let fromNewSlot):
             try await upgrade(from: from, to: to, fromNewSlot: fromNewSlot)
         case .undoUpgrade(let from, let to):
-            let node = try await required(to)
+            let node = try await requiredSettings(to)
             let plan = try node.distribution.undoUpgrade(node.specification, from: from.kubernetesVersion)
             try await steps.run(plan.steps)
             return HostResult(
@@ -180,7 +188,7 @@ struct ActionExecutor: Sendable {
     }
 
     private func prepareSlot(kubernetesVersion: String?) async throws {
-        // The target's settings would become the host's current ones by being read.
+        // Reading the target's settings would make them the current ones, so only the version is replaced.
         if let kubernetesVersion, var node = try await settings.lastNode() {
             node.specification.kubernetesVersion = kubernetesVersion
             try await stepsFromNewSlot(node.distribution).run(node.distribution.confirmVersion(node.specification))
@@ -192,49 +200,49 @@ struct ActionExecutor: Sendable {
         if fromNewSlot {
             // After a power cut, nothing else has run the boot stages of the running system.
             if let running = try await settings.node(for: from) { try await stages.run(running.stages) }
-            // The gate may have been closed for weeks, in which kubelet or a user may have removed images.
+            // kubelet or a user may have removed images while the gate was closed.
             try await prepareSlot(kubernetesVersion: to.kubernetesVersion)
         }
-        let node = try await required(to)
+        let node = try await requiredSettings(to)
         if !fromNewSlot, to.needsVersionCheck(after: from) { try await confirmVersion(node) }
         let list = try node.distribution.upgrade(
             node.specification, from: from.kubernetesVersion,
-            isFirst: try await isFirstToMove(to: to.kubernetesVersion), restartsNode: !fromNewSlot)
+            isFirst: try await isFirstToUpgrade(to: to.kubernetesVersion), restartsNode: !fromNewSlot)
         try await change(
             node.specification.role, by: list, with: fromNewSlot ? stepsFromNewSlot(node.distribution) : steps)
     }
 
-    /// - Parameter time: If given, a host whose certificates remain valid for longer does nothing: the clock of the
-    ///   requester may differ.
+    /// - Parameter time: If set, nothing is renewed while all certificates remain valid for longer. The controller's
+    ///   clock may differ from the host's.
     private func renewCertificates(of state: HostState, within time: Duration?) async throws {
         // Finish a renewal that was interrupted: the running processes may not use the new files yet.
-        let isBegun = try await effects.files.exists(record.renewalMark)
-        if let time, !isBegun, let check = try await certificates.check(), check.remaining > time { return }
-        let node = try await required(state)
-        // A control-plane host needs no credential: it has the authorities itself, and may have no API server to ask.
+        let wasInterrupted = try await effects.files.exists(record.renewalMarker)
+        if let time, !wasInterrupted, let check = try await certificates.check(), check.remaining > time { return }
+        let node = try await requiredSettings(state)
+        // A control-plane host needs no credential: it has the CAs itself, and its API server may be down.
         let isWorker = node.specification.role == .worker
         if isWorker, node.join == nil {
             throw HostFailure(.unavailable, "the site has not provided a credential for requesting a certificate")
         }
         let material =
-            isWorker ? node.join?.steps(for: node.specification.certificates, balancer: site.balancer) ?? [] : []
+            isWorker ? node.join?.steps(for: node.distribution.joinMaterial, balancer: site.balancer) ?? [] : []
         let list = material + (try node.distribution.renewCertificates(node.specification))
-        try await effects.files.writeDurably(record.renewalMark, [], mode: 0o600)
+        try await effects.files.writeDurably(record.renewalMarker, [], mode: 0o600)
         try await steps.run(list)
-        try await effects.files.remove(record.renewalMark)
+        try await effects.files.remove(record.renewalMarker)
     }
 
-    /// Runs steps that need the cluster and may restart this host's etcd member.
+    /// Runs steps that need the cluster and may restart this host's datastore member.
     private func change(_ role: HostPool.Role, by list: [HostStep], with runner: StepRunner) async throws {
         do {
             if role == .worker { return try await runner.run(list) }
-            try await etcd.whileRestartingMember(configuration.name) { try await runner.run(list) }
+            try await datastore.whileRestartingMember(configuration.name) { try await runner.run(list) }
         } catch let failure as HostFailure where failure.kind != .cancelled {
-            throw try await causesOutage(role) ? failure : judged(failure)
+            throw try await causesOutage(role) ? failure : attributed(failure)
         }
     }
 
-    /// Whether the host itself is the reason that its cluster does not answer: it has the only etcd member, or no
+    /// Whether the host itself is the reason that its cluster is unavailable: it has the only datastore member, or no
     /// network.
     private func causesOutage(_ role: HostPool.Role) async throws -> Bool {
         if role == .controlPlane, try await isOnlyMember() { return true }
@@ -243,59 +251,59 @@ struct ActionExecutor: Sendable {
         return network ?? .healthy != .healthy
     }
 
-    /// Whether the host has the only etcd member, as far as it knows.
-    private func isOnlyMember() async throws -> Bool { try await record.etcdMemberCount() ?? 1 <= 1 }
+    /// Whether the host has the only datastore member, as far as it knows.
+    private func isOnlyMember() async throws -> Bool { try await record.datastoreMemberCount() ?? 1 <= 1 }
 
     private func joining(_ body: @escaping @Sendable () async throws -> Void) async throws {
         do {
             try await runTogether([body, keepSyncing])
         } catch let failure as HostFailure where failure.kind != .cancelled {
-            throw try await judged(failure)
+            throw try await attributed(failure)
         }
     }
 
-    /// Syncs the disk every second until it is cancelled. kubeadm does not sync what it writes, but the host gets a
-    /// vote in etcd before kubeadm has finished. After a power cut, etcd may have no quorum until this host is back.
+    /// Syncs the disk every second until it is cancelled. A distribution may not sync what it writes, and the host gets
+    /// its vote before the join has finished. After a power cut, the datastore may have no quorum without this host.
     private func keepSyncing() async throws {
         while true {
-            try await effects.realTime.sleep(for: .seconds(1))
-            // The next pass makes up for one that fails.
+            try await effects.time.sleep(for: .seconds(1))
+            // A failed sync is retried a second later.
             _ = try? await effects.commands.run(Command("sync"))
         }
     }
 
-    private func judged(_ failure: HostFailure) async throws -> HostFailure {
-        failure.blamingCluster(unlessItAnswers: try await steps.conditions.holds(.apiServerReady))
+    private func attributed(_ failure: HostFailure) async throws -> HostFailure {
+        failure.attributed(isClusterAvailable: try await steps.conditions.holds(.apiServerReady))
     }
 
     private func join(_ node: NodeSettings) throws -> [HostStep] {
         guard let material = node.join else {
             throw HostFailure(.unavailable, "the bootstrap Secret does not contain join material yet")
         }
-        return material.steps(for: node.specification.certificates, balancer: site.balancer)
+        return material.steps(for: node.distribution.joinMaterial, balancer: site.balancer)
             + (try node.distribution.join(node.specification))
     }
 
-    private func required(_ state: HostState) async throws -> NodeSettings {
+    private func requiredSettings(_ state: HostState) async throws -> NodeSettings {
         guard let node = try await settings.node(for: state) else {
-            throw HostFailure(.notFound, "this host does not have the settings of revision \(state.revision)")
+            throw HostFailure(.notFound, "the settings of revision \(state.revision) are not available")
         }
         return node
     }
 
-    /// Whether no other control-plane node runs the version yet, so that this host has to upgrade what the cluster
-    /// has only once. A worker upgrades only itself, and its kubelet's credential may not list nodes.
+    /// Whether no other control-plane node runs `version` yet, so that this host must also upgrade the cluster-wide
+    /// components. Always false on a worker, whose credential may not list nodes.
     ///
-    /// A host's kubelet gets the version last, so it shows that the host's upgrade is complete. If one was interrupted
-    /// before that, the next host repeats its part for the cluster, which is harmless.
+    /// kubelet is upgraded last, so its version marks a completed upgrade. After an interrupted one, the next host
+    /// repeats the cluster-wide part, which is harmless.
     ///
-    /// The only control-plane host does not ask its API server, which may not start before the upgrade has corrected
+    /// The only control-plane host does not query its API server, which may not start before the upgrade has corrected
     /// kubelet's configuration.
-    private func isFirstToMove(to version: String) async throws -> Bool {
+    private func isFirstToUpgrade(to version: String) async throws -> Bool {
         guard let administrator = try await site.administrator() else { return false }
         if try await isOnlyMember() { return true }
-        let answers = HostStep("wait for the API server", .waitFor(.apiServerReady, timeout: .seconds(300)))
-        try await change(.controlPlane, by: [answers], with: steps)
+        let wait = HostStep("wait for the API server", .waitFor(.apiServerReady, timeout: .seconds(300)))
+        try await change(.controlPlane, by: [wait], with: steps)
         return try await !administrator.list(Node.self).contains { node in
             node.labels[WellKnown.controlPlaneNode] != nil && node.name != configuration.name
                 && node.kubeletVersion == "v\(version)"
@@ -304,33 +312,32 @@ struct ActionExecutor: Sendable {
 
     private func reset(isLeavingCluster: Bool) async throws {
         guard let node = try await settings.lastNode() else { return }
-        // The host that initialises a cluster has its only member.
+        // The host that initializes a cluster has its only member.
         if node.specification.role == .controlPlane, !node.isFirst {
-            try await leaveEtcd(isLeavingCluster: isLeavingCluster)
+            try await leaveDatastore(isLeavingCluster: isLeavingCluster)
         }
         try await steps.run(node.distribution.reset(node.specification))
         // Otherwise the stages of the former cluster would still run.
         try await record.removeSettings()
     }
 
-    /// The addresses of the other hosts with an API server, and so with an etcd member.
+    /// The addresses of the other hosts with an API server, and so with a datastore member.
     private func otherServers() async -> [String] {
         await site.directory.servers().map(\.host).filter { $0 != configuration.address }
     }
 
-    /// Removes this host's etcd member before its data is wiped. A voter that is gone for good makes every later join
-    /// fail, and of two members, the other one would have no quorum. `kubeadm reset` removes the member only if the
-    /// host's Node exists, and ignores failures.
-    private func leaveEtcd(isLeavingCluster: Bool) async throws {
+    /// Removes this host's datastore member before its data is wiped. A dead voter makes every later join fail, and
+    /// costs a cluster of two its quorum. The distribution's reset may skip the removal, or ignore its failure.
+    private func leaveDatastore(isLeavingCluster: Bool) async throws {
         do {
-            try await etcd.leave(as: configuration.name, asking: otherServers())
+            try await datastore.leave(as: configuration.name, through: otherServers())
         } catch let failure as HostFailure {
             // Without data, the member has never voted.
-            guard try await etcd.isMember(), !isLeavingCluster else {
-                return logger.info("resetting without having left etcd: \(failure.message)")
+            guard try await datastore.isMember(), !isLeavingCluster else {
+                return logger.info("resetting without leaving the datastore", metadata: ["error": "\(failure.message)"])
             }
-            // The plan repeats a cancelled step until it succeeds. After several other failures it would end the task,
-            // with the host still in a system on trial.
+            // The state machine retries a `cancelled` step forever. Any other failure would eventually end the task
+            // while the system is still on trial.
             throw HostFailure(.cancelled, failure.message)
         }
     }

@@ -1,4 +1,5 @@
 import CorbelAPI
+import Datastores
 import Distributions
 import Effects
 import HostStateMachine
@@ -8,7 +9,6 @@ import ResourceClient
 struct ConditionChecker: Sendable {
     let effects: HostEffects
     let site: SiteAccess
-    let etcd: EtcdClient
     private let address: String
     private let mirrorPods: MirrorPods
 
@@ -17,7 +17,6 @@ struct ConditionChecker: Sendable {
         self.site = site
         self.address = address
         mirrorPods = MirrorPods(effects: effects)
-        etcd = EtcdClient(effects: effects, address: address)
     }
 
     func holds(_ condition: HostCondition) async throws -> Bool {
@@ -32,7 +31,7 @@ struct ConditionChecker: Sendable {
         }
     }
 
-    /// Whether the condition waits for a node that lacks only a pod network to be ready.
+    /// Whether `condition` is `nodeReady`, and the Node lacks only a pod network.
     func lacksOnlyNetwork(_ condition: HostCondition) async -> Bool {
         guard case .nodeReady(let name) = condition, let node = try? await node(name) else { return false }
         return node.awaitsNetwork
@@ -53,19 +52,21 @@ struct ConditionChecker: Sendable {
         case .mirrorPodsCurrent(let pods, let node): try await mirrorPods.areCurrent(pods, on: node)
         case .nodeRegistered(let name): try await node(name) != nil
         case .nodeReady(let name): try await node(name)?.isReady ?? false
-        case .etcdMemberVotes(let name): try await etcd.members().contains { $0.name == name && !$0.isLearner }
-        case .etcdSpares(let name): try await etcd.downtimeCheck(of: name).refusal == nil
-        case .hasVersion(let component, let version): try await has(component, version)
-        case .certificateLasts(let paths, let time):
-            await CertificateReader(files: effects.files).end(ofFirstIn: paths)
-                .map { $0 > effects.realTime.now + time } ?? false
+        case .datastoreMemberVotes(let name):
+            try await effects.datastore(at: address).members().contains { $0.name == name && $0.isVoter }
+        case .datastoreKeepsQuorum(let name):
+            try await effects.datastore(at: address).downtimeCheck(of: name).blocker == nil
+        case .hasVersion(let program, let expected): try await version(of: program) == expected
+        case .certificateIsValid(let paths, let time):
+            await CertificateReader(files: effects.files).expiry(ofFirstIn: paths)
+                .map { $0 > effects.time.now + time } ?? false
         case .shell(let script):
             try await effects.commands.run(Command("sh", ["-c", script])).isSuccess
         case .osName(let pattern): try await osName(matches: pattern)
         }
     }
 
-    /// kubelet's unit waits for ten seconds before each restart, so both checks see the same process.
+    /// The unit of a node service waits for ten seconds before each restart, so both checks see the same process.
     private func staysActive(_ service: String) async throws -> Bool {
         guard try await effects.services.state(of: service) == .active else { return false }
         try await effects.time.sleep(for: .seconds(5))
@@ -74,20 +75,13 @@ struct ConditionChecker: Sendable {
 
     private func node(_ name: String) async throws -> Node? { try await site.node()?.find(Node.self, name: name) }
 
-    private func has(_ component: String, _ version: String) async throws -> Bool {
-        if component == "kubelet" { return try await kubeletVersion() == version }
-        let manifest = "/etc/kubernetes/manifests/\(component).yaml"
-        guard try await effects.files.exists(manifest) else { return false }
-        let text = String(decoding: try await effects.files.read(manifest, limit: 1 << 20), as: UTF8.self)
-        return text.contains("\(component):v\(version)")
-    }
-
-    /// Returns the version of the program `kubelet`, without the leading `v`.
-    func kubeletVersion() async throws -> String {
-        let result = try await effects.commands.run(Command("kubelet", ["--version"]))
-        let word = String(decoding: result.output, as: UTF8.self).split(whereSeparator: \.isWhitespace).last
-        guard result.isSuccess, let word, word.first == "v" else {
-            throw HostFailure(.commandFailed, "kubelet does not report its version: \(result.failureReason)")
+    /// Returns the version that a program prints, as in `Kubernetes v1.33.6`, without the leading `v`.
+    func version(of program: String) async throws -> String {
+        let result = try await effects.commands.run(Command(program, ["--version"]))
+        let words = String(decoding: result.output, as: UTF8.self).split(whereSeparator: \.isWhitespace)
+        let word = words.first { $0.first == "v" && $0.dropFirst().first?.isNumber == true }
+        guard result.isSuccess, let word else {
+            throw HostFailure(.commandFailed, "\(program) did not print its version: \(result.failureReason)")
         }
         return String(word.dropFirst())
     }
@@ -96,7 +90,7 @@ struct ConditionChecker: Sendable {
         let text = String(decoding: try await effects.files.read("/etc/os-release", limit: 64 << 10), as: UTF8.self)
         guard let line = text.split(separator: "\n").first(where: { $0.hasPrefix("NAME=") }) else { return false }
         let name = line.dropFirst("NAME=".count).filter { $0 != "\"" }
-        // Only the host reads the pattern, so it may be no regular expression.
+        // The hub does not validate the pattern.
         guard let expression = try? Regex(pattern) else { return false }
         return name.firstMatch(of: expression) != nil
     }

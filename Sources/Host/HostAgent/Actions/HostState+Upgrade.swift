@@ -1,10 +1,11 @@
 import CorbelAPI
 
 extension HostState {
-    /// Whether an upgrade in place to this state has to check the version of kubelet before the cluster is changed.
-    /// kubeadm itself refuses a version newer than its own, but not an earlier one, to which kubelet would not follow.
+    /// Whether an in-place upgrade from `other` to this state must check the installed version first. A distribution
+    /// rejects a version that is newer than its programs, but not an older one.
     func needsVersionCheck(after other: HostState) -> Bool {
-        guard let own = SemanticVersion(kubernetesVersion), let others = SemanticVersion(other.kubernetesVersion) else {
+        guard let own = SemanticVersion(self.kubernetesVersion), let others = SemanticVersion(other.kubernetesVersion)
+        else {
             return false
         }
         return own < others

@@ -1,15 +1,15 @@
 import CorbelAPI
+import Digests
 import Effects
 import HostStateMachine
 import Logging
-import PKI
 
 /// Downloads images of the operating system, and writes them to the inactive slot.
 ///
 /// An interrupted download resumes at its offset, and the digest of the whole image is checked at the end. Images are
-/// processed in pieces, so memory use does not depend on their size.
+/// processed in chunks, so memory use does not depend on their size.
 struct ImageDownloader: Sendable {
-    private static let chunk = 1 << 20
+    private static let chunkSize = 1 << 20
 
     let configuration: AgentConfiguration
     let effects: HostEffects
@@ -29,23 +29,24 @@ struct ImageDownloader: Sendable {
         }
         try await record.removeImages(except: digest)
         let partial = path + ".part"
-        let present = try await effects.files.entry(at: partial)?.size ?? 0
-        // What the hub has begun, it completes: a useless mirror is not asked again after each interruption.
-        if present == 0, try await copyFromMirror(digest, progress: progress) { return }
-        let url = "\(configuration.hubURL)/images/v1/\(digest)?offset=\(present)"
+        let downloaded = try await effects.files.entry(at: partial)?.size ?? 0
+        // A download from the hub resumes there, so that a broken mirror is not retried after every interruption.
+        if downloaded == 0, try await copyFromMirror(digest, progress: progress) { return }
+        let url = "\(configuration.hubURL)/images/v1/\(digest)?offset=\(downloaded)"
         let request = HTTPRequest("GET", url, timeout: .seconds(60), idleTimeout: .seconds(60), isBulk: true)
         let stream = try await httpClient().open(request)
         guard stream.status != 404 else {
             throw HostFailure(
-                .notFound, "the hub has no image \(digest); put it into its images directory (docs/hosts.md)")
+                .notFound,
+                "the hub has no image \(digest); put it into its images directory (docs/how-to/prepare-hosts.md)")
         }
         guard stream.status == 200 else {
-            throw HostFailure(.network, "the image \(digest): the hub answered \(stream.status)")
+            throw HostFailure(.network, "the hub returned status \(stream.status) for image \(digest)")
         }
         do {
-            try await save(stream, to: partial, after: present, progress: progress)
+            try await save(stream, to: partial, after: downloaded, progress: progress)
         } catch let error as EffectError where error.code == .noSpace {
-            // Leave the rest of the disk to the other programs that write to it.
+            // Free the space for other programs.
             try await effects.files.remove(partial)
             throw error
         }
@@ -69,8 +70,8 @@ struct ImageDownloader: Sendable {
             // The names are those of the hub's images directory.
             let url = mirror + digest.dropFirst("sha256:".count)
             let request = HTTPRequest("GET", url, timeout: .seconds(60), idleTimeout: .seconds(60), isBulk: true)
-            let stream = try await effects.httpClient(ClientIdentity(authorities: [])).open(request)
-            guard stream.status == 200 else { throw EffectError(.notFound, "\(url) answered \(stream.status)") }
+            let stream = try await effects.httpClient(ClientIdentity(caBundle: [])).open(request)
+            guard stream.status == 200 else { throw EffectError(.notFound, "\(url) returned status \(stream.status)") }
             try await save(stream, to: copy, after: 0, progress: progress)
             let found = try await self.digest(of: copy)
             guard found == digest else {
@@ -81,50 +82,52 @@ struct ImageDownloader: Sendable {
         } catch {
             try await effects.files.remove(copy)
             try Task.checkCancellation()
-            logger.notice("the image \(digest) comes from the hub, not from the site's mirror: \(error)")
+            logger.notice(
+                "the image mirror failed; downloading from the hub",
+                metadata: ["digest": "\(digest)", "error": "\(error)"])
             return false
         }
     }
 
-    /// Appends the image to a file in large pieces, since each append is flushed to disk.
+    /// Appends the image to a file in large chunks, since each append is flushed to disk.
     ///
-    /// - Parameter present: The number of bytes already in the file. They count as progress.
+    /// - Parameter downloaded: The number of bytes already in the file. They count as progress.
     private func save(
-        _ stream: HTTPStream, to path: String, after present: Int, progress: (Int) async -> Void
+        _ stream: HTTPStream, to path: String, after downloaded: Int, progress: (Int) async -> Void
     ) async throws {
-        let rest = stream.headers.first { $0.name.lowercased() == "content-length" }.flatMap { Int($0.value) } ?? 0
+        let remaining = stream.headers.first { $0.name.lowercased() == "content-length" }.flatMap { Int($0.value) } ?? 0
         let free = try await record.freeBytes()
         let room = free - HostRecordFiles.reserve
-        guard Int64(rest) <= room else {
+        guard Int64(remaining) <= room else {
             throw EffectError(
                 .noSpace,
-                "the image needs another \(rest) bytes and \(HostRecordFiles.reserve) must stay free, but the disk "
-                    + "has only \(free)")
+                "the image needs another \(remaining) bytes and \(HostRecordFiles.reserve) must stay free, but the "
+                    + "disk has only \(free)")
         }
-        var received = present
-        var piece: [UInt8] = []
+        var received = downloaded
+        var chunk: [UInt8] = []
         do {
             for try await bytes in stream.body {
-                piece += bytes
+                chunk += bytes
                 received += bytes.count
                 // A server that announces no length might never stop.
-                guard Int64(received - present) <= room else {
+                guard Int64(received - downloaded) <= room else {
                     throw EffectError(
                         .noSpace, "the server sends more than the \(room) bytes that the disk has room for")
                 }
-                guard piece.count >= Self.chunk else { continue }
-                try await effects.files.append(path, piece, mode: 0o600)
-                piece.removeAll(keepingCapacity: true)
-                if rest > 0 { await progress(received * 100 / (present + rest)) }
+                guard chunk.count >= Self.chunkSize else { continue }
+                try await effects.files.append(path, chunk, mode: 0o600)
+                chunk.removeAll(keepingCapacity: true)
+                if remaining > 0 { await progress(received * 100 / (downloaded + remaining)) }
             }
             // The stream of a cancelled reader ends early and without an error.
             try Task.checkCancellation()
         } catch {
-            // Save the partial piece too, so that a link that breaks within every piece still makes progress.
-            try await effects.files.append(path, piece, mode: 0o600)
+            // Save the partial chunk, so that a link that breaks during every chunk still makes progress.
+            try await effects.files.append(path, chunk, mode: 0o600)
             throw error
         }
-        try await effects.files.append(path, piece, mode: 0o600)
+        try await effects.files.append(path, chunk, mode: 0o600)
     }
 
     /// Returns the digest of a file; `nil` if the disk cannot read it. After a power cut, that may last until the file
@@ -132,14 +135,14 @@ struct ImageDownloader: Sendable {
     private func digest(of path: String) async throws -> String? {
         var sum = SHA256Digest()
         do {
-            try await forEachPiece(of: path) { piece, _ in sum.update(piece) }
+            try await forEachChunk(of: path) { chunk, _ in sum.update(chunk) }
         } catch let error as EffectError where error.code == .ioError {
             return nil
         }
-        return "sha256:" + sum.hexadecimal
+        return sum.prefixed
     }
 
-    /// Says what is wrong with an image that does not have the expected digest.
+    /// Describes a digest mismatch.
     private static func problem(_ digest: String?, expected: String) -> String {
         digest.map { "has the digest \($0), expected \(expected)" } ?? "cannot be read back from the disk"
     }
@@ -149,13 +152,13 @@ struct ImageDownloader: Sendable {
     ) async throws {
         let path = record.imagePath(digest)
         guard let size = try await effects.files.entry(at: path)?.size else {
-            throw HostFailure(.notFound, "the image \(digest) is not on this host")
+            throw HostFailure(.notFound, "image \(digest) has not been downloaded")
         }
         let image = SlotImage(version: version, digest: digest, byteCount: Int64(size))
         let writer = try await effects.slots.openInactiveSlot(for: image)
         do {
-            try await forEachPiece(of: path, from: try await writer.durableBytes()) { piece, end in
-                try await writer.write(piece)
+            try await forEachChunk(of: path, from: try await writer.durableBytes()) { chunk, end in
+                try await writer.write(chunk)
                 await progress(Int(end) * 100 / max(1, size))
             }
             try await writer.finish()
@@ -165,18 +168,18 @@ struct ImageDownloader: Sendable {
         }
     }
 
-    /// Calls `body` with each piece of a file and its end offset. Checks for cancellation in between, since an image
+    /// Calls `body` with each chunk of a file and its end offset. Checks for cancellation in between, since an image
     /// takes minutes and a shutdown leaves only seconds.
-    private func forEachPiece(
-        of path: String, from start: Int64 = 0, _ body: (_ piece: [UInt8], _ end: Int64) async throws -> Void
+    private func forEachChunk(
+        of path: String, from start: Int64 = 0, _ body: (_ chunk: [UInt8], _ end: Int64) async throws -> Void
     ) async throws {
         var offset = start
         while true {
             try Task.checkCancellation()
-            let piece = try await effects.files.read(path, at: offset, count: Self.chunk)
-            if piece.isEmpty { return }
-            offset += Int64(piece.count)
-            try await body(piece, offset)
+            let chunk = try await effects.files.read(path, at: offset, count: Self.chunkSize)
+            if chunk.isEmpty { return }
+            offset += Int64(chunk.count)
+            try await body(chunk, offset)
         }
     }
 }

@@ -1,4 +1,5 @@
 import CorbelAPI
+import Distributions
 import Effects
 import KubeClient
 
@@ -14,8 +15,8 @@ struct MirrorPods: Sendable {
         kubeconfigs = KubeconfigReader(effects: effects)
     }
 
-    /// Whether the node's kubelet responds, has these static pods of `kube-system`, and has given each the hash that
-    /// its mirror pod shows.
+    /// Whether the node's kubelet runs these static pods of `kube-system`, each with the same config hash as its mirror
+    /// pod.
     func areCurrent(_ components: [String], on node: String) async throws -> Bool {
         let pods = try await get("nodes/\(node)/proxy/pods")?["items"]?.arrayValue ?? []
         for name in components.map({ "\($0)-\(node)" }) {
@@ -32,7 +33,7 @@ struct MirrorPods: Sendable {
 
     /// Returns the document at a path below `/api/v1`; `nil` if the API server responds with anything else.
     private func get(_ path: String) async throws -> JSONValue? {
-        let kubeconfig = try await kubeconfigs.kubeconfig(at: SiteAccess.administratorPath)
+        let kubeconfig = try await kubeconfigs.kubeconfig(at: effects.files.nodeLayout().adminKubeconfig)
         let request = HTTPRequest("GET", "\(kubeconfig.server)/api/v1/\(path)", timeout: .seconds(30))
         let response = try await effects.httpClient(kubeconfig.identity).send(request, limit: 32 << 20)
         return response.status == 200 ? try? JSONValue(parsing: response.body) : nil

@@ -10,17 +10,17 @@ struct StepRunner: Sendable {
     let logger: Logger
 
     /// - Throws: The ``HostFailure`` of the first failed step that is not allowed to fail; `CancellationError` if the
-    ///   agent ends during a step that is.
+    ///   agent shuts down during an optional step.
     func run(_ steps: [HostStep]) async throws {
         for step in steps {
             guard try await isDue(step) else { continue }
-            logger.info("step: \(step.name)")
+            logger.info("running a step", metadata: ["step": "\(step.name)"])
             do {
                 try await run(step.operation)
             } catch let failure as HostFailure where step.mayFail {
-                // The end of the agent interrupts a step, which is no failure.
+                // A step that the agent's shutdown interrupts has not failed.
                 try Task.checkCancellation()
-                logger.notice("step: \(step.name) failed, which is allowed: \(failure.message)")
+                logger.notice("an optional step failed", metadata: ["step": "\(step.name)", "error": "\(failure)"])
             } catch let failure as HostFailure {
                 let isClusterAtFault = step.clusterErrors.contains { failure.message.contains($0) }
                 throw HostFailure(isClusterAtFault ? .unavailable : failure.kind, "\(step.name): \(failure.message)")
@@ -32,7 +32,9 @@ struct StepRunner: Sendable {
         if try await isDone(step) { return false }
         for condition in step.onlyIf where try await !conditions.holds(condition) { return false }
         guard step.gracePeriod > .zero else { return true }
-        logger.info("waiting up to \(step.gracePeriod) before the step: \(step.name)")
+        logger.info(
+            "waiting for the grace period of a step",
+            metadata: ["step": "\(step.name)", "gracePeriod": "\(step.gracePeriod.goNotation)"])
         let deadline = effects.time.uptime + step.gracePeriod
         while effects.time.uptime < deadline {
             try await effects.time.sleep(for: .seconds(1))
@@ -66,7 +68,7 @@ struct StepRunner: Sendable {
             case .stopService(let name): try await effects.services.stop(name)
             case .restartService(let name): try await effects.services.restart(name)
             case .waitFor(let condition, let timeout): try await wait(for: condition, timeout)
-            case .confirmKubelet(let version): try await confirmKubelet(version)
+            case .confirmVersion(let program, let version): try await confirm(version, of: program)
             case .setHostname(let name): try await command(["hostnamectl", "set-hostname", name])
             case .ensureUser(let user): try await UserAccounts(effects: effects).ensure(user)
             case .authorizeKeys(let user, let keys): try await UserAccounts(effects: effects).authorize(keys, for: user)
@@ -91,10 +93,10 @@ struct StepRunner: Sendable {
         try await effects.files.writeDurably(path, Array(lines.joined(separator: "\n").utf8), mode: 0o600)
     }
 
-    private func confirmKubelet(_ version: String) async throws {
-        let found = try await conditions.kubeletVersion()
+    private func confirm(_ version: String, of program: String) async throws {
+        let found = try await conditions.version(of: program)
         guard found == version else {
-            throw HostFailure(.invalid, "the system has kubelet \(found), but the revision requires \(version)")
+            throw HostFailure(.invalid, "the system has \(program) \(found), but the revision requires \(version)")
         }
     }
 
@@ -103,44 +105,12 @@ struct StepRunner: Sendable {
         let deadline = effects.time.uptime + timeout
         while try await !conditions.holds(condition) {
             guard effects.time.uptime < deadline else {
-                // The pod network comes from other pods, so a missing one is the fault of neither the host nor its
-                // system.
+                // Other pods provide the pod network, so its absence is attributed to the cluster.
                 let kind: HostFailure.Kind = await conditions.lacksOnlyNetwork(condition) ? .unavailable : .timeout
                 throw HostFailure(kind, "timed out waiting for \(condition)")
             }
             try await effects.time.sleep(for: .milliseconds(500))
         }
-    }
-}
-
-extension HostFailure {
-    /// Runs `body`, and converts the errors of effects to ``HostFailure``.
-    static func mapping<Answer>(_ body: () async throws -> Answer) async throws -> Answer {
-        do {
-            return try await body()
-        } catch let error as EffectError {
-            throw HostFailure(Kind(error.code), error.message)
-        } catch let error as StatusError {
-            // An API server that has just started refuses requests until it has read its roles.
-            let isTemporary = error.isTransient || error.reason == .forbidden
-            throw HostFailure(isTemporary ? .unavailable : .invalid, error.message)
-        } catch is CancellationError {
-            throw HostFailure(.cancelled, "the step was cancelled")
-        }
-    }
-}
-
-extension HostFailure.Kind {
-    init(_ code: EffectError.Code) {
-        self =
-            switch code {
-            case .noSpace: .noSpace
-            case .notFound: .notFound
-            case .timeout: .timeout
-            case .corrupt: .digestMismatch
-            case .invalid: .invalid
-            default: .io
-            }
     }
 }
 

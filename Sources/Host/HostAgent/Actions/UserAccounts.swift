@@ -35,15 +35,15 @@ struct UserAccounts: Sendable {
             try await effects.files.makeDirectory(home, mode: 0o700)
             try await run(["chown", "\(user):", home])
         }
-        // As root, this would follow the links that the user can make in their home, to any file.
+        // Run as the user: root would follow symbolic links in the user's home to any file.
         let lines = keys.flatMap { $0.split(separator: "\n") }.map { $0 + "\n" }
         try await run(
-            ["runuser", "-u", user, "--", "sh", "-c", Self.additionOfKeys, "sh", home], input: lines.joined())
+            ["runuser", "-u", user, "--", "sh", "-c", Self.addKeysScript, "sh", home], input: lines.joined())
     }
 
     /// The shell script that adds the lines of its input to the `authorized_keys` of the home in `$1`, unless they are
     /// there.
-    static let additionOfKeys = """
+    static let addKeysScript = """
         umask 077 && mkdir -p "$1/.ssh" && cd "$1/.ssh" && touch authorized_keys || exit
         [ -z "$(tail -c 1 authorized_keys)" ] || echo >> authorized_keys
         while IFS= read -r key; do

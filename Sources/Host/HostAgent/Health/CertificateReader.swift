@@ -17,7 +17,7 @@ struct CertificateReader: Sendable {
     func first(of certificates: [NodeCertificate]) async -> HostCertificates? {
         var first: HostCertificates?
         for certificate in certificates {
-            guard let end = await end(ofFirstIn: certificate.paths), first.map({ end < $0.expires }) ?? true else {
+            guard let end = await expiry(ofFirstIn: certificate.paths), first.map({ end < $0.expires }) ?? true else {
                 continue
             }
             first = HostCertificates(expires: end, name: certificate.name)
@@ -26,7 +26,7 @@ struct CertificateReader: Sendable {
     }
 
     /// Returns the expiry of the certificate in the first of these files that contains one.
-    func end(ofFirstIn paths: [String]) async -> Timestamp? {
+    func expiry(ofFirstIn paths: [String]) async -> Timestamp? {
         for path in paths {
             guard let bytes = try? await files.read(path, limit: Self.limit),
                 let pem = Self.certificate(in: String(decoding: bytes, as: UTF8.self)),

@@ -5,8 +5,8 @@ import HostStateMachine
 
 /// Checks when the host's certificates expire, periodically and after a change.
 struct CertificateWatcher: Sendable {
-    /// The time between two checks, in real time, by which certificates expire. Each check reads the files again:
-    /// repeating an older result would undo the report of a renewal.
+    /// The interval between checks. Each check reads the files again, since a cached result would overwrite the report
+    /// of a renewal.
     private static let interval = Duration.seconds(60)
 
     let effects: HostEffects
@@ -14,16 +14,16 @@ struct CertificateWatcher: Sendable {
 
     /// Returns the current state of the certificates; `nil` on a host that belongs to no cluster.
     ///
-    /// After an interrupted renewal, no time remains, however long the certificates last: kubelet may have lost its
-    /// own, and a control plane does not start without kubelet.
+    /// After an interrupted renewal, `remaining` is zero whatever the expiry dates: kubelet may have lost its
+    /// certificate, and the control plane does not start without kubelet.
     func check() async throws -> CertificateCheck? {
         guard let settings = try await record.settings(),
             let distribution = Distributions.named(settings["distribution"]?.stringValue ?? "")
         else { return nil }
         let role = settings["role"]?.stringValue.flatMap(HostPool.Role.init) ?? .worker
         let first = await CertificateReader(files: effects.files).first(of: distribution.certificates(role))
-        let now = effects.realTime.now
-        guard try await effects.files.exists(record.renewalMark) else {
+        let now = effects.time.now
+        guard try await effects.files.exists(record.renewalMarker) else {
             return first.map { CertificateCheck(first: $0, now: now) }
         }
         let lost = HostCertificates(expires: now, name: distribution.nodeService)
@@ -34,7 +34,7 @@ struct CertificateWatcher: Sendable {
     func run(_ send: @Sendable (HostEvent) -> Void) async throws {
         while true {
             if let check = try await check() { send(.certificates(check)) }
-            try await effects.realTime.sleep(for: Self.interval)
+            try await effects.time.sleep(for: Self.interval)
         }
     }
 }

@@ -1,16 +1,18 @@
+import ClusterControllers
 import CorbelAPI
+import Datastores
+import Distributions
 import Effects
 import HostStateMachine
-import ClusterControllers
 import ResourceClient
 
 /// The observed state of a host.
 struct HostObservation: Sendable, Hashable {
     var health = HealthReport()
-    /// Whether the host has an etcd member; `nil` if that is unknown.
-    var hasEtcdMember: Bool?
-    /// The member's state; `nil` if there is no member, or it does not answer.
-    var etcd: JSONValue?
+    /// Whether the host has a datastore member; `nil` if that is unknown.
+    var hasDatastoreMember: Bool?
+    /// The member's state; `nil` if there is no member, or it is unreachable.
+    var datastore: DatastoreStatus?
     /// The API server on this host; `nil` if there is none.
     var apiServer: APIServerAddress?
 }
@@ -20,30 +22,34 @@ struct HealthReader: Sendable {
     let effects: HostEffects
     let hostName: String
     let address: String
-    let hub: HubLink
     let site: SiteAccess
     let record: HostRecordFiles
 
-    /// The timeout of each check. One that times out restarts the probation of a new system, so a host that is only
-    /// busy must be able to meet it.
+    /// The timeout of each check. A timeout restarts the trial period of a new system, so a busy host must be able to
+    /// meet it.
     private static let timeout = Duration.seconds(5)
 
-    private var etcd: EtcdClient { EtcdClient(effects: effects, address: address) }
+    private var datastore: any Datastore {
+        get async throws { try await effects.datastore(at: address) }
+    }
 
     func read() async -> HostObservation {
+        // A disk that cannot be read must not prevent the checks that do not need it.
+        let distribution = (try? await effects.files.installedDistribution()) ?? Distributions.default
         // Run all checks concurrently, so that one that times out does not make the results of the others stale.
-        async let network = answer { try await NetworkInterfaces(effects: effects).health(of: self.address) }
-        async let kubelet = signal { try await readKubelet() }
+        async let network = withTimeout { try await NetworkInterfaces(effects: effects).health(of: self.address) }
+        async let nodeService = signal { try await readService(distribution.nodeService) }
         async let api = readAPI()
-        async let member = readEtcd()
+        async let member = readDatastore()
         async let address = apiServer()
-        async let components = readControlPlane()
+        async let components = readControlPlane(pods: distribution.controlPlanePods(on: hostName))
         var observation = HostObservation()
+        observation.health.nodeServiceName = distribution.nodeService
+        observation.health.datastoreName = distribution.datastore.name
         observation.health.agent = .healthy
         // An error from `ip` is no reason to roll back a system.
         observation.health.network = await network ?? .healthy
-        observation.health.hubLink = await hub.isUp() ? .healthy : .failing("the hub does not answer")
-        observation.health.kubelet = await kubelet
+        observation.health.nodeService = await nodeService
         let (apiServer, node, systemPods) = await api
         observation.health.apiServer = apiServer
         (observation.health.node, observation.health.awaitsPodNetwork) = (node.health, node.awaitsNetwork)
@@ -55,9 +61,9 @@ struct HealthReader: Sendable {
     }
 
     private func readAPI() async -> (apiServer: HealthSignal, node: NodeObservation, systemPods: HealthSignal) {
-        let isReady = await answer { try await site.isReady(timeout: Self.timeout) } ?? false
-        guard isReady else { return (.failing("it does not answer"), NodeObservation(), .unknown) }
-        async let node = answer { try await readNode() }
+        let isReady = await withTimeout { try await site.isReady(timeout: Self.timeout) } ?? false
+        guard isReady else { return (.failing("not responding"), NodeObservation(), .unknown) }
+        async let node = withTimeout { try await readNode() }
         async let systemPods = signal { try await readSystemPods() }
         return (.healthy, await node ?? NodeObservation(), await systemPods)
     }
@@ -68,45 +74,43 @@ struct HealthReader: Sendable {
         try? await site.directory.ownAPIServer()
     }
 
-    /// Checks this host's own part of the control plane. If it fails, those of the other hosts take over, so nothing
-    /// else shows it, and an update that broke it would go on to the next host.
-    private func readControlPlane() async -> [HealthReport.Probe] {
+    /// Checks this host's control-plane components. Those of other hosts take over if they fail, so without this check,
+    /// an update that breaks them would continue with the next host.
+    private func readControlPlane(pods names: [String]) async -> [HealthReport.Probe] {
         guard let server = await apiServer() else { return [] }
-        async let isReady = answer { try await site.isReady(at: server.endpoint, timeout: Self.timeout) }
-        // Without an API server to ask, the others are unknown, and the cluster is not healthy anyway.
-        async let pods = answer {
-            try await site.administrator()?.find(
-                Pod.self, namespace: "kube-system",
-                names: ["kube-controller-manager-\(hostName)", "kube-scheduler-\(hostName)"]) ?? []
+        async let isReady = withTimeout { try await site.isReady(at: server.endpoint, timeout: Self.timeout) }
+        // Without an API server, the pods are unknown, and the cluster is unhealthy anyway.
+        async let pods = withTimeout {
+            try await site.administrator()?.find(Pod.self, namespace: "kube-system", names: names) ?? []
         }
         let own = HealthReport.Probe(
-            name: "own API server", signal: await isReady == true ? .healthy : .failing("it does not answer"))
+            name: "local API server", signal: await isReady == true ? .healthy : .failing("not responding"))
         let others = (await pods ?? []).map { pod in
             // kubelet may never report on a new mirror pod (https://github.com/kubernetes/kubernetes/issues/137309).
-            let isDown = pod.condition("Ready")?.status == .isFalse
-            return HealthReport.Probe(name: pod.name, signal: isDown ? .failing("its pod is not ready") : .healthy)
+            let isDown = pod.condition(.ready)?.status == .isFalse
+            return HealthReport.Probe(name: pod.name, signal: isDown ? .failing("") : .healthy)
         }
         return [own] + others
     }
 
-    private func readKubelet() async throws -> HealthSignal {
-        switch try await effects.services.state(of: "kubelet") {
+    private func readService(_ name: String) async throws -> HealthSignal {
+        switch try await effects.services.state(of: name) {
         case .active: .healthy
         case .activating: .unknown
-        case let state: .failing("it is \(state.rawValue)")
+        case let state: .failing(state.rawValue)
         }
     }
 
     private func readNode() async throws -> NodeObservation {
         guard let node = try await site.node()?.find(Node.self, name: hostName) else {
-            return NodeObservation(health: .failing("there is no Node \(hostName)"))
+            return NodeObservation(health: .failing("not registered"))
         }
         if node.isStale(inBoot: try await effects.power.bootID()) {
-            return NodeObservation(health: .failing("its kubelet has not reported since the host booted"))
+            return NodeObservation(health: .failing("no status from kubelet since the boot"))
         }
         if node.isReady { return NodeObservation(health: .healthy) }
-        let why = node.condition("Ready")?.message ?? "no condition"
-        return NodeObservation(health: .failing("its Node is not Ready: \(why)"), awaitsNetwork: node.awaitsNetwork)
+        let detail = node.condition(.ready)?.message ?? ""
+        return NodeObservation(health: .failing(detail), awaitsNetwork: node.awaitsNetwork)
     }
 
     /// Checks the system pods of DaemonSets on this host. Their status may be from before a reboot, but only for the
@@ -123,38 +127,38 @@ struct HealthReader: Sendable {
         return unready.first.map { .failing($0.message) } ?? .healthy
     }
 
-    private func readEtcd() async -> MemberObservation {
+    private func readDatastore() async -> MemberObservation {
         var observation = MemberObservation()
-        observation.isMember = await answer { try await etcd.isMember() }
+        observation.isMember = await withTimeout { try await datastore.isMember() }
         guard observation.isMember == true else { return observation }
-        async let health = answer { try await etcd.isHealthy() }
-        async let report = answer { try await etcd.report() }
+        async let health = withTimeout { try await datastore.isHealthy() }
+        async let membership = withTimeout { try await datastore.membership() }
         observation.isHealthy = await health ?? false
-        observation.report = await report
-        observation.count = await memberCount(observation.report?.members.count)
+        observation.membership = await membership
+        observation.count = await memberCount(observation.membership?.members.count)
         observation.name = hostName
         return observation
     }
 
-    /// Returns the number of etcd members, which decides whether the host or the cluster is to blame when etcd is
-    /// silent. It is saved across reboots.
-    private func memberCount(_ heard: Int?) async -> Int? {
+    /// Returns the number of datastore members, which decides whether the host or the cluster is to blame when the
+    /// datastore is unreachable. It is saved across reboots.
+    private func memberCount(_ observed: Int?) async -> Int? {
         // If the disk cannot be read or written now, the last known number stays.
-        guard let heard else { return try? await record.etcdMemberCount() }
-        try? await record.save(etcdMemberCount: heard)
-        return heard
+        guard let observed else { return try? await record.datastoreMemberCount() }
+        try? await record.save(datastoreMemberCount: observed)
+        return observed
     }
 
     private func signal(_ body: @escaping @Sendable () async throws -> HealthSignal) async -> HealthSignal {
-        await answer(body) ?? .unknown
+        await withTimeout(body) ?? .unknown
     }
 
     /// Returns the result of `body`; `nil` if it fails or takes too long.
-    private func answer<Value: Sendable>(_ body: @escaping @Sendable () async throws -> Value) async -> Value? {
+    private func withTimeout<Value: Sendable>(_ body: @escaping @Sendable () async throws -> Value) async -> Value? {
         try? await firstResult(of: [
             { try await body() },
             {
-                try await effects.realTime.sleep(for: Self.timeout)
+                try await effects.time.sleep(for: Self.timeout)
                 return nil
             },
         ])
@@ -167,30 +171,30 @@ private struct NodeObservation: Sendable {
     var awaitsNetwork = false
 }
 
-/// The observed state of the host's etcd member.
+/// The observed state of the host's datastore member.
 private struct MemberObservation: Sendable {
     /// `nil` if the disk could not be read.
     var isMember: Bool?
     var isHealthy = false
     var name = ""
-    var report: EtcdClient.Report?
+    var membership: DatastoreMembership?
     /// The number of members, or the last known one.
     var count: Int?
 
-    /// - Parameter observation: The observation with the state of the API server.
+    /// - Parameter observation: Must already contain the API server's health.
     func write(to observation: inout HostObservation) {
-        observation.hasEtcdMember = isMember
+        observation.hasDatastoreMember = isMember
         guard isMember == true else { return }
-        observation.health.etcdMember = isHealthy ? .healthy : .failing("it does not answer")
-        observation.health.etcdMembers = count ?? observation.health.etcdMembers
-        guard let report else {
-            // An API server is ready only while the etcd member of its host has a quorum. This host's member does not
-            // answer, so the server is another host's.
+        observation.health.datastoreMember = isHealthy ? .healthy : .failing("not responding")
+        observation.health.datastoreMembers = count ?? observation.health.datastoreMembers
+        guard let membership else {
+            // An API server is ready only while the datastore member of its host has a quorum. This host's member is
+            // unreachable, so the server is another host's.
             let hasQuorum = observation.health.apiServer == .healthy
-            observation.health.quorum = hasQuorum ? .healthy : .failing("etcd does not answer for the cluster")
+            observation.health.quorum = hasQuorum ? .healthy : .failing("not confirmed by any member")
             return
         }
-        observation.health.quorum = report.leader == nil ? .failing("etcd has no leader") : .healthy
-        observation.etcd = report.member(name, isHealthy: isHealthy)
+        observation.health.quorum = membership.leader == nil ? .failing("no leader") : .healthy
+        observation.datastore = membership.status(of: name, isHealthy: isHealthy)
     }
 }

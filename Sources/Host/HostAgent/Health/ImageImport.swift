@@ -2,8 +2,8 @@ import Effects
 import HostStateMachine
 import Logging
 
-/// The import of the container images that systems bring: those of the booted system by `corbel-images.service`, and
-/// those of the next one by the agent.
+/// The import of the container images that ship with a system. `corbel-images.service` imports those of the booted
+/// system, and the agent those of the next one.
 struct ImageImport: Sendable {
     private static let service = "corbel-images"
     private static let program = "/usr/lib/corbel/import-images"
@@ -14,7 +14,7 @@ struct ImageImport: Sendable {
     let logger: Logger
 
     /// Waits until the import of this boot has ended. kubelet starts only after it, and without kubelet the host's
-    /// tasks could neither configure the host nor judge it.
+    /// tasks could neither configure nor validate the host.
     func waitUntilDone() async throws {
         let deadline = effects.time.uptime + Self.timeout
         var isAnnounced = false
@@ -41,17 +41,17 @@ struct ImageImport: Sendable {
         }
     }
 
-    /// Imports the images of the system in the slot that is not booted, as far as containerd lacks them.
+    /// Imports the images of the system in the slot that is not booted, unless containerd has them.
     func importFromInactiveSlot() async throws {
         let result: CommandResult
         do {
             result = try await effects.inactiveSlot.run(Command(Self.program, ["--next"], timeout: Self.timeout))
         } catch let error as EffectError where error.code == .notFound {
-            return logger.info("no container images to import: \(error.message)")
+            return logger.info("no container images to import", metadata: ["error": "\(error.message)"])
         }
         guard result.isSuccess else {
             throw HostFailure(
-                .commandFailed, "the container images of the new system cannot be imported: \(result.failureReason)")
+                .commandFailed, "cannot import the container images of the new system: \(result.failureReason)")
         }
     }
 }

@@ -9,8 +9,8 @@ struct NetworkInterfaces: Sendable {
     /// Returns a failure if no interface has the host's own address, for example because the system lacks the driver
     /// of the network card. A card without a carrier points to a cable or a switch, not to the system.
     func health(of address: String) async throws -> HealthSignal {
-        guard let holders = try await shown(["address", "show", "up", "to", address]), holders.isEmpty,
-            let running = try await shown(["-details", "link", "show", "up"])
+        guard let holders = try await query(["address", "show", "up", "to", address]), holders.isEmpty,
+            let running = try await query(["-details", "link", "show", "up"])
         else { return .healthy }
         // Virtual interfaces such as bridges report their kind; a physical card in a bridge reports only the kind of
         // its master.
@@ -22,7 +22,7 @@ struct NetworkInterfaces: Sendable {
 
     /// Returns the JSON output of `ip`, for example of `address show up`; `nil` if `ip` prints nothing, as some
     /// versions do if nothing matches.
-    func shown(_ words: [String]) async throws -> [JSONValue]? {
+    func query(_ words: [String]) async throws -> [JSONValue]? {
         let output = try await run(["-json"] + words)
         if output.isEmpty { return nil }
         // Other versions print an empty object for each interface that does not match.

@@ -1,3 +1,4 @@
+import CorbelAPI
 import Effects
 import HostStateMachine
 
@@ -9,21 +10,21 @@ struct ResourceWatcher: Sendable {
     /// A directory on the disk for persistent data.
     let dataDirectory: String
 
-    /// Runs until it is cancelled. After each reading, calls `report` with the usage in per cent, by resource.
-    func run(_ report: @Sendable ([String: Int]) async -> Void) async throws {
-        var usage = ResourceUsage()
+    /// Runs until it is cancelled. Calls `report` after each sample.
+    func run(_ report: @Sendable (ResourceUsage) async -> Void) async throws {
+        var averager = UsageAverager()
         var last = ProcessorTime()
         while true {
-            var reading: [String: Int] = [:]
-            // What cannot be read now is read again with the next round.
+            var sample = ResourceUsage()
+            // A resource that cannot be read is left out of this sample.
             if let time = try? await processorTime() {
-                reading["cpu"] = Self.percent(time.busy - last.busy, of: time.total - last.total)
+                sample.cpu = Self.percent(time.busy - last.busy, of: time.total - last.total)
                 last = time
             }
-            reading["memory"] = try? await memory()
-            reading["disk"] = try? await disk()
-            usage.take(reading)
-            await report(usage.reported)
+            sample.memory = try? await memory()
+            sample.disk = try? await disk()
+            averager.record(sample)
+            await report(averager.reported)
             try await effects.time.sleep(for: Self.interval)
         }
     }

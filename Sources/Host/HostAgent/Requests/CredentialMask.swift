@@ -1,8 +1,7 @@
 /// Hides credentials in logs. Programs should not log any, but some do: kubelet prints the environment of a container
 /// that does not start.
 ///
-/// It recognises the usual forms and cannot recognise all, so logs remain confidential. The time that it takes is
-/// proportional to the length of the text, whatever that contains.
+/// Only the usual forms are recognized, so logs remain confidential. Masking takes linear time for any input.
 enum CredentialMask {
     /// Each expression captures what stays in front of the credential.
     private static var credentials: [Regex<(Substring, Substring)>] {
@@ -20,7 +19,7 @@ enum CredentialMask {
             /(EnvVar{Name:[^,{]*,Value:)(?:(?!EnvVar{).)*?(?=,ValueFrom:)/.dotMatchesNewlines(),
             // JSON Web Tokens, and the tokens with which hosts register and join.
             /()\b(?:eyJ[a-zA-Z0-9]+\.[\w.\-]+|[a-z0-9]{6}\.[a-z0-9]{16})\b/.wordBoundaryKind(.simple),
-            // In a journal, each line of a key begins with a date.
+            // In a journal, each line of a key starts with a date.
             /(-----BEGIN [A-Z ]*PRIVATE KEY-----).*?(?=-----)/.dotMatchesNewlines(),
         ]
     }

@@ -1,8 +1,9 @@
 import CorbelAPI
+import Distributions
 import Effects
 import HostStateMachine
 
-/// What a user needs to see why this host fails: the state that the agent knows, and the output of a few commands.
+/// The diagnostics that a user can request: the agent's state, and the output of a few commands.
 struct HostLogs: Sendable {
     let name: String
     /// The agent's last report; `nil` if there is none yet.
@@ -10,25 +11,30 @@ struct HostLogs: Sendable {
     let effects: HostEffects
 
     /// The commands, and how many bytes of the end of each output are kept. The hub accepts 1,000,000 in all.
-    static func commands(ofLast seconds: Int) -> [(line: String, limit: Int)] {
+    static func commands(ofLast seconds: Int, sources: [LogSource]) -> [(line: String, limit: Int)] {
         let journal = "journalctl --no-pager --output=short-iso --since=-\(seconds)s"
-        return [
+        let system: [(line: String, limit: Int)] = [
             ("systemctl list-units --failed --no-pager", 10_000),
-            // Without the mounts of each container, and without network shares, which may not answer.
+            // Without the mounts of each container, and without network shares, which may hang.
             ("df --human-readable --local --exclude-type=overlay --exclude-type=tmpfs", 10_000),
             ("ip -brief address", 20_000), ("ip route", 10_000), ("journalctl --no-pager --list-boots", 10_000),
             ("\(journal) --priority=warning _TRANSPORT=kernel", 100_000),
-            ("\(journal) --unit=containerd", 100_000),
-            ("tail --lines=100 /var/log/containers/etcd-*.log", 50_000),
-            ("tail --lines=100 /var/log/containers/kube-apiserver-*.log", 50_000),
-            ("\(journal) --unit=kubelet", 300_000), ("\(journal) --unit=corbel-agent", 200_000),
         ]
+        let logs = (sources + [.unit("corbel-agent", limit: 200_000)]).map { source -> (line: String, limit: Int) in
+            switch source {
+            case .unit(let unit, let limit): ("\(journal) --unit=\(unit)", limit)
+            case .files(let pattern, let limit): ("tail --lines=100 \(pattern)", limit)
+            }
+        }
+        return system + logs
     }
 
     func text(ofLast seconds: Int) async -> String {
         var text = "\(name) at \(effects.time.now), corbel-agent \(CorbelVersion.current)\n\n"
         text += CredentialMask.mask(await state())
-        for (line, limit) in Self.commands(ofLast: seconds) {
+        // The logs matter most when the disk fails.
+        let distribution = (try? await effects.files.installedDistribution()) ?? Distributions.default
+        for (line, limit) in Self.commands(ofLast: seconds, sources: distribution.logSources) {
             text += "\n$ \(line)\n" + CredentialMask.mask(await output(of: line, limit))
         }
         return text

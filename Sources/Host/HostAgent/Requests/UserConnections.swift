@@ -5,12 +5,12 @@ import Synchronization
 
 /// Connects users to the API servers of this host's site, through the hub.
 ///
-/// While users want connections, the hub says so with each heartbeat, and the host holds some ready. They lead to
-/// the host's balancer and nowhere else. TLS runs between the user and the API server.
+/// While the heartbeat responses request connections, the host keeps some open to the hub. They lead only to the host's
+/// balancer. TLS runs between the user and the API server.
 struct UserConnections: Sendable {
     /// The most connections that the host has at a time, in use or ready.
     private static let limit = 16
-    /// The time between two looks at what the heartbeats have brought, after which used connections are replaced.
+    /// The interval at which ``HubLink/requests`` is polled and used connections are replaced.
     private static let interval = Duration.seconds(5)
 
     let namespace: String
@@ -43,14 +43,14 @@ struct UserConnections: Sendable {
         }
     }
 
-    /// Holds a connection ready, and serves the user who takes it.
+    /// Opens a connection to the hub, and forwards it once a user connects.
     private func serve(_ cluster: ObjectKey) async {
         do {
             let connection = try await hub.connection(forUserOf: cluster, id: effects.random.uuid())
             try await effects.balancer.forward(connection, to: access.balancer)
         } catch {
-            // The user notices a broken connection, and the host soon holds another one ready.
-            logger.debug("a connection for a user ended: \(error)")
+            // The user notices a broken connection, and the host soon opens another.
+            logger.debug("a user's connection ended", metadata: ["cluster": "\(cluster.name)", "error": "\(error)"])
         }
     }
 }

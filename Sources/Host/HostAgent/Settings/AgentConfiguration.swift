@@ -1,11 +1,12 @@
 import APIMachinery
 public import CorbelAPI
+import Distributions
 public import Effects
 
 /// The configuration of an agent, a JSON file that is written when the agent is installed.
 ///
 ///     {"name": "host-1", "address": "127.0.1.1", "dataDirectory": "/var/lib/corbel",
-///      "hub": {"url": "https://hub:7443", "authorityFile": "/var/lib/corbel/hub-ca.pem"},
+///      "hub": {"url": "https://hub:7443", "caFile": "/var/lib/corbel/hub-ca.pem"},
 ///      "tokenFile": "/var/lib/corbel/token", "namespace": "default", "balancerPort": 6444}
 public struct AgentConfiguration: Sendable, Hashable {
     /// The name of the EdgeHost, and of the Node.
@@ -15,8 +16,8 @@ public struct AgentConfiguration: Sendable, Hashable {
     /// The directory of the host's identity, journal and downloads. It is shared by both slots.
     public var dataDirectory: String
     public var hubURL: String
-    /// The PEM file with the hub's authority.
-    public var authorityFile: String
+    /// The PEM file with the hub's CA.
+    public var caFile: String
     /// The HTTP proxy for connections to the hub only; `nil` if there is none.
     public var proxy: SocketEndpoint?
     /// Whether users may connect to the site's API servers through the hub.
@@ -42,7 +43,7 @@ public struct AgentConfiguration: Sendable, Hashable {
         "heartbeatSeconds", "healthSeconds", "logLevel", "host",
     ]
 
-    private static let hubFields = ["url", "authorityFile", "proxy", "connections"]
+    private static let hubFields = ["url", "caFile", "proxy", "connections"]
 
     /// - Throws: `invalid`, naming every field that is wrong.
     public init(json: JSONValue) throws {
@@ -82,7 +83,7 @@ public struct AgentConfiguration: Sendable, Hashable {
         }
         dataDirectory = text(["dataDirectory"])
         hubURL = text(["hub", "url"])
-        authorityFile = text(["hub", "authorityFile"])
+        caFile = text(["hub", "caFile"])
         proxy = Self.proxy(json["hub", "proxy"], &problems)
         acceptsConnections = json["hub", "connections"]?.boolValue ?? true
         if let given = json["hub", "connections"], given.boolValue == nil {
@@ -92,15 +93,15 @@ public struct AgentConfiguration: Sendable, Hashable {
         tokenFile = token.isEmpty ? nil : token
         let project = name("namespace", required: false)
         namespace = project.isEmpty ? "default" : project
-        balancerPort = json["balancerPort"]?.intValue ?? 6444
+        balancerPort = json["balancerPort"]?.intValue ?? NodeSpecification.defaultBalancerPort
         if let given = json["balancerPort"], !(1...65535).contains(balancerPort) || given.intValue == nil {
             problems.append(.invalid("balancerPort", given, "must be a port from 1 to 65535"))
         }
         imageMirror = Self.mirror(json["imageMirror"], &problems)
-        heartbeatInterval = seconds("heartbeatSeconds", default: 30)
+        heartbeatInterval = seconds("heartbeatSeconds", default: Int(Defaults.heartbeatInterval.components.seconds))
         healthInterval = seconds("healthSeconds", default: 5)
         if !hubURL.isEmpty, !hubURL.hasPrefix("https://") {
-            problems.append(.invalid("hub.url", .string(hubURL), "must begin with https://"))
+            problems.append(.invalid("hub.url", .string(hubURL), "must start with https://"))
         }
         guard problems.isEmpty else {
             throw StatusError.invalid(GroupKind("", "AgentConfiguration"), self.name, problems)
@@ -133,7 +134,7 @@ public struct AgentConfiguration: Sendable, Hashable {
             return nil
         }
         guard text.hasPrefix("http://") || text.hasPrefix("https://") else {
-            problems.append(.invalid("imageMirror", value, "must begin with http:// or https://"))
+            problems.append(.invalid("imageMirror", value, "must start with http:// or https://"))
             return nil
         }
         return text.hasSuffix("/") ? text : text + "/"

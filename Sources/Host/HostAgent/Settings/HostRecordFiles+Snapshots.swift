@@ -1,6 +1,6 @@
 import Effects
 
-/// Snapshots of etcd. They share a disk with etcd's own data, so only a few are kept, and they leave etcd its space.
+/// Snapshots of the datastore. They share a disk with its data, so only a few are kept, and they leave a reserve free.
 extension HostRecordFiles {
     private var snapshotDirectory: String { directory + "/snapshots" }
 
@@ -18,7 +18,9 @@ extension HostRecordFiles {
     ///   - size: The largest size that the snapshot may have, in bytes.
     ///   - first: The path of another snapshot to keep.
     /// - Throws: ``EffectError`` (`noSpace`) if the snapshot would not leave the reserve free.
-    func place(forSnapshot name: String, of size: Int64, sparing first: String? = nil) async throws -> String {
+    func preparePath(
+        forSnapshot name: String, of size: Int64, keeping first: String? = nil
+    ) async throws -> String {
         try await files.makeDirectory(snapshotDirectory, mode: 0o700)
         let present = try await files.list(snapshotDirectory).map(\.name)
         let newest = present.filter { $0.hasSuffix(".db") && $0 != "\(Self.number(of: $0))-\(name).db" }

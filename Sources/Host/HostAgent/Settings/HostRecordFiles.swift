@@ -2,20 +2,20 @@ import CorbelAPI
 import Effects
 import HostStateMachine
 
-/// The agent's files on the persistent partition: the journal, downloaded images, the last settings and etcd
+/// The agent's files on the persistent partition: the journal, downloaded images, the last settings and datastore
 /// snapshots.
 ///
 ///     journal            what the host was doing
 ///     images/<digest>    an image; `<digest>.part` during the download, `<digest>.copy` if it is from a mirror
 ///     settings.json      the settings of the bootstrap Secret and the Kubernetes layer, for the host's current
-///                        revision and the one before; see ``KeptSettings``
+///                        revision and the one before; see ``SettingsHistory``
 ///     next-settings.json the same for the target revision of a task
-///     etcd-members       the last known number of members of the host's etcd
+///     datastore-members  the last known number of members of the host's datastore
 ///     renewing-certificates  exists while the host renews its Kubernetes certificates
-///     snapshots/         the newest two of etcd: `<number>-<name>.db`
+///     snapshots/         the newest two of the datastore: `<number>-<name>.db`
 struct HostRecordFiles: Sendable {
-    /// The disk space in bytes that an image or a snapshot must leave free: etcd and kubelet may have their data
-    /// there.
+    /// The disk space in bytes that an image or a snapshot must leave free: the datastore and kubelet may have their
+    /// data there.
     static let reserve: Int64 = 1 << 30
 
     /// The largest part of the journal that is read, in bytes.
@@ -28,8 +28,8 @@ struct HostRecordFiles: Sendable {
     private var imageDirectory: String { directory + "/images" }
     private var settingsPath: String { directory + "/settings.json" }
     private var nextSettingsPath: String { directory + "/next-settings.json" }
-    private var memberCountPath: String { directory + "/etcd-members" }
-    var renewalMark: String { directory + "/renewing-certificates" }
+    private var memberCountPath: String { directory + "/datastore-members" }
+    var renewalMarker: String { directory + "/renewing-certificates" }
 
     func prepare() async throws {
         try await files.makeDirectory(directory, mode: 0o700)
@@ -38,9 +38,8 @@ struct HostRecordFiles: Sendable {
 
     /// Returns the journal's bytes; `nil` if there is no journal.
     ///
-    /// A journal that is longer than the agent ever leaves it is damaged, but does not keep the agent from starting.
-    /// Its beginning has the state of the last compaction, its end what the host did last, and an unreadable line
-    /// marks the gap between them.
+    /// A journal above `journalLimit` is damaged, but must not keep the agent from starting. Its head has the last
+    /// compaction and its tail the latest entries, so both are returned, with an invalid line between them.
     func journal() async throws -> [UInt8]? {
         guard let size = try await files.entry(at: journalPath)?.size else { return nil }
         if size <= Self.journalLimit { return try await journal(from: 0, count: size) }
@@ -48,8 +47,8 @@ struct HostRecordFiles: Sendable {
         return try await journal(from: 0, count: half) + Self.gap + journal(from: size - half, count: half)
     }
 
-    /// Returns a part of the journal, with an invalid line in place of each block that the disk cannot read. The plan
-    /// then rewrites the journal.
+    /// Returns a part of the journal, with an invalid line in place of each block that the disk cannot read. The state
+    /// machine then rewrites the journal.
     private func journal(from start: Int, count: Int) async throws -> [UInt8] {
         do {
             return try await files.read(journalPath, at: Int64(start), count: count)
@@ -63,7 +62,7 @@ struct HostRecordFiles: Sendable {
         }
     }
 
-    /// Stands for a missing part: the line that it ends is invalid, even if that is empty.
+    /// Replaces an unreadable part. It makes the line that it ends invalid, even an empty one.
     private static let gap = Array("\n".utf8)
 
     /// The size in bytes of the parts in which a damaged journal is read, which is that of the file system's blocks.
@@ -99,14 +98,14 @@ struct HostRecordFiles: Sendable {
     /// Returns the free space of the disk for images, in bytes.
     func freeBytes() async throws -> Int64 { try await files.freeBytes(at: imageDirectory) }
 
-    /// Returns the last known number of etcd members: an etcd that has started without its quorum does not answer.
-    func etcdMemberCount() async throws -> Int? {
+    /// Returns the last known number of datastore members: a member that starts without a quorum cannot report it.
+    func datastoreMemberCount() async throws -> Int? {
         guard try await files.exists(memberCountPath) else { return nil }
         return Int(String(decoding: try await files.read(memberCountPath, limit: 64), as: UTF8.self))
     }
 
-    func save(etcdMemberCount count: Int) async throws {
-        if try await etcdMemberCount() == count { return }
+    func save(datastoreMemberCount count: Int) async throws {
+        if try await datastoreMemberCount() == count { return }
         try await files.writeDurably(memberCountPath, Array(String(count).utf8), mode: 0o600)
     }
 
@@ -127,10 +126,10 @@ struct HostRecordFiles: Sendable {
         try await files.writeDurably(nextSettingsPath, nextSettings.encoded, mode: 0o600)
     }
 
-    /// Removes the settings of a cluster that the host has left, and what else it knew of that cluster. The current
+    /// Removes the settings of a cluster that the host has left, and all other files about that cluster. The current
     /// settings go last: an interrupted reset needs them to continue.
     func removeSettings() async throws {
-        for path in [renewalMark, memberCountPath, nextSettingsPath] { try await files.remove(path) }
+        for path in [renewalMarker, memberCountPath, nextSettingsPath] { try await files.remove(path) }
         try await files.remove(settingsPath)
     }
 }

@@ -1,10 +1,10 @@
 public import Effects
 public import Logging
 
-/// A small file without which a host would be lost, with a copy of its last valid content beside it.
+/// A small file that the agent cannot run without, with a copy of its last valid content next to it.
 ///
-///     agent.json             the file, which this type never changes: what is not valid may be a user's work
-///     agent.json.last-good   the copy, which follows the file while that is valid, and is used while it is not
+///     agent.json             the file, which is never changed: invalid content may be a user's edit
+///     agent.json.last-good   the copy, updated while the file is valid, and used while it is not
 public struct RecoverableFile: Sendable {
     private let path: String
     private let files: any FileStore
@@ -37,21 +37,21 @@ public struct RecoverableFile: Sendable {
         do {
             let content = try await files.read(path, limit: limit)
             try check(content)
-            if content != copy { await keep(content, logger) }
+            if content != copy { await saveCopy(content, logger) }
             return content
         } catch {
             guard let copy, (try? check(copy)) != nil else { return try await files.read(path, limit: limit) }
-            logger.warning("using \(copyPath) instead of \(path): \(error)")
+            logger.warning("using the last good copy of a file", metadata: ["file": "\(path)", "error": "\(error)"])
             return copy
         }
     }
 
     /// Replaces the copy. It may be a key, so only its owner can read it.
-    private func keep(_ content: [UInt8], _ logger: Logger) async {
+    private func saveCopy(_ content: [UInt8], _ logger: Logger) async {
         do {
             try await files.writeDurably(copyPath, content, mode: 0o600)
         } catch {
-            logger.warning("cannot keep a copy of \(path): \(error)")
+            logger.warning("cannot save a copy of a file", metadata: ["file": "\(path)", "error": "\(error)"])
         }
     }
 }

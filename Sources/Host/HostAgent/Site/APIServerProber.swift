@@ -1,7 +1,7 @@
 import Effects
 
-/// Probes `/readyz` of the site's API servers, for the balancer. An API server without its etcd member still accepts
-/// connections, but its requests hang.
+/// Probes `/readyz` of the site's API servers, for the balancer. An API server without its datastore member still
+/// accepts connections, but its requests hang.
 struct APIServerProber: Sendable {
     private static let timeout = Duration.seconds(1)
     /// The time between two rounds on a control-plane host. If it leads, its connection has to move to another server
@@ -18,7 +18,7 @@ struct APIServerProber: Sendable {
         while true {
             let start = time.uptime
             await access.directory.record(await probe(access.directory.servers()))
-            let interval = await access.directory.servesAPI() ? Self.interval : Self.workerInterval
+            let interval = await access.directory.hasAPIServer() ? Self.interval : Self.workerInterval
             try await time.sleep(for: max(.zero, start + interval - time.uptime))
         }
     }

@@ -1,6 +1,6 @@
 import Effects
 
-/// What the probes of `/readyz` have found, and which API servers the balancer uses as a result.
+/// The results of the `/readyz` probes, which select the balancer's backends.
 ///
 /// One failed probe only moves new connections to another server. A server loses its open connections once it has
 /// failed ``failureThreshold`` rounds in which another one was ready, without passing one in between.
@@ -23,7 +23,7 @@ struct APIServerReadiness: Sendable {
     }
 
     /// Returns the ready servers, followed by those that may keep their connections, each in the given order. If none
-    /// is ready, as during `kubeadm init` or without a quorum, returns all.
+    /// is ready, as while the cluster is being initialized or without a quorum, returns all.
     func backends(among servers: [SocketEndpoint]) -> [SocketEndpoint] {
         let first = servers.filter(ready.contains)
         guard !first.isEmpty else { return servers }

@@ -3,25 +3,21 @@ import Effects
 import HostStateMachine
 import KubeClient
 
-/// Credentials that the cluster's authority signs on a control-plane host, with `kubeadm kubeconfig user`.
+/// Credentials that the cluster's CA signs on a control-plane host.
 struct ClusterCredential: Sendable {
-    /// The group that kubeadm permits to request node certificates.
-    private static let bootstrappers = "system:bootstrappers:kubeadm:default-node-token"
     private static let directory = "/run/corbel"
 
     let effects: HostEffects
 
-    /// Returns a credential for joining hosts, valid for a day.
-    func issueBootstrapper() async throws -> Kubeconfig {
-        let result = try await effects.commands.run(
-            Command(
-                "kubeadm",
-                [
-                    "kubeconfig", "user", "--client-name=system:bootstrap:corbel", "--org=\(Self.bootstrappers)",
-                    "--validity-period=24h", "--config=/etc/kubernetes/corbel/kubeadm.json",
-                ], timeout: .seconds(30)))
+    /// Returns a short-lived credential for joining hosts.
+    ///
+    /// - Parameter words: The distribution's `JoinMaterialSource.credentialCommand`.
+    func issueBootstrapper(with words: [String]) async throws -> Kubeconfig {
+        guard let program = words.first else { throw HostFailure(.invalid, "an empty command") }
+        let result = try await effects.commands.run(Command(program, Array(words.dropFirst()), timeout: .seconds(30)))
         guard result.isSuccess else {
-            throw HostFailure(.commandFailed, "kubeadm kubeconfig user: \(result.failureReason)")
+            let name = words.filter { !$0.hasPrefix("--") }.joined(separator: " ")
+            throw HostFailure(.commandFailed, "\(name): \(result.failureReason)")
         }
         // The reader of kubeconfigs needs a file.
         let path = Self.directory + "/bootstrapper.kubeconfig"

@@ -5,16 +5,15 @@ import HostStateMachine
 import Logging
 import ResourceClient
 
-/// Holds the address that the site's kubeconfigs name, on the host that leads the site, so that clients outside the
-/// site reach an API server that is up, whichever hosts are.
+/// Holds the virtual IP of `controlPlaneEndpoint` on the site's leader, so that external clients reach a ready API
+/// server whichever hosts are up.
 ///
-/// An endpoint that is a DNS name or a host's own address needs no holder. An address that a foreign device has, such
-/// as a load balancer, is left to it, unless a leader has held the address before: from then on it belongs to the
-/// site.
+/// A DNS name or a host's own address needs no holder. An address that a foreign device uses, such as a load balancer,
+/// is not acquired, unless an earlier leader has recorded it in the lease.
 struct EndpointHolder: Sendable {
-    /// The annotation on the lease of the site's leaders with the address that one of them has taken.
+    /// The lease's annotation with the address that a leader has acquired.
     static let annotation = "corbel.dev/endpoint"
-    /// The annotation on that lease with the last term whose leader has taken and announced the address.
+    /// The annotation on that lease with the last term whose leader has acquired and announced the address.
     static let termAnnotation = "corbel.dev/endpoint-term"
     /// The longest time for which a host that hands over keeps the address after its term.
     static let successorTimeout = Duration.seconds(4)
@@ -40,56 +39,60 @@ struct EndpointHolder: Sendable {
     /// Holds the endpoint while this host leads the site, and releases it afterwards. Runs until it is cancelled.
     func run() async throws {
         defer { leadership.endHolding() }
-        var obstacle: String?
-        var known: String?
+        var conflict: String?
+        var lastFailure: String?
         while !Task.isCancelled {
-            // Also an address that an earlier agent has left. If this fails, two hosts may have the address, so it is
-            // repeated until it succeeds.
+            // This also releases an address that an earlier agent has left. It is retried until it succeeds, since two
+            // hosts may have the address until then.
             let failure = await address.release()
-            if let failure, failure != known { logger.warning("cannot release the site's endpoint: \(failure)") }
-            known = failure
+            if let failure, failure != lastFailure {
+                logger.warning("cannot release the site's endpoint", metadata: ["error": "\(failure)"])
+            }
+            lastFailure = failure
             leadership.endHolding()
             let term = leadership.term
-            if let term, let endpoint = await wanted(in: term, holding: nil) {
-                let found = await findObstacle(to: endpoint.host, in: term)
-                if let found, found != obstacle {
-                    logger.warning("waiting until the address of the site's endpoint \(endpoint) is free: \(found)")
+            if let term, let endpoint = await desiredEndpoint(in: term, holding: nil) {
+                let found = await findConflict(for: endpoint.host, in: term)
+                if let found, found != conflict {
+                    logger.warning(
+                        "waiting until the address of the site's endpoint is free",
+                        metadata: ["endpoint": "\(endpoint)", "error": "\(found)"])
                 }
-                obstacle = found
+                conflict = found
                 // The check takes time: another host may lead by now and have the address.
-                if found == nil, leadership.beginHolding(in: term) {
+                if found == nil, leadership.startHolding(in: term) {
                     try await hold(endpoint, in: term)
                     continue
                 }
             } else {
-                obstacle = nil
+                conflict = nil
             }
-            let pause = obstacle == nil ? Self.interval : Self.conflictInterval
+            let pause = conflict == nil ? Self.interval : Self.conflictInterval
             try await runTogether([
-                { try await effects.realTime.sleep(for: pause) }, { await leadership.untilChange(from: term) },
+                { try await effects.time.sleep(for: pause) }, { await leadership.untilChange(from: term) },
             ])
         }
     }
 
-    /// Returns what prevents taking an address. An address that belongs to the site is not probed: a former leader
-    /// may still answer for it, and this host may not know that leader.
-    private func findObstacle(to host: String, in term: Term) async -> String? {
+    /// Returns the conflict that prevents acquiring the address. An address that the lease records is not probed: a
+    /// former leader that this host does not know may still reply to ARP requests for it.
+    private func findConflict(for host: String, in term: Term) async -> String? {
         if await recorded(Self.annotation, in: term) == host { return nil }
-        return await address.obstacle(to: host, besides: await directory.servers().map(\.host))
+        return await address.conflict(for: host, besides: await directory.servers().map(\.host))
     }
 
-    /// Returns an annotation of the lease; `nil` also if the site does not answer.
+    /// Returns an annotation of the lease; `nil` also if the site is unreachable.
     private func recorded(_ annotation: String, in term: Term) async -> String? {
         do {
             return try await term.site.get(SiteLeader.lease).annotations[annotation]
         } catch {
-            logger.debug("owner of the site's endpoint unknown: \((error as? StatusError)?.message ?? "\(error)")")
+            logger.debug("cannot read the leader's lease", metadata: ["error": "\(error)"])
             return nil
         }
     }
 
-    /// Records for later leaders that an address belongs to the site, and for the previous one that this host serves
-    /// it. Returns whether it is recorded.
+    /// Records the address in the lease for later leaders, and the term for the previous leader, which waits for it.
+    /// Returns whether the write succeeded.
     private func record(_ host: String, in term: Term) async -> Bool {
         let annotations: JSONValue = [Self.annotation: .string(host), Self.termAnnotation: .string("\(term.number)")]
         do {
@@ -98,7 +101,7 @@ struct EndpointHolder: Sendable {
                 WriteOptions(fieldManager: "corbel-agent"))
             return true
         } catch {
-            logger.debug("the site's endpoint is not recorded yet: \((error as? StatusError)?.message ?? "\(error)")")
+            logger.debug("cannot record the site's endpoint in the lease", metadata: ["error": "\(error)"])
             return false
         }
     }
@@ -106,13 +109,13 @@ struct EndpointHolder: Sendable {
     /// Holds an endpoint until the term ends, or the site names another one. A host that hands over continues to
     /// serve it until its successor does.
     private func hold(_ endpoint: SocketEndpoint, in term: Term) async throws {
-        logger.notice("holding the site's endpoint \(endpoint)")
+        logger.notice("holding the site's endpoint", metadata: ["endpoint": "\(endpoint)"])
         try await runTogether([
             { try await forward(from: endpoint) },
             {
                 try await runTogether([
                     { try await keepAddress(of: endpoint, in: term) },
-                    { try await untilSiteDrops(endpoint, in: term) },
+                    { try await untilEndpointChanges(endpoint, in: term) },
                     { await leadership.untilChange(from: term) },
                 ])
                 if leadership.isWithdrawn { try await waitForSuccessor(of: term) }
@@ -120,28 +123,31 @@ struct EndpointHolder: Sendable {
         ])
     }
 
-    /// Takes the address, and again at intervals, until it is cancelled.
+    /// Acquires the address and refreshes it, until it is cancelled.
     private func keepAddress(of endpoint: SocketEndpoint, in term: Term) async throws {
         var isRecorded = false
-        var known: String?
+        var lastFailure: String?
         while true {
-            let failure = await address.take(endpoint.host)
-            // The end of the term interrupts it, which is no failure.
+            let failure = await address.acquire(endpoint.host)
+            // An interruption by the end of the term is not a failure.
             try Task.checkCancellation()
-            if let failure, failure != known { logger.warning("cannot take the endpoint \(endpoint): \(failure)") }
-            known = failure
+            if let failure, failure != lastFailure {
+                logger.warning(
+                    "cannot acquire the site's endpoint", metadata: ["endpoint": "\(endpoint)", "error": "\(failure)"])
+            }
+            lastFailure = failure
             if failure == nil, !isRecorded, await record(endpoint.host, in: term) {
                 isRecorded = true
                 try await address.repeatAnnouncement(of: endpoint.host)
             }
-            try await effects.realTime.sleep(for: isRecorded ? Self.refreshInterval : Self.interval)
+            try await effects.time.sleep(for: isRecorded ? Self.refreshInterval : Self.interval)
         }
     }
 
-    private func untilSiteDrops(_ endpoint: SocketEndpoint, in term: Term) async throws {
+    private func untilEndpointChanges(_ endpoint: SocketEndpoint, in term: Term) async throws {
         repeat {
-            try await effects.realTime.sleep(for: Self.interval)
-        } while await wanted(in: term, holding: endpoint) == endpoint
+            try await effects.time.sleep(for: Self.interval)
+        } while await desiredEndpoint(in: term, holding: endpoint) == endpoint
     }
 
     /// Returns when the leader of a later term has the address, or after ``successorTimeout``.
@@ -149,29 +155,31 @@ struct EndpointHolder: Sendable {
         try await runTogether([
             {
                 while await recorded(Self.termAnnotation, in: term).flatMap({ Int($0) }) ?? 0 <= term.number {
-                    try await effects.realTime.sleep(for: .milliseconds(100))
+                    try await effects.time.sleep(for: .milliseconds(100))
                 }
             },
             {
-                try await effects.realTime.sleep(for: Self.successorTimeout)
-                logger.warning("no other host has taken the site's endpoint within \(Self.successorTimeout)")
+                try await effects.time.sleep(for: Self.successorTimeout)
+                logger.warning(
+                    "no other host has acquired the site's endpoint",
+                    metadata: ["timeout": "\(Self.successorTimeout.goNotation)"])
             },
         ])
     }
 
-    /// Returns the endpoint that a leader has to hold; `nil` if there is none. While the site does not answer, that
-    /// is the endpoint that the host already holds.
-    private func wanted(in term: Term, holding held: SocketEndpoint?) async -> SocketEndpoint? {
+    /// Returns the endpoint that a leader has to hold; `nil` if there is none. While the site is unreachable, returns
+    /// `held`.
+    private func desiredEndpoint(in term: Term, holding held: SocketEndpoint?) async -> SocketEndpoint? {
         do {
             // The site has no cluster before the pivot.
             let clusters = try await term.site.list(EdgeCluster.self, namespace: namespace)
-            guard let given = clusters.first?.spec["network", "controlPlaneEndpoint"],
-                let host = given["host"]?.stringValue, let ip = IPAddress(host), ip != IPAddress(ownAddress)
+            guard let spec = clusters.first?.network?.controlPlaneEndpoint,
+                let host = spec.host, let ip = IPAddress(host), ip != IPAddress(ownAddress)
             else { return nil }
-            let isHosts = await directory.servers().contains { IPAddress($0.host) == ip }
-            return isHosts ? nil : SocketEndpoint(host: host, port: given["port"]?.intValue ?? 6443)
+            let isHostAddress = await directory.servers().contains { IPAddress($0.host) == ip }
+            return isHostAddress ? nil : SocketEndpoint(host: host, port: spec.port)
         } catch {
-            logger.debug("the site's endpoint: \((error as? StatusError)?.message ?? "\(error)")")
+            logger.debug("cannot read the site's endpoint", metadata: ["error": "\(error)"])
             return held
         }
     }
@@ -185,16 +193,16 @@ struct EndpointHolder: Sendable {
                     onListening: { _ in })
             } catch let error as EffectError where error.code == .busy {
                 logger.warning(
-                    """
-                    \(error.message); only this host's API server serves the site's endpoint, unless it runs with \
-                    --permit-port-sharing=true
-                    """)
+                    "cannot balance the site's endpoint: the local API server must run with --permit-port-sharing=true",
+                    metadata: ["error": "\(error.message)"])
                 // Another attempt would succeed while that API server restarts, and then keep it from starting.
                 return await Signal().wait()
             } catch let error as EffectError {
-                logger.debug("the site's endpoint \(endpoint): \(error.message)")
+                logger.debug(
+                    "cannot listen on the site's endpoint",
+                    metadata: ["endpoint": "\(endpoint)", "error": "\(error.message)"])
             }
-            try await effects.realTime.sleep(for: Self.interval)
+            try await effects.time.sleep(for: Self.interval)
         }
     }
 }

@@ -2,12 +2,12 @@ import CorbelAPI
 import Effects
 import Logging
 
-/// An additional address that this host has for as long as it leads its site.
+/// The virtual IP that this host has while it leads its site.
 ///
-/// The address is recorded in `/run`, which, like addresses, does not survive a boot. The record reveals an address
-/// that was not released: a killed agent has no chance to, and a cancelled one can no longer run programs.
+/// A marker in `/run`, which like the address does not survive a reboot, reveals an address that was not released: a
+/// killed agent cannot release it, and a cancelled one can no longer run programs.
 struct HeldAddress: Sendable {
-    static let note = "/run/corbel/held-address"
+    static let markerPath = "/run/corbel/held-address"
 
     let ownAddress: String
     let effects: HostEffects
@@ -15,29 +15,29 @@ struct HeldAddress: Sendable {
 
     private var interfaces: NetworkInterfaces { NetworkInterfaces(effects: effects) }
 
-    /// Returns what prevents taking the address: a neighbour that is none of `hosts` has it. One of `hosts` may have
-    /// led the site before and not have released it yet.
-    func obstacle(to address: String, besides hosts: [String]) async -> String? {
+    /// Returns a description of the conflict if a neighbour other than `hosts` has the address. One of `hosts` may be a
+    /// former leader that has not released it yet.
+    func conflict(for address: String, besides hosts: [String]) async -> String? {
         do {
             guard let interface = try await interface(with: ownAddress) else { return nil }
             let holders = try await effects.announcer.holders(of: [address], from: nil, on: interface)
             if holders.isEmpty { return nil }
             let known = try await effects.announcer.holders(of: hosts, from: ownAddress, on: interface)
-            let strangers = holders.subtracting(known).sorted().joined(separator: ", ")
-            return strangers.isEmpty
-                ? nil : "\(strangers) on \(interface) has it, and is not a control-plane host of this site"
+            let foreign = holders.subtracting(known).sorted().joined(separator: ", ")
+            return foreign.isEmpty
+                ? nil : "\(foreign) on \(interface) has it, and is not a control-plane host of this site"
         } catch {
             return "cannot check whether it is free: \(error)"
         }
     }
 
-    /// Adds the address to the interface that has the host's own, and announces it to the neighbours. Returns what has
-    /// prevented that; `nil` if it succeeded.
-    func take(_ address: String) async -> String? {
+    /// Adds the address to the interface that has the host's own, and announces it to the neighbours. Returns the
+    /// error; `nil` on success.
+    func acquire(_ address: String) async -> String? {
         do {
             guard let interface = try await interface(with: ownAddress) else { return "no interface has \(ownAddress)" }
-            try await effects.files.makeDirectory(Self.note.parentDirectory, mode: 0o700)
-            try await effects.files.writeDurably(Self.note, Array(address.utf8), mode: 0o600)
+            try await effects.files.makeDirectory(Self.markerPath.parentDirectory, mode: 0o700)
+            try await effects.files.writeDurably(Self.markerPath, Array(address.utf8), mode: 0o600)
             let lifetime = address.contains(":") ? Self.deprecated : []
             try await interfaces.run(["address", "replace", Self.prefixed(address), "dev", interface] + lifetime)
             try await effects.announcer.announce(address, on: interface)
@@ -50,25 +50,25 @@ struct HeldAddress: Sendable {
     /// Repeats the announcement for five seconds. The previous holder keeps the address until this host has it, and
     /// its ARP packets lead neighbours back to it in the meantime.
     func repeatAnnouncement(of address: String) async throws {
-        // `take` reports a failure of either call.
+        // `acquire` reports a failure of either call.
         guard let interface = try? await interface(with: ownAddress) else { return }
         for milliseconds in [200, 200, 200, 400, 500, 500, 1000, 1000, 1000] {
-            try await effects.realTime.sleep(for: .milliseconds(milliseconds))
+            try await effects.time.sleep(for: .milliseconds(milliseconds))
             try? await effects.announcer.announce(address, on: interface)
         }
     }
 
-    /// Releases the address that this agent or an earlier one has taken. Returns what has prevented that; the record
-    /// then stays for the next attempt.
+    /// Releases the address that this agent or an earlier one has acquired. Returns the error, in which case the marker
+    /// stays for the next attempt.
     func release() async -> String? {
         do {
-            guard try await effects.files.exists(Self.note) else { return nil }
-            let address = String(decoding: try await effects.files.read(Self.note, limit: 256), as: UTF8.self)
+            guard try await effects.files.exists(Self.markerPath) else { return nil }
+            let address = String(decoding: try await effects.files.read(Self.markerPath, limit: 256), as: UTF8.self)
             if let interface = try await interface(with: address) {
                 try await interfaces.run(["address", "delete", Self.prefixed(address), "dev", interface])
-                logger.notice("released the site's endpoint \(address)")
+                logger.notice("released the site's endpoint", metadata: ["address": "\(address)"])
             }
-            try await effects.files.remove(Self.note)
+            try await effects.files.remove(Self.markerPath)
             return nil
         } catch {
             return "\(error)"
@@ -77,12 +77,12 @@ struct HeldAddress: Sendable {
 
     /// Returns the interface that has an address.
     private func interface(with address: String) async throws -> String? {
-        try await interfaces.shown(["address", "show", "to", address])?.first?["ifname"]?.stringValue
+        try await interfaces.query(["address", "show", "to", address])?.first?["ifname"]?.stringValue
     }
 
     private static func prefixed(_ address: String) -> String { address + (address.contains(":") ? "/128" : "/32") }
 
-    /// Keeps the kernel from using the address for connections of this host, for which it prefers the IPv6 address with
-    /// the longest prefix. The other members of etcd refuse those from an address that is not in the certificate.
+    /// Keeps the kernel from using the address as a source address; it prefers the IPv6 address with the longest
+    /// prefix. Other datastore members reject connections from an address that is not in the certificate.
     private static let deprecated = ["preferred_lft", "0"]
 }

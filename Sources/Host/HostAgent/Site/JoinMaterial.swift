@@ -4,24 +4,24 @@ import Effects
 import HostStateMachine
 import KubeClient
 
-/// The credentials for joining a cluster: a short-lived certificate, and for a control-plane host the authorities'
+/// The credentials for joining a cluster: a short-lived certificate, and for a control-plane host the CAs'
 /// keys.
 struct JoinMaterial: Sendable, Hashable {
     struct File: Sendable, Hashable {
-        /// The path relative to the directory of the cluster's certificates.
+        /// The path relative to `JoinMaterialSource.directory`.
         var path: String
         var content: [UInt8]
         var mode: Int
     }
 
     /// PEM, like the certificate and the key.
-    var authority: [UInt8]
+    var caBundle: [UInt8]
     var certificate: [UInt8]
     var privateKey: [UInt8]
     var files: [File]
 
     init(_ kubeconfig: Kubeconfig, files: [File]) {
-        authority = kubeconfig.authority
+        caBundle = kubeconfig.caBundle
         certificate = kubeconfig.certificate
         privateKey = kubeconfig.privateKey
         self.files = files
@@ -35,7 +35,7 @@ struct JoinMaterial: Sendable, Hashable {
             }
             return bytes
         }
-        authority = try bytes(json["authority"], "authority")
+        caBundle = try bytes(json["caBundle"], "caBundle")
         certificate = try bytes(json["certificate"], "certificate")
         privateKey = try bytes(json["key"], "key")
         files = try (json["files"]?.arrayValue ?? []).enumerated().map { index, file in
@@ -53,7 +53,7 @@ struct JoinMaterial: Sendable, Hashable {
 
     var json: JSONValue {
         [
-            "authority": .string(Base64.encode(authority)), "certificate": .string(Base64.encode(certificate)),
+            "caBundle": .string(Base64.encode(caBundle)), "certificate": .string(Base64.encode(certificate)),
             "key": .string(Base64.encode(privateKey)),
             "files": .array(
                 files.map { file in
@@ -67,15 +67,15 @@ struct JoinMaterial: Sendable, Hashable {
 
     /// Returns the steps that write everything to where the distribution expects it. The API server is reached
     /// through the host's balancer.
-    func steps(for paths: CertificatePaths, balancer: SocketEndpoint) -> [HostStep] {
+    func steps(for source: JoinMaterialSource, balancer: SocketEndpoint) -> [HostStep] {
         let kubeconfig = Kubeconfig(
-            name: "discovery", server: "https://\(balancer)", authority: authority, userName: "bootstrap",
+            name: "discovery", server: "https://\(balancer)", caBundle: caBundle, userName: "bootstrap",
             certificate: certificate, privateKey: privateKey)
         let keys = files.map { file in
-            HostFile(path: "\(paths.directory)/\(file.path)", content: file.content, mode: file.mode)
+            HostFile(path: "\(source.directory)/\(file.path)", content: file.content, mode: file.mode)
         }
         let discovery = HostFile(
-            path: paths.discoveryKubeconfig, text: kubeconfig.json.encodedText, mode: 0o600)
+            path: source.discoveryKubeconfig, text: kubeconfig.json.encodedText, mode: 0o600)
         return (keys + [discovery]).map { HostStep("write \($0.path)", .writeFile($0)) }
     }
 }

@@ -1,6 +1,7 @@
-import CorbelAPI
-import Effects
 import ClusterControllers
+import CorbelAPI
+import Distributions
+import Effects
 import Logging
 import PKI
 import ResourceClient
@@ -8,15 +9,8 @@ import ResourceClient
 /// Publishes the credentials for joining hosts, on the host that leads a site: the Secret `<cluster>-join` with an
 /// entry for each role. The certificate is short-lived, and is renewed in time.
 struct JoinPublisher: Sendable {
-    /// The time between two passes, in real time, by which certificates expire.
+    /// The time between two passes.
     private static let interval = Duration.seconds(2)
-    private static let directory = "/etc/kubernetes/pki"
-    /// The files that all control-plane hosts share. Those of an authority that the distribution does not use are
-    /// missing.
-    private static let sharedFiles: [(path: String, mode: Int)] = [
-        ("ca.crt", 0o644), ("ca.key", 0o600), ("sa.pub", 0o644), ("sa.key", 0o600), ("front-proxy-ca.crt", 0o644),
-        ("front-proxy-ca.key", 0o600), ("etcd/ca.crt", 0o644), ("etcd/ca.key", 0o600),
-    ]
 
     let namespace: String
     let effects: HostEffects
@@ -25,20 +19,21 @@ struct JoinPublisher: Sendable {
 
     /// Runs until it is cancelled.
     func run() async throws {
-        var refusals = LoggedRefusals()
+        var errors = RepeatedErrors()
         while true {
             do {
                 for cluster in try await site.list(EdgeCluster.self, namespace: namespace) {
                     try await publish(for: cluster)
                 }
-                refusals.end(of: "join material")
+                errors.clear(for: "join material")
             } catch {
                 try Task.checkCancellation()
-                // The leader stays the leader: a program or a disk that fails here must not affect the other hosts.
-                let isNews = refusals.isNews(error, of: "join material")
-                logger.log(level: isNews ? .warning : .debug, "join material: \(error)")
+                // Do not rethrow: a local failure must not stop the site's controllers.
+                let isNew = errors.isNew(error, of: "join material")
+                logger.log(
+                    level: isNew ? .warning : .debug, "cannot publish join material", metadata: ["error": "\(error)"])
             }
-            try await effects.realTime.sleep(for: Self.interval)
+            try await effects.time.sleep(for: Self.interval)
         }
     }
 
@@ -52,37 +47,38 @@ struct JoinPublisher: Sendable {
         } else {
             _ = try await site.update(fresh, by: "corbel-agent")
         }
-        logger.notice("published the join material of \(cluster.name)")
+        logger.notice("published join material", metadata: ["cluster": "\(cluster.name)"])
     }
 
-    /// Whether the published certificate is not due for renewal yet, in real time. Returns `false` for material that
+    /// Whether the published certificate is not due for renewal yet. Returns `false` for material that
     /// this version cannot read: a newer leader may have written it before it was rolled back.
     private func isFresh(_ secret: Secret) -> Bool {
-        guard let bytes = secret.json["data", "worker"]?.stringValue.flatMap(Base64.decode),
+        guard let bytes = secret.encodedData[HostPool.Role.worker.rawValue].flatMap(Base64.decode),
             let json = try? JSONValue(parsing: bytes), let material = try? JoinMaterial(json: json),
             let info = try? CertificateInfo(pem: PEM(bytes: material.certificate))
         else { return false }
-        return !info.validity.isDueForRenewal(at: effects.realTime.now)
+        return !info.validity.isDueForRenewal(at: effects.time.now)
     }
 
     private func secret(over present: Secret?, _ name: String, _ cluster: EdgeCluster) async throws -> Secret {
-        let kubeconfig = try await ClusterCredential(effects: effects).issueBootstrapper()
+        let source = try await effects.files.installedDistribution().joinMaterial
+        let kubeconfig = try await ClusterCredential(effects: effects).issueBootstrapper(with: source.credentialCommand)
         let worker = JoinMaterial(kubeconfig, files: [])
-        let controlPlane = JoinMaterial(kubeconfig, files: try await sharedFiles())
+        let controlPlane = JoinMaterial(kubeconfig, files: try await controlPlaneFiles(of: source))
         var secret = present ?? Secret(namespace: namespace, name: name)
         secret.labels[WellKnown.clusterName] = cluster.name
         if present == nil { secret.type = clusterSecretType }
-        secret.json["data"] = [
-            "worker": .string(Base64.encode(worker.json.encoded)),
-            "control-plane": .string(Base64.encode(controlPlane.json.encoded)),
+        secret.encodedData = [
+            HostPool.Role.worker.rawValue: Base64.encode(worker.json.encoded),
+            HostPool.Role.controlPlane.rawValue: Base64.encode(controlPlane.json.encoded),
         ]
         return secret
     }
 
-    private func sharedFiles() async throws -> [JoinMaterial.File] {
+    private func controlPlaneFiles(of source: JoinMaterialSource) async throws -> [JoinMaterial.File] {
         var found: [JoinMaterial.File] = []
-        for file in Self.sharedFiles {
-            let path = "\(Self.directory)/\(file.path)"
+        for file in source.controlPlaneFiles {
+            let path = "\(source.directory)/\(file.path)"
             guard try await effects.files.exists(path) else { continue }
             let content = try await effects.files.read(path, limit: 64 << 10)
             found.append(JoinMaterial.File(path: file.path, content: content, mode: file.mode))

@@ -39,8 +39,8 @@ actor KubeconfigReader {
         return json
     }
 
-    /// Embeds the current content of the files that the kubeconfig names: that of kubelet names a file that kubelet
-    /// rotates.
+    /// Embeds the current content of the files that the kubeconfig names: kubelet's kubeconfig names a certificate that
+    /// it rotates.
     private func embeddingFiles(in kubeconfig: JSONValue, at path: String) async throws -> JSONValue {
         var kubeconfig = kubeconfig
         for (list, part, fields) in Self.references {

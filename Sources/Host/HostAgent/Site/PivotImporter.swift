@@ -2,7 +2,7 @@ import ControlLoop
 import ControllerRuntime
 import CorbelAPI
 import Effects
-import ClusterControllers
+import HubSync
 import Logging
 import ResourceClient
 
@@ -12,7 +12,7 @@ import ResourceClient
 struct PivotImporter: Sendable {
     /// The kinds that a bundle may contain.
     private static let kinds = PivotBundle.movedKinds + [EdgeCluster.groupKind, ClusterRevision.groupKind]
-    /// The time between two polls after a pivot. Only a hub that gives the site up, or was restored, has news then.
+    /// The time between two polls after a pivot. Only a force-detach or a restore of the hub changes anything then.
     private static let interval = Duration.seconds(60)
 
     let registration: HostRegistrationRecord
@@ -25,25 +25,26 @@ struct PivotImporter: Sendable {
 
     /// Polls for pivots to import, until it is cancelled.
     func run() async throws {
-        var refusals = LoggedRefusals()
-        var known = KnownObjects()
+        var errors = RepeatedErrors()
+        var cache = HubObjectCache()
         var written: [Mutation] = []
         var last: PivotStatus?
         var polls = 0
         while true {
             var pivot: PivotStatus?
             do {
-                pivot = try await currentPivot(&known)
+                pivot = try await currentPivot(&cache)
                 let isAwaited = pivot?.awaitsSite ?? false
                 polls = pivot == last ? polls + 1 : 1
                 last = pivot
                 if !isAwaited || Self.isAttempt(polls) {
                     while isAwaited, try await step(&written) {}
-                    refusals.end(of: "pivot")
+                    errors.clear(for: "pivot")
                 }
             } catch let error as StatusError {
-                let isNews = refusals.isNews(error, of: "pivot")
-                logger.log(level: isNews ? .warning : .info, "pivot: \(error.message)")
+                let isNew = errors.isNew(error, of: "pivot")
+                logger.log(
+                    level: isNew ? .warning : .info, "cannot import the pivot", metadata: ["error": "\(error.message)"])
             }
             try await pause(after: pivot)
         }
@@ -61,28 +62,28 @@ struct PivotImporter: Sendable {
         }
     }
 
-    /// Whether a poll fetches the bundle, which may be large. As long as the pivot stays the same at the hub, only
-    /// the 1st, 2nd, 4th, 8th and 16th poll and every 32nd do: the site may be refusing the bundle.
+    /// Whether this poll fetches the bundle, which may be large, and which the site may keep rejecting. While the pivot
+    /// is unchanged, only polls 1, 2, 4, 8, 16 and every 32nd do.
     ///
     /// - Parameter polls: The number of polls that found this state of the pivot, including this one.
     private static func isAttempt(_ polls: Int) -> Bool { polls.nonzeroBitCount == 1 || polls.isMultiple(of: 32) }
 
     /// Returns the pivot of the host's cluster. This costs only small requests, since it usually has not changed.
-    private func currentPivot(_ known: inout KnownObjects) async throws -> PivotStatus? {
+    private func currentPivot(_ cache: inout HubObjectCache) async throws -> PivotStatus? {
         guard try await access.administrator() != nil else {
             // The host may have been reset during a pivot that was aborted, and has to report that.
             await machine.hold(false)
             return nil
         }
         let client = await hub.client()
-        guard let name = EdgeHost(try await known.read(hostKey, from: client)).consumerCluster else { return nil }
+        guard let name = EdgeHost(try await cache.read(hostKey, from: client)).consumerCluster else { return nil }
         let key = EdgeCluster.key(namespace: registration.namespace, name: name)
-        let status = PivotStatus(of: EdgeCluster(try await known.read(key, from: client)))
+        let status = PivotStatus(of: EdgeCluster(try await cache.read(key, from: client)))
         if status?.isUnderWay != true { await machine.hold(false) }
         return status
     }
 
-    /// Takes one step. Returns whether another may follow at once.
+    /// Runs one step. Returns whether another may follow at once.
     ///
     /// - Parameter written: The mutations that were written last. If the same ones are due again, they had no effect,
     ///   and an immediate retry would not help.
@@ -101,15 +102,16 @@ struct PivotImporter: Sendable {
         switch pivot.next {
         case .write(let mutations):
             // Check all of them before the first write, so that no part of a forged bundle stays at the site.
-            if let key = await hub.revisionKey { for intent in mutations { try key.check(intent) } }
+            if let key = await hub.revisionKey { for mutation in mutations { try key.check(mutation) } }
             let writer = MutationWriter(client: site, manager: "pivot")
-            for intent in mutations { try await writer.write(intent) }
-            logger.info("pivot: \(mutations.count) objects written")
+            for mutation in mutations { try await writer.write(mutation) }
+            logger.info("imported objects", metadata: ["cluster": "\(cluster)", "count": "\(mutations.count)"])
             defer { written = mutations }
             return mutations != written
         case .report(let digest): try await report(["epoch": epoch, "importedDigest": .string(digest)], cluster)
         case .reportRelease: try await report(["epoch": epoch, "released": true], cluster)
-        case .wait(let wait): logger.info("pivot: waiting: \(wait.message)")
+        case .wait(let wait):
+            logger.info("the pivot is waiting", metadata: ["cluster": "\(cluster)", "reason": "\(wait.message)"])
         case .finished: break
         }
         return false
@@ -127,29 +129,30 @@ struct PivotImporter: Sendable {
 
     /// Returns what the hub has sealed; `nil` if it has not yet.
     private func fetch(_ cluster: String) async throws -> JSONValue? {
-        let reply = try await hub.httpClient().send(HTTPRequest("GET", url(cluster)), limit: 64 << 20)
-        if reply.status == 404 || reply.status == 403 { return nil }
-        let json = try JSONValue(parsing: reply.body, limits: JSONLimits(bytes: 64 << 20))
-        guard reply.status == 200 else { throw StatusError(json: json) }
+        let response = try await hub.httpClient().send(HTTPRequest("GET", url(cluster)), limit: 64 << 20)
+        if response.status == 404 || response.status == 403 { return nil }
+        let json = try JSONValue(parsing: response.body, limits: JSONLimits(bytes: 64 << 20))
+        guard response.status == 200 else { throw StatusError(json: json) }
         return json
     }
 
     private func report(_ body: JSONValue, _ cluster: String) async throws {
         let headers = [HTTPRequest.Header("Content-Type", "application/json")]
-        let reply = try await hub.httpClient().send(
+        let response = try await hub.httpClient().send(
             HTTPRequest("POST", url(cluster), headers: headers, body: body.encoded), limit: 1 << 20)
-        guard reply.status == 200 else { throw StatusError(json: try JSONValue(parsing: reply.body)) }
-        logger.notice("pivot: reported \(body.encodedText)")
+        guard response.status == 200 else { throw StatusError(json: try JSONValue(parsing: response.body)) }
+        logger.notice(
+            "reported the pivot's progress", metadata: ["cluster": "\(cluster)", "report": "\(body.encodedText)"])
     }
 
-    /// Refuses objects that never move to a site, and the revisions of other clusters. Anything in a bundle is created
+    /// Rejects objects that never move to a site, and revisions of other clusters. Everything in a bundle is created
     /// with the administrator's permissions.
     private func check(_ bundle: PivotBundle, of cluster: String) throws {
         for object in bundle.copied + bundle.moved
         where !Self.kinds.contains(object.groupKind) || object.namespace != registration.namespace
             || object.hasKind(ClusterRevision.groupKind) && ClusterRevision(object).clusterName != cluster
         {
-            throw StatusError(.invalid, "the hub has sealed \(object.key), which is no part of a cluster")
+            throw StatusError(.invalid, "the pivot bundle contains \(object.key), which is not part of the cluster")
         }
     }
 

@@ -1,4 +1,5 @@
 import CorbelAPI
+import Distributions
 import Effects
 import KubeClient
 import PKI
@@ -6,9 +7,6 @@ import ResourceClient
 
 /// Clients of the site's API servers, all of which connect through this host's balancer.
 struct SiteAccess: Sendable {
-    static let administratorPath = "/etc/kubernetes/admin.conf"
-    private static let nodePath = "/etc/kubernetes/kubelet.conf"
-
     let effects: HostEffects
     let directory: SiteDirectory
     let hub: HubLink
@@ -30,27 +28,35 @@ struct SiteAccess: Sendable {
     /// The hub issues the host's certificate, which expires if the link is down for a month, and which the disk may
     /// have damaged. A control-plane host then acts as the administrator.
     func host() async throws -> (any ResourceClient)? {
-        guard let authority = try await directory.authority() else { return nil }
-        let identity = try await hub.identity(trusting: authority)
+        guard let caBundle = try await directory.caBundle() else { return nil }
+        let identity = try await hub.identity(trusting: caBundle)
         if !isUsable(identity), let administrator = try await administrator() { return administrator }
         let httpClient = try effects.httpClient(identity)
-        return KubeClient(server: "https://\(balancer)", httpClient: httpClient, registry: .site, userAgent: "corbel-agent")
+        return KubeClient(
+            server: "https://\(balancer)", httpClient: httpClient, registry: .site, userAgent: "corbel-agent")
     }
 
     private func isUsable(_ identity: ClientIdentity) -> Bool {
         guard let info = try? CertificateInfo(pem: PEM(bytes: identity.certificate)) else { return false }
-        return effects.realTime.now <= info.validity.notAfter
+        return effects.time.now <= info.validity.notAfter
     }
 
-    /// Returns a client that may read Nodes: the administrator's on a control-plane host, kubelet's on a worker;
-    /// `nil` while the host is no member.
-    func node() async throws -> (any ResourceClient)? { try await client([Self.administratorPath, Self.nodePath]) }
+    /// Returns a client that may read Nodes: the administrator's on a control-plane host, kubelet's on a worker; `nil`
+    /// until the host has joined.
+    func node() async throws -> (any ResourceClient)? {
+        let layout = try await effects.files.nodeLayout()
+        return try await client([layout.adminKubeconfig, layout.nodeKubeconfig])
+    }
 
     /// Returns a client with all permissions; `nil` on a host outside the control plane.
-    func administrator() async throws -> (any ResourceClient)? { try await client([Self.administratorPath]) }
+    func administrator() async throws -> (any ResourceClient)? {
+        try await client([effects.files.nodeLayout().adminKubeconfig])
+    }
 
     /// Whether this host has the administrator's kubeconfig.
-    func isControlPlaneHost() async throws -> Bool { try await effects.files.exists(Self.administratorPath) }
+    func isControlPlaneHost() async throws -> Bool {
+        try await effects.files.exists(effects.files.nodeLayout().adminKubeconfig)
+    }
 
     private func client(_ paths: [String]) async throws -> (any ResourceClient)? {
         for path in paths where try await effects.files.exists(path) {
@@ -58,7 +64,7 @@ struct SiteAccess: Sendable {
             let httpClient = try effects.httpClient(kubeconfig.identity)
             // Layers may add kinds of their own.
             return KubeClient(
-                server: kubeconfig.server, httpClient: httpClient, registry: .site, asksForKinds: true,
+                server: kubeconfig.server, httpClient: httpClient, registry: .site, discoversKinds: true,
                 userAgent: "corbel-agent")
         }
         return nil
@@ -66,15 +72,15 @@ struct SiteAccess: Sendable {
 
     /// Whether an API server reports that it is ready: the one at this endpoint, or by default any of the site's.
     func isReady(at endpoint: String? = nil, timeout: Duration = .seconds(3)) async throws -> Bool {
-        guard let authority = try await directory.authority() else { return false }
-        var identity = ClientIdentity(authorities: authority)
+        guard let caBundle = try await directory.caBundle() else { return false }
+        var identity = ClientIdentity(caBundle: caBundle)
         identity.retriesConnections = false
         let httpClient = try effects.httpClient(identity)
         let server = endpoint ?? balancer.description
         do {
-            let reply = try await httpClient.send(
+            let response = try await httpClient.send(
                 HTTPRequest("GET", "https://\(server)/readyz", timeout: timeout), limit: 1 << 16)
-            return reply.status == 200
+            return response.status == 200
         } catch is StatusError {
             return false
         }

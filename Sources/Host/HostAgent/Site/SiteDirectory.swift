@@ -2,19 +2,17 @@ import CorbelAPI
 import Distributions
 import Effects
 
-/// What this host knows of its site: the addresses of the API servers, their authority, and which are ready.
+/// What this host knows of its site: the addresses of the API servers, their CA, and which are ready.
 ///
-/// Addresses and authority are saved to disk, so that a host that boots without a link to the hub finds its site
+/// Addresses and CA are saved to disk, so that a host that boots without a link to the hub finds its site
 /// again.
 actor SiteDirectory {
-    private static let clusterAuthority = "/etc/kubernetes/pki/ca.crt"
-
     private let configuration: AgentConfiguration
     private let files: any FileStore
     private var known: SiteAddress?
     private var isLoaded = false
     private var readiness = APIServerReadiness()
-    /// Whether the agent is doing something that may restart this host's API server or etcd member.
+    /// Whether the agent is doing something that may restart this host's API server or datastore member.
     private var mayRestartOwnServer = false
 
     init(_ configuration: AgentConfiguration, files: any FileStore) {
@@ -27,15 +25,16 @@ actor SiteDirectory {
         SocketEndpoint(host: configuration.address, port: NodeSpecification.apiServerPort)
     }
 
-    /// Returns the authority of the site's API servers, PEM: the one that the distribution has installed, or before
-    /// the host has joined, the one that the host was told.
-    func authority() async throws -> [UInt8]? {
-        if try await files.exists(Self.clusterAuthority) {
-            let authority = try await files.read(Self.clusterAuthority, limit: 256 << 10)
-            // kubeadm does not sync the file, so a power cut may leave an empty one.
-            if !authority.isEmpty { return authority }
+    /// Returns the CA bundle of the site's API servers in PEM: the one that the distribution has installed, or before
+    /// the join, the one from `EdgeCluster.status.site`.
+    func caBundle() async throws -> [UInt8]? {
+        let clusterCA = try await files.nodeLayout().clusterCA
+        if try await files.exists(clusterCA) {
+            let caBundle = try await files.read(clusterCA, limit: 256 << 10)
+            // The distribution may not sync the file, so a power cut may leave an empty one.
+            if !caBundle.isEmpty { return caBundle }
         }
-        return try await address().map { Array($0.authority.utf8) }
+        return try await address().map { Array($0.caBundle.utf8) }
     }
 
     /// Returns the API servers, the host's own first if it has one.
@@ -43,7 +42,7 @@ actor SiteDirectory {
         // While the disk cannot be read, the host has no way to its site.
         let address = try? await address()
         let others = (address?.endpoints ?? []).compactMap { try? SocketEndpoint($0) }
-        guard await servesAPI() else { return others }
+        guard await hasAPIServer() else { return others }
         return [ownServer] + others.filter { $0 != ownServer }
     }
 
@@ -61,7 +60,7 @@ actor SiteDirectory {
     func record(_ probes: [SocketEndpoint: Bool]) { readiness.record(probes) }
 
     /// Prefers the other hosts' API servers for new connections while `body` runs. An API server reports the loss of
-    /// its etcd member only after up to three seconds, and requests hang until then.
+    /// its datastore member only after up to three seconds, and requests hang until then.
     func preferringOtherServers<Value: Sendable>(_ body: @Sendable () async throws -> Value) async rethrows -> Value {
         mayRestartOwnServer = true
         defer { mayRestartOwnServer = false }
@@ -69,12 +68,12 @@ actor SiteDirectory {
     }
 
     /// Whether this host has an API server.
-    func servesAPI() async -> Bool { (try? await files.exists(SiteAccess.administratorPath)) ?? false }
+    func hasAPIServer() async -> Bool { (try? await files.exists(files.nodeLayout().adminKubeconfig)) ?? false }
 
     /// Returns the value of `HostMachine.status.apiServer`; `nil` on a host without an API server.
     func ownAPIServer() async throws -> APIServerAddress? {
-        guard await servesAPI(), let authority = try await authority() else { return nil }
-        return APIServerAddress(endpoint: "\(ownServer)", authority: String(decoding: authority, as: UTF8.self))
+        guard await hasAPIServer(), let caBundle = try await caBundle() else { return nil }
+        return APIServerAddress(endpoint: "\(ownServer)", caBundle: String(decoding: caBundle, as: UTF8.self))
     }
 
     private func address() async throws -> SiteAddress? {

@@ -3,14 +3,14 @@ import Effects
 import Logging
 import ResourceClient
 
-/// Keeps the host's ``SiteDirectory`` up to date: from the site itself, or from the hub if the site does not
-/// answer. A host that has yet to join can find the site only through the hub.
+/// Keeps the host's ``SiteDirectory`` up to date: from the site itself, or from the hub if the site is unreachable. A
+/// host that has yet to join can find the site only through the hub.
 struct SiteFinder: Sendable {
     /// The time between two requests while no API server of the site is known.
     private static let searchInterval = Duration.seconds(3)
-    /// The time between two requests while the site answers, which is how soon a new API server is used.
+    /// The time between two requests while the site is reachable, which is how soon a new API server is used.
     private static let interval = Duration.seconds(5)
-    /// The time between two requests while only the hub answers, which serves a whole fleet.
+    /// The time between two requests while only the hub, which a whole fleet shares, is reachable.
     private static let fallbackInterval = Duration.seconds(30)
 
     let registration: HostRegistrationRecord
@@ -23,15 +23,15 @@ struct SiteFinder: Sendable {
     /// Runs until it is cancelled.
     func run() async throws {
         while true {
-            var siteAnswers = false
+            var isSiteReachable = false
             do {
-                siteAnswers = try await learnFromSite()
-                if !siteAnswers { try await learnFromHub() }
+                isSiteReachable = try await learnFromSite()
+                if !isSiteReachable { try await learnFromHub() }
             } catch let error as StatusError {
-                logger.debug("the site's address: \(error.message)")
+                logger.debug("cannot look up the site's address", metadata: ["error": "\(error.message)"])
             }
             let isKnown = await !directory.servers().isEmpty
-            let interval = siteAnswers ? Self.interval : Self.fallbackInterval
+            let interval = isSiteReachable ? Self.interval : Self.fallbackInterval
             try await effects.time.sleep(for: isKnown ? interval : Self.searchInterval)
         }
     }
@@ -40,14 +40,14 @@ struct SiteFinder: Sendable {
         guard let site = try await access.host() else { return false }
         do {
             let clusters = try await site.list(EdgeCluster.self, namespace: registration.namespace)
-            // The host may have been told to forget the site in the meantime.
-            guard let address = clusters.compactMap(\.site).first, try await directory.authority() != nil else {
+            // A reset may have cleared the directory in the meantime.
+            guard let address = clusters.compactMap({ $0.site }).first, try await directory.caBundle() != nil else {
                 return false
             }
             try await directory.learn(address)
             return true
         } catch let error as StatusError {
-            logger.debug("the site does not report its address: \(error.message)")
+            logger.debug("cannot read the site's address from the site", metadata: ["error": "\(error.message)"])
             return false
         }
     }

@@ -1,8 +1,8 @@
 import Effects
 import HostStateMachine
 
-/// Moves the site's leadership and its endpoint to another host before this one goes down, and new connections before
-/// its API server may restart.
+/// Hands the site's leadership and endpoint to another host before this one goes down, and redirects new connections
+/// before its API server restarts.
 struct SiteHandover: Sendable {
     /// The longest time that a handover delays anything.
     static let timeout = EndpointHolder.successorTimeout + .seconds(1)
@@ -15,20 +15,20 @@ struct SiteHandover: Sendable {
     let directory: SiteDirectory
     let time: any TimeSource
 
-    /// Runs `body`, which carries out an operation, after what that operation requires. ``HandoverPower`` covers
-    /// reboots, since not all of them are operations.
+    /// Runs `body`, which performs `operation`, after any handover that the operation needs. ``HandoverPower`` covers
+    /// reboots, since users can request those too.
     func perform<Value: Sendable>(
         _ operation: HostAction.Operation, _ body: @Sendable () async throws -> Value
     ) async throws -> Value {
         switch operation {
-        case .resetHost, .removeEtcdMember(_, of: hostName): try await handOver(stayingOutFor: .zero, then: body)
+        case .resetHost, .removeDatastoreMember(_, of: hostName): try await handOver(stayingOutFor: .zero, then: body)
         case .runSteps, .applyConfiguration, .renewCertificates: try await directory.preferringOtherServers(body)
         default: try await body()
         }
     }
 
-    /// Hands over, and runs `body`, which begins the shutdown of the agent or the machine. If it throws, the host
-    /// takes part in the election again.
+    /// Hands over, and runs `body`, which starts the shutdown of the agent or the machine. If it throws, the host takes
+    /// part in the election again.
     func shutDown(_ body: @Sendable () async throws -> Void) async throws {
         try await handOver(stayingOutFor: Self.shutdownTimeout, then: body)
     }

@@ -27,13 +27,15 @@ struct SiteKinds {
             do {
                 try await define(definition)
             } catch let error as StatusError where error.reason == .invalid {
-                logger.warning("cannot update the definition \(definition.name): \(error.message)")
+                logger.warning(
+                    "cannot update a CustomResourceDefinition",
+                    metadata: ["name": "\(definition.name)", "error": "\(error.message)"])
             }
         }
     }
 
-    /// Writes a definition, again if another client was faster: the server's own controllers write the status of
-    /// a new definition, and other hosts may be defining the same kinds.
+    /// Writes a definition, and retries on a conflict: the server's own controllers write the status of a new
+    /// definition, and other hosts may be defining the same kinds.
     private func define(_ definition: Unstructured) async throws {
         for _ in 1..<Self.attempts {
             do {

@@ -1,13 +1,13 @@
+import ClusterControllers
 import ControlLoop
 import ControllerRuntime
 import CorbelAPI
 import Effects
-import ClusterControllers
 import Logging
 import ResourceClient
 
-/// Runs the site's reconcilers on the one control-plane host that holds the site's lease, and the link that carries
-/// intent down and observations up. A site continues without the link when it is down.
+/// Runs the site's reconcilers on the one control-plane host that holds the site's lease, and the link that copies spec
+/// from the hub and status to it. A site continues without the link when it is down.
 struct SiteLeader: Sendable {
     static let lease = Lease.key(namespace: "kube-system", name: "corbel-controllers")
 
@@ -19,14 +19,14 @@ struct SiteLeader: Sendable {
     let holder: EndpointHolder
     let logger: Logger
 
-    /// Runs until it is cancelled. Does nothing while the host is no control-plane host.
-    func run() async throws { try await runTogether([holder.run, standForElection]) }
+    /// Runs until it is cancelled. Does nothing on other than control-plane hosts.
+    func run() async throws { try await runTogether([holder.run, campaign]) }
 
     /// Takes part in the leader election whenever the host is a control-plane host and has not withdrawn.
-    private func standForElection() async throws {
+    private func campaign() async throws {
         while true {
             if let site = try? await access.administrator(),
-                let withdrawal = leadership.enterElection(at: effects.realTime.uptime)
+                let withdrawal = leadership.enterElection(at: effects.time.uptime)
             {
                 defer { leadership.leaveElection() }
                 try await runTogether([{ try await elect(site, until: withdrawal) }, untilHostLeaves])
@@ -43,12 +43,12 @@ struct SiteLeader: Sendable {
     private func elect(_ site: any ResourceClient, until withdrawal: Signal) async throws {
         let election = LeaderElector(
             LeaderElection.Configuration(identity: registration.name, lease: Self.lease), client: site,
-            time: effects.realTime, random: effects.random, logger: logger)
+            time: effects.time, random: effects.random, logger: logger)
         try await election.run(until: withdrawal) { transitions in
-            leadership.begin(SiteLeadership.Term(number: transitions, site: site))
+            leadership.startTerm(SiteLeadership.Term(number: transitions, site: site))
             defer { leadership.endTerm() }
             // Only the lease ends a term. Otherwise one failed request would take the site's endpoint down.
-            try await keepRunning("the site's controllers", time: effects.time, logger: logger) {
+            try await keepRunning("site controllers", time: effects.time, logger: logger) {
                 try await lead(site, LeadershipTerm(transitions: transitions))
             }
         }
@@ -67,12 +67,12 @@ struct SiteLeader: Sendable {
     /// Exchanges with the hub whenever the link is up, until it is cancelled.
     private func runLink(_ site: any ResourceClient) async throws {
         var link = SiteLink(namespace: registration.namespace, site: site, time: effects.time)
-        var refusals = LoggedRefusals()
+        var errors = RepeatedErrors()
         var hasRoles = false
         while true {
             // A policy of the site may refuse the roles, and perhaps only an update by this leader changes it.
             if !hasRoles {
-                _ = await noting("roles", &refusals) {
+                _ = await attempt("roles", &errors) {
                     try await SiteRoles.write(to: site)
                     hasRoles = true
                 }
@@ -81,48 +81,30 @@ struct SiteLeader: Sendable {
             let client = await hub.client()
             link.revisionKey = await hub.revisionKey
             let issuer = AccessIssuer(
-                namespace: registration.namespace, site: site, hub: client, time: effects.realTime, logger: logger)
+                namespace: registration.namespace, site: site, hub: client, time: effects.time, logger: logger)
             let pauses = [
-                await noting("link", &refusals) { try await link.exchange(with: client) },
-                await noting("access", &refusals) { try await issuer.pass() },
+                await attempt("link", &errors) { try await link.exchange(with: client) },
+                await attempt("access", &errors) { try await issuer.pass() },
             ]
             try await effects.time.sleep(for: max(.seconds(5), pauses[0], pauses[1]))
         }
     }
 
-    /// Carries out a part of an exchange; a failed part is retried with the next exchange. Returns how long a server
-    /// asks not to be contacted.
-    private func noting(
-        _ part: String, _ refusals: inout LoggedRefusals, _ body: () async throws -> Void
+    /// Runs `body` and logs its error; the next exchange retries it. Returns the server's `Retry-After`, or zero.
+    private func attempt(
+        _ operation: String, _ errors: inout RepeatedErrors, _ body: () async throws -> Void
     ) async -> Duration {
         do {
             try await body()
-            refusals.end(of: part)
+            errors.clear(for: operation)
             return .zero
         } catch {
             let failure = error as? StatusError
-            let isNews = failure.map { refusals.isNews($0, of: part) } ?? false
-            logger.log(level: isNews ? .warning : .debug, "\(part): \(failure?.message ?? "\(error)")")
+            let isNew = failure.map { errors.isNew($0, of: operation) } ?? false
+            logger.log(
+                level: isNew ? .warning : .debug, "an operation of the site's leader failed",
+                metadata: ["operation": "\(operation)", "error": "\(failure?.message ?? "\(error)")"])
             return failure?.retryAfter ?? .zero
         }
     }
-}
-
-/// Refusals that a server repeats with every attempt, and failures of the host itself. Each is logged as a warning
-/// once, and again if its message changes.
-struct LoggedRefusals: Sendable {
-    private var words: [String: String] = [:]
-
-    /// Whether an error has not been logged yet. An unreachable server or a conflict never counts: the next attempt may
-    /// succeed.
-    mutating func isNews(_ error: any Error, of part: String) -> Bool {
-        if let error = error as? StatusError, error.isTransient || error.reason == .conflict { return false }
-        let message = "\(error)"
-        guard words[part] != message else { return false }
-        words[part] = message
-        return true
-    }
-
-    /// Records that a part has succeeded.
-    mutating func end(of part: String) { words[part] = nil }
 }

@@ -15,7 +15,7 @@ final class SiteLeadership: Sendable {
         var term: Term?
         /// Ends the election that the host takes part in; `nil` while it takes part in none.
         var election: Signal?
-        /// Whether the host has the site's endpoint, or is taking it.
+        /// Whether the host has the site's endpoint, or is acquiring it.
         var isHolding = false
         /// The number of handovers that keep the host out of the election.
         var withdrawals = 0
@@ -44,12 +44,12 @@ final class SiteLeadership: Sendable {
 
     func leaveElection() { change { $0.election = nil } }
 
-    func begin(_ term: Term) { change { $0.term = term } }
+    func startTerm(_ term: Term) { change { $0.term = term } }
 
     func endTerm() { change { $0.term = nil } }
 
-    /// Returns whether the host may take the site's endpoint: it may not once the term has ended.
-    func beginHolding(in term: Term) -> Bool {
+    /// Returns whether the host may acquire the site's endpoint, which it may only during `term`.
+    func startHolding(in term: Term) -> Bool {
         change { state in
             state.isHolding = state.term?.number == term.number
             return state.isHolding

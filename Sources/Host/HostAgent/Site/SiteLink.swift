@@ -1,12 +1,13 @@
+import ClusterControllers
 import ControlLoop
 import ControllerRuntime
 import CorbelAPI
 import Effects
-import ClusterControllers
+import HubSync
 import PKI
 import ResourceClient
 
-/// The link between a site and its hub: reads what `LinkReading` asks for, and writes what `LinkExchange` decides.
+/// The link between a site and its hub: reads what `LinkReadPlan` asks for, and writes what `LinkExchange` decides.
 struct SiteLink: Sendable {
     /// The largest number of exchanges in a row: an object that differs in spec and status takes two.
     private static let rounds = 4
@@ -17,9 +18,9 @@ struct SiteLink: Sendable {
     var revisionKey: SignatureVerifier?
     private let namespace: String
     private let site: any ResourceClient
-    private var known = KnownObjects()
+    private var cache = HubObjectCache()
     private let time: any TimeSource
-    /// The waits of the last exchange, including those for writes that the site refused permanently.
+    /// The waits of the last exchange, including those for writes that the site rejected permanently.
     private var waits: [Wait] = []
 
     init(namespace: String, site: any ResourceClient, time: any TimeSource) {
@@ -28,36 +29,36 @@ struct SiteLink: Sendable {
         self.time = time
     }
 
-    /// Exchanges until the site is up to date or a write fails. The hub has received the site's observations by
-    /// then, even if the site has refused what the hub sent.
+    /// Exchanges until the site is up to date or a write fails. The site's status reaches the hub even if the site
+    /// rejects the hub's changes.
     mutating func exchange(with hub: any ResourceClient) async throws {
         let siteWriter = MutationWriter(client: site, manager: "site-link")
         let hubWriter = MutationWriter(client: hub, manager: "site-link")
         for _ in 0..<Self.rounds {
             let exchange = try await next(with: hub)
-            var refusal: (any Error)?
+            var firstError: (any Error)?
             waits = exchange.waits
-            var news = exchange.down[...]
-            while let intent = news.popFirst() {
+            var pending = exchange.down[...]
+            while let mutation = pending.popFirst() {
                 do {
-                    try revisionKey?.check(intent)
-                    try await siteWriter.write(intent)
+                    try revisionKey?.check(mutation)
+                    try await siteWriter.write(mutation)
                 } catch {
-                    if let wait = LinkExchange.wait(after: error, to: intent) { waits.append(wait) }
-                    refusal = refusal ?? error
-                    news = exchange.rest(of: news, after: error, to: intent)
+                    if let wait = LinkExchange.wait(after: error, to: mutation) { waits.append(wait) }
+                    firstError = firstError ?? error
+                    pending = exchange.remaining(of: pending, after: error, to: mutation)
                 }
             }
-            for intent in exchange.up {
-                if let stored = try await hubWriter.write(intent) { known.take(stored) }
+            for mutation in exchange.up {
+                if let stored = try await hubWriter.write(mutation) { cache.store(stored) }
             }
-            if let refusal { throw refusal }
+            if let firstError { throw firstError }
             if exchange.down.isEmpty { return }
         }
     }
 
     /// Writes the link's waits into the status of the site's EdgeCluster, from where they reach the hub, and returns
-    /// the result. A site that does not store them still gets everything else.
+    /// the result. A failure to store them does not stop the exchange.
     private func showingWaits(_ cluster: Unstructured) async -> Unstructured {
         var changed = cluster
         changed.setWaits(waits, by: Self.author, now: time.now)
@@ -67,30 +68,30 @@ struct SiteLink: Sendable {
     }
 
     private mutating func next(with hub: any ResourceClient) async throws -> LinkExchange {
-        var held = Snapshot()
-        for kind in LinkReading.heldKinds {
+        var atSite = Snapshot()
+        for kind in LinkReadPlan.siteKinds {
             for object in try await site.list(kind, ListOptions(namespace: namespace)).items {
-                held.insert(object.hasKind(EdgeCluster.groupKind) ? await showingWaits(object) : object)
+                atSite.insert(object.hasKind(EdgeCluster.groupKind) ? await showingWaits(object) : object)
             }
         }
-        var reading = LinkReading(site: held)
-        var asked: Set<ObjectKey> = []
-        while let question = reading.next {
-            if question.plane == .hub { asked.insert(question.key) }
-            reading.take(try await answer(to: question, hub), to: question)
+        var plan = LinkReadPlan(site: atSite)
+        var requested: Set<ObjectKey> = []
+        while let request = plan.next {
+            if request.side == .hub { requested.insert(request.key) }
+            plan.record(try await read(request, hub), for: request)
         }
-        known.keep(only: asked)
-        return reading.exchange
+        cache.keep(only: requested)
+        return plan.exchange
     }
 
-    private mutating func answer(
-        to question: LinkReading.Question, _ hub: any ResourceClient
+    private mutating func read(
+        _ request: LinkReadPlan.Request, _ hub: any ResourceClient
     ) async throws -> Unstructured? {
-        let plane = question.plane == .hub ? hub : site
-        if question.isExistenceCheck { return try await plane.exists(question.key) ? Unstructured(json: [:]) : nil }
+        let client = request.side == .hub ? hub : site
+        if request.isExistenceCheck { return try await client.exists(request.key) ? Unstructured(json: [:]) : nil }
         do {
-            if question.plane == .site { return try await site.get(question.key) }
-            return try await known.read(question.key, from: hub)
+            if request.side == .site { return try await site.get(request.key) }
+            return try await cache.read(request.key, from: hub)
         } catch let error as StatusError where error.reason == .notFound {
             return nil
         }

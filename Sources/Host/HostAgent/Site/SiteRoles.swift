@@ -2,7 +2,7 @@ import CorbelAPI
 import ResourceClient
 
 /// The permissions at a site of users with read access from `corbel kubeconfig`. Administrators are in a group that
-/// kubeadm itself binds.
+/// the distribution itself binds.
 enum SiteRoles {
     private static let viewers = CertificateSigningRequest.SiteRole.view.rawValue
     private static let reading = ["get", "list", "watch"]

@@ -5,8 +5,8 @@ import HostStateMachine
 /// `boot-1.env` in a directory of the EFI system partition.
 ///
 /// The files are written in place, because a boot loader does not replay a file system's journal, and would still see
-/// the old content of a replaced file. ``GrubEnvironment`` defines their format, from and to which the blocks of the
-/// host's state machine are converted.
+/// the old content of a replaced file. ``GrubEnvironment`` converts between their format and the state machine's
+/// blocks.
 public struct GrubBootLoader: BootLoader {
     private let directory: String
     private let files: any FileStore
@@ -28,8 +28,8 @@ public struct GrubBootLoader: BootLoader {
     /// Throws `notFound` if the partition with the files is not mounted.
     public func readBlock(_ index: Int) async throws -> [UInt8] {
         let path = path(of: index)
-        guard try await isThere(path) else { return [] }
-        return try await with(path, for: .reading) { device in
+        guard try await exists(path) else { return [] }
+        return try await withDevice(path, for: .reading) { device in
             guard device.byteCount == Self.size else { return [] }
             let bytes = try await device.read(at: 0, count: GrubEnvironment.size)
             if bytes.allSatisfy({ $0 == 0 }) { return [] }
@@ -44,7 +44,7 @@ public struct GrubBootLoader: BootLoader {
             throw EffectError(.invalid, "\(path): the block to write does not contain boot variables")
         }
         try await allocate(path)
-        try await with(path, for: .writing) { device in
+        try await withDevice(path, for: .writing) { device in
             try await device.write(GrubEnvironment(variables).bytes, at: 0)
         }
     }
@@ -56,14 +56,14 @@ public struct GrubBootLoader: BootLoader {
 
     /// Creates the file if it is missing or truncated: GRUB can write only to space that a file already has.
     private func allocate(_ path: String) async throws {
-        if try await isThere(path), try await with(path, for: .reading, { $0.byteCount }) == Self.size { return }
+        if try await exists(path), try await withDevice(path, for: .reading, { $0.byteCount }) == Self.size { return }
         try await files.makeDirectory(directory, mode: 0o700)
         try await files.writeDurably(path, [UInt8](repeating: 0, count: GrubEnvironment.size), mode: 0o600)
     }
 
     /// Whether the file exists. Throws if it is missing and its partition is not mounted: a file created then would
     /// belong to the slot, where neither the boot loader nor the other slot's system would see it.
-    private func isThere(_ path: String) async throws -> Bool {
+    private func exists(_ path: String) async throws -> Bool {
         if try await files.exists(path) { return true }
         let mounts = MountTable(String(decoding: try await files.read(mountTable, limit: 4 << 20), as: UTF8.self))
         guard mounts.isOnSeparateFileSystem(path) else {
@@ -74,7 +74,7 @@ public struct GrubBootLoader: BootLoader {
 
     private static let size = Int64(GrubEnvironment.size)
 
-    private func with<Value: Sendable>(
+    private func withDevice<Value: Sendable>(
         _ path: String, for access: DeviceAccess, _ body: @Sendable (any BlockDevice) async throws -> Value
     ) async throws -> Value {
         let device = try await devices.open(path, for: access)

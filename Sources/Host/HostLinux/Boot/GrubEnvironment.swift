@@ -5,7 +5,7 @@ import HostStateMachine
 /// signature and padding of `#`.
 ///
 ///     # GRUB Environment Block
-///     sequence=18             the copy with the higher number counts
+///     sequence=18             the copy with the higher number is current
 ///     committed=A             the slot that is known to be good
 ///     first=B                 the slot that is tried first
 ///     a=successful            `successful`, `failed` or nothing

@@ -1,15 +1,17 @@
 /// The mount points in `/proc/self/mounts`; see fstab(5).
 struct MountTable: Sendable, Hashable {
-    private let places: [String]
+    private let mountPoints: [String]
 
     init(_ text: String) {
-        places = text.split(separator: "\n").compactMap { line in
+        mountPoints = text.split(separator: "\n").compactMap { line in
             line.split(separator: " ").dropFirst().first.map { Self.unescaped($0) }
         }
     }
 
     /// Whether a path is on a file system other than the root's.
-    func isOnSeparateFileSystem(_ path: String) -> Bool { places.contains { $0 != "/" && path.hasPrefix($0 + "/") } }
+    func isOnSeparateFileSystem(_ path: String) -> Bool {
+        mountPoints.contains { $0 != "/" && path.hasPrefix($0 + "/") }
+    }
 
     /// Decodes blanks and similar characters, which are written as a backslash and three octal digits.
     private static func unescaped(_ field: Substring) -> String {

@@ -17,13 +17,13 @@ public struct SystemdPower: MachinePower {
 
     public func reboot() async throws {
         if try await rebootThroughSystemd() { return }
-        // Without a hardware watchdog, nothing else restarts the machine now. Its disk may hang too, so this does not
-        // wait until everything is written; or it may have failed, so the last step needs no program.
+        // systemd is not responding, so reboot through SysRq. The disk may hang, so `sync` gets only ten seconds; it
+        // may have failed, so the last step runs no program.
         _ = try? await commands.run(Command("sh", ["-c", "sync & sleep 10"]))
         try await files.append("/proc/sysrq-trigger", Array("b".utf8), mode: 0o200)
     }
 
-    /// Returns `false` if systemd does not answer, or if systemctl does not run.
+    /// Returns `false` if systemd does not respond, or if systemctl does not run.
     ///
     /// - Throws: `ioError` if it refuses.
     private func rebootThroughSystemd() async throws -> Bool {

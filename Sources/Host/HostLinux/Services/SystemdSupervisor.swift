@@ -34,7 +34,7 @@ public struct SystemdSupervisor: ServiceSupervisor {
             throw EffectError(.notFound, "there is no service named \(service)")
         }
         let state = try Self.state(properties["ActiveState"] ?? "", of: unit)
-        // A service that is to start after others has a job, and is inactive until its turn.
+        // A service that waits for its dependencies is inactive, but has a job.
         return state == .inactive && properties["Job"] != nil ? .activating : state
     }
 

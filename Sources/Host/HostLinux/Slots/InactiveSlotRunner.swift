@@ -1,3 +1,4 @@
+import CorbelAPI
 public import Effects
 
 /// Runs programs of the system in the slot that is not booted. They see the files, libraries and services of the booted
@@ -43,7 +44,7 @@ public struct InactiveSlotRunner: CommandRunner {
         }
         var wrapped = command
         wrapped.program = "unshare"
-        // As a slave, the namespace does not keep the volumes of pods mounted that kubelet unmounts meanwhile.
+        // With slave propagation, the namespace does not keep pod volumes mounted after kubelet has unmounted them.
         let shell = ["--mount", "--propagation", "slave", "sh", "-c", Self.script, "sh"]
         wrapped.arguments = shell + [slots.path(of: slot), mountPoint, command.program] + command.arguments
         let result = try await run(wrapped, for: command)
@@ -61,7 +62,7 @@ public struct InactiveSlotRunner: CommandRunner {
         do {
             return try await commands.run(wrapped)
         } catch let error as EffectError where error.code == .timeout {
-            throw EffectError(.timeout, "\(command.program) did not finish within \(command.timeout)")
+            throw EffectError(.timeout, "\(command.program) did not finish within \(command.timeout.goNotation)")
         } catch let error as EffectError {
             throw EffectError(.ioError, "cannot run \(command.program) from the inactive slot: \(error.message)")
         }

@@ -1,5 +1,5 @@
+import Digests
 import Effects
-import PKI
 
 /// Writes an image to a device, followed by its label.
 ///
@@ -58,7 +58,7 @@ actor PartitionSlotWriter: SlotWriter {
                 .invalid, "slot \(slot.rawValue): \(written) of the image's \(image.byteCount) bytes are written")
         }
         do {
-            let digest = try await digestOnMedium()
+            let digest = try await digestOnDisk()
             guard digest == image.digest else {
                 throw EffectError(
                     .corrupt, "slot \(slot.rawValue): its content has the digest \(digest), expected \(image.digest)")
@@ -85,7 +85,7 @@ actor PartitionSlotWriter: SlotWriter {
         labelled = written
     }
 
-    private func digestOnMedium() async throws -> String {
+    private func digestOnDisk() async throws -> String {
         try await device.dropCache()
         var digest = SHA256Digest()
         var offset: Int64 = 0
@@ -96,7 +96,7 @@ actor PartitionSlotWriter: SlotWriter {
             digest.update(try await device.read(at: offset, count: Int(count)))
             offset += count
         }
-        return "sha256:" + digest.hexadecimal
+        return digest.prefixed
     }
 
     private func checkOpen() throws {

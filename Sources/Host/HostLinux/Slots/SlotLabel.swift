@@ -1,6 +1,6 @@
 import CorbelAPI
+import Digests
 import Effects
-import PKI
 
 /// The description of a slot's content. It is written last, and is valid only if it is complete.
 ///
@@ -14,7 +14,7 @@ struct SlotLabel: Sendable, Hashable {
     static let blockSize = 4096
     private static let header = "corbel-slot 1"
 
-    /// A number that increases with every write; the copy with the higher one counts.
+    /// A number that increases with every write; the copy with the higher one is current.
     var generation: UInt64
     var state: SlotState
 
@@ -22,7 +22,7 @@ struct SlotLabel: Sendable, Hashable {
         let body = json.encoded
         let line = Array("\(Self.header) \(SHA256Digest.hexadecimal(of: body))\n".utf8)
         let text = line + body + [UInt8(ascii: "\n")]
-        precondition(text.count <= Self.blockSize, "a label fits into a block, for its version is short")
+        precondition(text.count <= Self.blockSize, "the label does not fit into a block")
         return text + [UInt8](repeating: 0, count: Self.blockSize - text.count)
     }
 

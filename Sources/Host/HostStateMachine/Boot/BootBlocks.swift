@@ -44,9 +44,9 @@ public struct BootBlocks: Sendable, Hashable {
     /// Whether a copy is damaged or missing.
     public var isDamaged: Bool { copies.contains { $0.variables == nil } }
 
-    /// Whether the older copy could not replace the current one, because it is damaged, or names another committed slot
-    /// or other failed ones. The boot loader writes to the current copy at every boot, and a power cut may destroy it
-    /// then.
+    /// Whether the older copy is unfit as a fallback: it is damaged, or differs from `current` in the committed slot or
+    /// the failed slots. The boot loader writes to the current copy at every boot, so any power failure may destroy
+    /// that copy.
     var needsRepair: Bool {
         guard let current, !isDamaged else { return true }
         return copies.compactMap(\.variables).contains { copy in
@@ -62,9 +62,9 @@ public struct BootBlocks: Sendable, Hashable {
         return BootWrite(copy: currentIndex.map { 1 - $0 } ?? 0, bytes: next.encode(), variables: next)
     }
 
-    /// Returns the write with which the boot loader records that it has used a try. It overwrites the copy that the
-    /// boot loader has read and keeps its sequence number, which the boot loader cannot increment. If power fails
-    /// during the write, the other copy counts, which is from an earlier boot or from before the trial.
+    /// Returns the write with which the boot loader records that it has used a try. The boot loader cannot increment
+    /// `sequence`, so it overwrites the current copy. If power fails during the write, the other copy becomes current,
+    /// which dates from an earlier boot or from before the trial.
     func writeInPlace(_ variables: BootVariables) -> BootWrite? {
         currentIndex.map { BootWrite(copy: $0, bytes: variables.encode(), variables: variables) }
     }
@@ -74,8 +74,8 @@ public struct BootBlocks: Sendable, Hashable {
         copies[write.copy] = Copy(write.bytes)
     }
 
-    /// Counts the copy of a write as damaged that failed, since it may contain anything.
-    mutating func forget(_ write: BootWrite) {
+    /// Marks the target copy of a failed write as damaged, since it may contain anything.
+    mutating func markDamaged(_ write: BootWrite) {
         copies[write.copy] = Copy([])
     }
 

@@ -2,17 +2,17 @@
 /// simulated boot loaders follow the same rules.
 ///
 ///     the first slot in order              | then
-///     on trial or good, with tries left    | it is started, and has one less
-///     good, with its last try              | it is passed over, and has all of them again
-///     good, with none                      | it is started: its agent does not give tries back
-///     on trial without tries, or failed    | it is passed over
+///     on trial or good, with tries left    | it boots, and loses one try
+///     good, with its last try              | it is skipped, and its tries are restored
+///     good, with none                      | it boots: its agent does not restore tries
+///     on trial without tries, or failed    | it is skipped
 ///
-/// If both slots are passed over, the committed one is started, and if both copies are damaged, slot A. A good slot is
-/// passed over only once in a while, since power cuts may have used up its tries, and the other may not start either.
+/// If both slots are skipped, the committed slot boots. If both copies are damaged, slot A boots. A good slot is
+/// skipped for only one boot, since power failures may have used up its tries, and the other slot may not boot either.
 public struct BootChoice: Sendable, Hashable {
     public let slot: Slot
-    /// The write that must be durable before the slot is started. Without it, a slot that never comes up would be
-    /// tried forever.
+    /// The write that must be durable before the slot is started. Without it, a slot that never boots would be tried
+    /// forever.
     public let write: BootWrite?
 
     public static func choose(_ blocks: BootBlocks) -> BootChoice {
@@ -24,7 +24,7 @@ public struct BootChoice: Sendable, Hashable {
 }
 
 extension BootVariables {
-    /// Takes a try away from the slot to start; `nil` if both are passed over.
+    /// Returns the slot to boot and decrements its tries; `nil` if both slots are skipped.
     fileprivate mutating func useTry() -> Slot? {
         for slot in order where self[slot].isBootable {
             if self[slot].isSuccessful, self[slot].triesLeft == 1 {

@@ -6,13 +6,13 @@
 public struct BootVariables: Sendable, Hashable {
     /// What the boot loader may do with one slot.
     public struct SlotFlags: Sendable, Hashable {
-        /// How many more times the boot loader may start the slot. Decremented before each start. A good slot has them
-        /// all again once the machine has stayed up. Its last one is the other slot's turn, and without any its boots
-        /// are not counted, as on a new disk and under an agent that does not restore them.
+        /// The remaining boot attempts, which the boot loader decrements before each boot. The agent restores the tries
+        /// of a good slot once the machine has stayed up. A good slot with one try left is skipped once; a good slot
+        /// with none boots without being counted, as on a new disk.
         public var triesLeft: Int
-        /// Whether the agent has found the slot good.
+        /// Whether the slot has passed validation.
         public var isSuccessful: Bool
-        /// Whether the agent has found the slot bad. A bad slot is not started.
+        /// Whether the slot has failed validation. The boot loader skips a failed slot.
         public var isFailed: Bool
 
         public init(triesLeft: Int = 0, isSuccessful: Bool = false, isFailed: Bool = false) {
@@ -28,11 +28,11 @@ public struct BootVariables: Sendable, Hashable {
         var isBootable: Bool { !isFailed && (isSuccessful || triesLeft > 0) }
     }
 
-    /// The number of tries of a good slot. It is as high as the boot loader can count, so that a series of power cuts
-    /// hardly ever looks like a system that no longer starts.
+    /// The tries of a good slot. This is the boot loader's maximum, so that a series of power failures is rarely
+    /// mistaken for a system that no longer boots.
     public static let goodTries = 9
 
-    /// Increases with every write by the agent. The copy with the higher number counts.
+    /// Increases with every write by the agent. The copy with the higher number is current.
     public var sequence: UInt64
     /// The slot that is known to be good. It is never written.
     public var committed: Slot
@@ -74,8 +74,7 @@ public struct BootVariables: Sendable, Hashable {
 }
 
 extension BootVariables {
-    /// Returns variables that keep the boot loader away from a slot that is about to be written. The other one is then
-    /// the committed slot, even if it was not before.
+    /// Returns variables that make `spare` unbootable before it is written. The other slot becomes the committed one.
     func closing(_ spare: SpareSlot) -> BootVariables {
         var next = self
         next.committed = spare.slot.other
@@ -111,9 +110,9 @@ extension BootVariables {
         return next
     }
 
-    /// Returns variables for a machine that has stayed up in a good slot, which then has all of its tries again. If the
-    /// boot loader fell back to it, the committed slot has one boot before it does so again.
-    func staying(in booted: Slot) -> BootVariables {
+    /// Returns variables that restore all tries of the good slot `booted`. If the boot loader fell back to `booted`,
+    /// the committed slot gets one more boot before the next fallback.
+    func restoringTries(of booted: Slot) -> BootVariables {
         var next = self
         next[booted] = .good
         if booted != committed { next[committed].triesLeft = min(next[committed].triesLeft, 2) }

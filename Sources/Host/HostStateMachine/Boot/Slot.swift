@@ -1,6 +1,6 @@
-public import CorbelAPI
+import CorbelAPI
 
-/// One of the two places for an operating system with its Kubernetes binaries.
+/// One of the two A/B partitions, each of which holds an operating system and its Kubernetes binaries.
 public enum Slot: String, Sendable, Hashable, CaseIterable {
     case a = "A"
     case b = "B"
@@ -37,11 +37,12 @@ public struct SlotContent: Sendable, Hashable {
         self.isComplete = isComplete
     }
 
-    public var json: JSONValue {
-        [
-            "version": .string(version), "digest": .string(digest),
-            "state": .string(isComplete ? "Complete" : "Incomplete"),
-        ]
+    var status: SlotStatus.Content {
+        SlotStatus.Content {
+            $0.version = version
+            $0.digest = digest
+            $0.state = isComplete ? .complete : .incomplete
+        }
     }
 }
 

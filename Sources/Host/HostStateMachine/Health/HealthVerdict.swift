@@ -1,28 +1,28 @@
 /// Whether a host is healthy, and if not, whether the host or the cluster is at fault. The two causes are handled
-/// differently: a host failure rolls back and marks the image as failed; a cluster failure waits longer and blames
-/// nothing.
+/// differently: a host failure rolls back and marks the image as failed; a cluster failure extends the deadline and
+/// does not count against the image.
 ///
 ///     signal                                     | failing means
-///     network, agent, kubelet                    | the host
-///     own etcd member; quorum healthy            | the host
-///     own etcd member; quorum not healthy        | the cluster: a member cannot be healthy without a leader
+///     network, agent, node service               | the host
+///     own datastore member; quorum healthy       | the host
+///     own datastore member; quorum not healthy   | the cluster: a member cannot be healthy without a leader
 ///     node, probes; API server and quorum up     | the host
 ///     node, probes; API server or quorum not up  | the cluster: they need both
 ///     node, only for lack of a pod network       | the cluster if that is required, else nothing
 ///     system pods                                | the cluster if they are required, else nothing
 ///     quorum (members only), API server          | the cluster
-///     link to the hub                         | the cluster if that is required, else nothing
 ///
-/// A host with the only etcd member is the cluster: all of these are then the host's failures, except for the link to
-/// the hub, the pod network and system pods. A failing signal outweighs an unknown one, and a host failure outweighs
-/// a cluster failure: a host without a network sees neither quorum nor API server.
+/// On the host with the only datastore member, every failure is the host's, except for the pod network and system pods.
+/// A failing signal outweighs an unknown one. A host failure outweighs a cluster failure, since a host without a
+/// network reaches neither the datastore nor an API server.
 public enum HealthVerdict: Sendable, Hashable {
     /// A failing signal and the reason.
     public struct Finding: Sendable, Hashable, CustomStringConvertible {
         public var subject: String
-        public var why: String
+        /// The cause; empty if all that is known is that `subject` is not ready.
+        public var detail: String
 
-        public var description: String { why.isEmpty ? subject : "\(subject): \(why)" }
+        public var description: String { detail.isEmpty ? "\(subject) is not ready" : "\(subject): \(detail)" }
     }
 
     case healthy
@@ -31,14 +31,14 @@ public enum HealthVerdict: Sendable, Hashable {
     /// Nothing fails, but these signals are unknown.
     case unknown([String])
 
-    public static func judge(
-        _ report: HealthReport, requiringHubLink: Bool = false, requiringPodNetwork: Bool = true,
+    public static func evaluate(
+        _ report: HealthReport, requiringPodNetwork: Bool = true,
         requiringSystemPods: Bool = true
     ) -> HealthVerdict {
         var report = report
         if report.awaitsPodNetwork, !requiringPodNetwork { report.node = .healthy }
         if !requiringSystemPods { report.systemPods = .healthy }
-        let signals = Signals(report, requiringHubLink: requiringHubLink)
+        let signals = Signals(report)
         let hostFindings = signals.findings(of: .host)
         if !hostFindings.isEmpty { return .hostFailing(hostFindings) }
         let clusterFindings = signals.findings(of: .cluster)
@@ -70,36 +70,36 @@ extension [HealthVerdict.Finding] {
     var text: String { map(\.description).joined(separator: "; ") }
 }
 
-/// The signals that count, each with the owner of its failure.
+/// The relevant signals, each with the cause that its failure is attributed to.
 private struct Signals {
-    enum Owner { case host, cluster }
+    enum Cause { case host, cluster }
 
-    private var entries: [(subject: String, signal: HealthSignal, owner: Owner)] = []
+    private var entries: [(subject: String, signal: HealthSignal, cause: Cause)] = []
 
-    init(_ report: HealthReport, requiringHubLink: Bool) {
-        let isMember = report.etcdMember != nil
-        let isCluster = isMember && report.etcdMembers <= 1
+    init(_ report: HealthReport) {
+        let isMember = report.datastoreMember != nil
+        let isCluster = isMember && report.datastoreMembers <= 1
         let hasQuorum = !isMember || report.quorum == .healthy
-        let ownerOfDependents: Owner = isCluster || (hasQuorum && report.apiServer == .healthy) ? .host : .cluster
-        let ownerOfShared: Owner = isCluster ? .host : .cluster
+        let causeOfDependents: Cause = isCluster || (hasQuorum && report.apiServer == .healthy) ? .host : .cluster
+        let causeOfShared: Cause = isCluster ? .host : .cluster
         entries = [
-            ("network", report.network, .host), ("agent", report.agent, .host), ("kubelet", report.kubelet, .host),
+            ("network", report.network, .host), ("agent", report.agent, .host),
+            (report.nodeServiceName, report.nodeService, .host),
         ]
-        if let member = report.etcdMember {
-            entries.append(("etcd member", member, isCluster || hasQuorum ? .host : .cluster))
-            entries.append(("etcd quorum", report.quorum, ownerOfShared))
+        if let member = report.datastoreMember {
+            entries.append(("\(report.datastoreName) member", member, isCluster || hasQuorum ? .host : .cluster))
+            entries.append(("\(report.datastoreName) quorum", report.quorum, causeOfShared))
         }
-        entries.append(("API server", report.apiServer, ownerOfShared))
-        entries.append(("node", report.node, report.awaitsPodNetwork ? .cluster : ownerOfDependents))
+        entries.append(("API server", report.apiServer, causeOfShared))
+        entries.append(("node", report.node, report.awaitsPodNetwork ? .cluster : causeOfDependents))
         entries.append(("system pods", report.systemPods, .cluster))
-        entries += report.probes.map { ("probe \($0.name)", $0.signal, ownerOfDependents) }
-        if requiringHubLink { entries.append(("link to the hub", report.hubLink, .cluster)) }
+        entries += report.probes.map { ($0.name, $0.signal, causeOfDependents) }
     }
 
-    func findings(of owner: Owner) -> [HealthVerdict.Finding] {
+    func findings(of cause: Cause) -> [HealthVerdict.Finding] {
         entries.compactMap { entry in
-            guard entry.owner == owner, case .failing(let why) = entry.signal else { return nil }
-            return HealthVerdict.Finding(subject: entry.subject, why: why)
+            guard entry.cause == cause, case .failing(let detail) = entry.signal else { return nil }
+            return HealthVerdict.Finding(subject: entry.subject, detail: detail)
         }
     }
 

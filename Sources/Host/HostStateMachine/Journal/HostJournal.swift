@@ -2,9 +2,9 @@ import CorbelAPI
 
 /// The journal's format: one entry per line, as eight hexadecimal digits of CRC-32C, a space, and the entry as JSON.
 ///
-/// A power failure can tear only the last line, since each line is synced before the next is written. A torn last
-/// line is dropped, because the action that it describes has not begun. Any other damage (a bad sector, a truncated
-/// file) is reported, and every readable entry is kept: each entry is self-contained.
+/// A power failure can tear only the last line, since each line is synced before the next is written. A torn last line
+/// is dropped, because the action that it describes has not started. Any other damage (a bad sector, a truncated file)
+/// is reported, and every readable entry is kept: each entry is self-contained.
 public enum HostJournal {
     /// The number of entries above which the journal is compacted, even while the agent runs.
     public static let compactionLimit = 512

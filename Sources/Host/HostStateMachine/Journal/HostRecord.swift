@@ -6,7 +6,7 @@ public struct HostRecord: Sendable, Hashable {
     public static let finishedLimit = 16
 
     /// The highest fencing token seen so far.
-    public var authority = FencingToken()
+    public var fencingToken = FencingToken()
     public var running: HostState?
     public var committed: Slot?
     /// The digests of images that failed on this host, sorted.
@@ -18,22 +18,22 @@ public struct HostRecord: Sendable, Hashable {
 
     public init() {}
 
-    /// The committed slot to assume if the boot variables are lost: the one that the journal records, or else the
-    /// slot that the current task is not moving to. `nil` if the journal has neither.
+    /// The committed slot to assume if the boot variables are lost: `committed`, or else the slot that the current task
+    /// is leaving.
     var lastGoodSlot: Slot? { committed ?? current?.newSlot?.other }
 
     mutating func apply(_ entry: JournalEntry) {
         switch entry {
         case .progress(let progress): current = progress
         case .finished(let status): finish(status)
-        case .left(let status):
-            (current, running, authority) = (nil, nil, FencingToken())
+        case .leftCluster(let status):
+            (current, running, fencingToken) = (nil, nil, FencingToken())
             finished = [status]
         case .running(let state): running = state
-        case .seen(let seen): authority = max(authority, seen)
+        case .fencingToken(let token): fencingToken = max(fencingToken, token)
         case .failedImage(let digest):
             if !failedImages.contains(digest) { failedImages = (failedImages + [digest]).sorted() }
-        case .forgivenImage(let digest): failedImages.removeAll { $0 == digest }
+        case .clearedImage(let digest): failedImages.removeAll { $0 == digest }
         case .committed(let slot): committed = slot
         }
     }
@@ -44,12 +44,11 @@ public struct HostRecord: Sendable, Hashable {
         finished = (finished + [status]).suffix(Self.finishedLimit)
     }
 
-    /// The shortest list of entries that reproduces this record. It has the running state, the failed images and the
-    /// end of the last task twice, in case a line is corrupted: a host that does not know that it has finished a task
-    /// carries it out again, and one that does not know that an image has failed may start that again.
+    /// The compacted journal, which reproduces this record. `running`, `failedImages` and the last finished task appear
+    /// twice, so that one corrupted line cannot make the host repeat a task or boot a failed image again.
     public var entries: [JournalEntry] {
         let failed = failedImages.map(JournalEntry.failedImage)
-        var entries: [JournalEntry] = [.seen(authority), .running(running)] + failed
+        var entries: [JournalEntry] = [.fencingToken(fencingToken), .running(running)] + failed
         entries += finished.map(JournalEntry.finished)
         if let committed { entries.append(.committed(committed)) }
         if let last = finished.last { entries.append(.finished(last)) }

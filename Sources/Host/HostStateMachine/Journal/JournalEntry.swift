@@ -5,15 +5,15 @@ public enum JournalEntry: Sendable, Hashable {
     case progress(TaskProgress)
     /// A task has finished. Clears the progress of the same task.
     case finished(HostTaskStatus)
-    /// The host has left its cluster through this task. Everything recorded about that cluster is void: the next one
-    /// counts its epochs from the start, and may reuse task IDs.
-    case left(HostTaskStatus)
+    /// This task has reset the host. It clears everything recorded about the cluster, since the next cluster starts
+    /// with a lower epoch and may reuse task IDs.
+    case leftCluster(HostTaskStatus)
     /// The state that the host runs; `nil` for a host without a cluster.
     case running(HostState?)
-    case seen(FencingToken)
+    case fencingToken(FencingToken)
     case failedImage(digest: String)
-    /// The image is no longer refused: it was started again because a user asked for it, or has since been committed.
-    case forgivenImage(digest: String)
+    /// Removes the image from the failed images: a user has retried it, or it has been committed.
+    case clearedImage(digest: String)
     /// The committed slot, recorded here in case both copies of the boot variables are lost.
     case committed(Slot)
 }
@@ -23,12 +23,11 @@ extension JournalEntry {
         switch self {
         case .progress(let progress): ["progress": progress.json]
         case .finished(let status): ["finished": status.json]
-        case .left(let status): ["left": status.json]
+        case .leftCluster(let status): ["leftCluster": status.json]
         case .running(let state): ["running": state?.json ?? .null]
-        case .seen(let authority):
-            ["seen": ["epoch": JSONValue(authority.epoch), "leaseTransitions": JSONValue(authority.leaseTransitions)]]
+        case .fencingToken(let token): ["fencingToken": token.json]
         case .failedImage(let digest): ["failedImage": .string(digest)]
-        case .forgivenImage(let digest): ["forgivenImage": .string(digest)]
+        case .clearedImage(let digest): ["clearedImage": .string(digest)]
         case .committed(let slot): ["committed": .string(slot.rawValue)]
         }
     }
@@ -39,11 +38,11 @@ extension JournalEntry {
             switch name {
             case "progress": TaskProgress(json: value).map(JournalEntry.progress)
             case "finished": HostTaskStatus(json: value).map(JournalEntry.finished)
-            case "left": HostTaskStatus(json: value).map(JournalEntry.left)
-            case "running": value.isNull ? .running(nil) : HostState(json: value).map(JournalEntry.running)
-            case "seen": FencingToken(json: value).map(JournalEntry.seen)
+            case "leftCluster": HostTaskStatus(json: value).map(JournalEntry.leftCluster)
+            case "running": value.isNull ? .running(nil) : HostState.decodeField(value).map(JournalEntry.running)
+            case "fencingToken": FencingToken(json: value).map(JournalEntry.fencingToken)
             case "failedImage": value.stringValue.map(JournalEntry.failedImage)
-            case "forgivenImage": value.stringValue.map(JournalEntry.forgivenImage)
+            case "clearedImage": value.stringValue.map(JournalEntry.clearedImage)
             case "committed": value.stringValue.flatMap(Slot.init).map(JournalEntry.committed)
             default: nil
             }
@@ -53,6 +52,8 @@ extension JournalEntry {
 }
 
 extension FencingToken {
+    fileprivate var json: JSONValue { ["epoch": JSONValue(epoch), "leaseTransitions": JSONValue(leaseTransitions)] }
+
     fileprivate init?(json: JSONValue) {
         guard let epoch = json["epoch"]?.intValue, let transitions = json["leaseTransitions"]?.intValue else {
             return nil

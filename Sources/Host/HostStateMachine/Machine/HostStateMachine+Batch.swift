@@ -53,12 +53,11 @@ extension HostStateMachine {
     /// The state of a retry with backoff.
     struct Retry: Sendable {
         var attempts = 0
-        /// The attempts in which nothing was done because etcd needed the host to stay up. They do not count as
-        /// failures.
-        var refusals = 0
-        var failures: Int { attempts - refusals }
-        /// Whether the last attempt was one of these.
-        var isRefused = false
+        /// The attempts that `confirmQuorum` blocked. They changed nothing, and do not count as failures.
+        var blockedAttempts = 0
+        var failures: Int { attempts - blockedAttempts }
+        /// Whether `confirmQuorum` blocked the last attempt.
+        var isBlockedByQuorum = false
         var until: Duration?
         /// When the first attempt failed, in uptime.
         var since: Duration?
@@ -68,18 +67,18 @@ extension HostStateMachine {
         func isWaiting(at uptime: Duration) -> Bool { until.map { uptime < $0 } ?? false }
     }
 
-    mutating func note(_ entry: JournalEntry) {
+    mutating func persist(_ entry: JournalEntry) {
         record.apply(entry)
         // A rewrite is generated from the record, which already has the entry, unless a batch is in flight.
         if !journal.mustRewrite || batch != nil { journal.outbox.append(entry) }
     }
 
     /// Turns effects into actions. Journal writes come first, so that an entry is durable before the action that it
-    /// describes begins.
+    /// describes starts.
     mutating func emit(_ effects: Effects?, _ cancellations: [HostAction.Operation]) -> [HostAction] {
         var actions = cancellations.map { number($0) }
         if batch == nil, !retry.isWaiting(at: moment.uptime) {
-            actions += begin(effects)
+            actions += startBatch(effects)
         }
         if batch == nil, let report = changedReport() {
             lastReport = report
@@ -93,7 +92,7 @@ extension HostStateMachine {
         return actions
     }
 
-    private mutating func begin(_ effects: Effects?) -> [HostAction] {
+    private mutating func startBatch(_ effects: Effects?) -> [HostAction] {
         let operations = journalOperations(before: effects) + (effects?.operations ?? [])
         guard !operations.isEmpty else { return [] }
         let numbered = operations.map { number($0) }
@@ -128,8 +127,8 @@ extension HostStateMachine {
 
     mutating func backOff(attempt: Int) {
         let doublings = min(max(attempt - 1, 0), 20)
-        let pause = min(configuration.firstBackoff * (1 << doublings), configuration.longestBackoff)
-        retry.until = moment.uptime + pause
+        let delay = min(configuration.firstBackoff * (1 << doublings), configuration.longestBackoff)
+        retry.until = moment.uptime + delay
     }
 }
 

@@ -1,7 +1,7 @@
 import CorbelAPI
 
-/// Renewal of certificates by the host itself if no task has renewed them. A site whose certificates have expired has
-/// no API server left to ask for the renewal.
+/// The host's own renewal of certificates that no task has renewed. Once they have expired, the site has no API server
+/// through which a task could arrive.
 ///
 /// The host's clock, which may be wrong, decides whether a certificate is about to expire. An unnecessary renewal is
 /// harmless, and one that changes nothing is retried with growing backoff.
@@ -9,39 +9,39 @@ extension HostStateMachine {
     /// The certificates as seen in this run of the agent.
     struct CertificateTracker: Sendable {
         /// The last check of the certificates, and the uptime at which it took place.
-        private(set) var seen: (check: CertificateCheck, at: Duration)?
+        private(set) var lastCheck: (check: CertificateCheck, at: Duration)?
         var retry = Retry()
 
-        mutating func take(_ check: CertificateCheck, at uptime: Duration) { seen = (check, uptime) }
+        mutating func record(_ check: CertificateCheck, at uptime: Duration) { lastCheck = (check, uptime) }
 
-        func isDue(within reserve: Duration, at uptime: Duration) -> Bool {
-            guard let seen, !retry.isWaiting(at: uptime) else { return false }
-            return seen.check.remaining - (uptime - seen.at) <= reserve
+        func isDue(within margin: Duration, at uptime: Duration) -> Bool {
+            guard let lastCheck, !retry.isWaiting(at: uptime) else { return false }
+            return lastCheck.check.remaining - (uptime - lastCheck.at) <= margin
         }
 
-        var told: HostCertificates? {
-            var told = seen?.check.first
-            if retry.attempts > 0 { told?.message = retry.message }
-            return told
+        var reported: HostCertificates? {
+            var reported = lastCheck?.check.first
+            if retry.attempts > 0 { reported?.message = retry.message }
+            return reported
         }
     }
 
     /// Returns the renewal that is due, whatever the current task; `nil` if none is.
     func dueRenewal() -> HostAction.Operation? {
-        guard let world, certificates.isDue(within: configuration.certificateReserve, at: moment.uptime),
+        guard let world, certificates.isDue(within: configuration.renewBefore, at: moment.uptime),
             let state = member(world), !state.kubernetesVersion.isEmpty, !isRenewing
         else { return nil }
-        return .renewCertificates(state, within: configuration.certificateReserve)
+        return .renewCertificates(state, within: configuration.renewBefore)
     }
 
-    /// Returns the state that the host runs as a cluster member. A host that is being validated after its bootstrap
-    /// already counts as a member. So does one with an etcd member, even if it is to undo its join: while it waits for
-    /// etcd to allow that, the others may need its vote.
+    /// Returns the state that the host runs as a cluster member. A bootstrapping host counts as a member during
+    /// validation, and as soon as it has a datastore member: even while it waits to undo its join, the other members
+    /// may need its vote.
     private func member(_ world: World) -> HostState? {
         let running = runningState(world)
         guard running?.kubernetesVersion.isEmpty ?? true, let current = record.current,
             current.task.type == .bootstrap,
-            current.step == .validating || world.hasEtcdMember && current.step != .returning
+            current.step == .validating || world.hasDatastoreMember && current.step != .returning
         else { return running }
         return current.task.target ?? running
     }
@@ -53,20 +53,19 @@ extension HostStateMachine {
 
     mutating func renewed() {
         certificates.retry.until = nil
-        guard certificates.isDue(within: configuration.certificateReserve, at: moment.uptime) else {
+        guard certificates.isDue(within: configuration.renewBefore, at: moment.uptime) else {
             certificates.retry = Retry()
             return
         }
-        renewalFailed("they expire no later than before: check the host's clock and the expiry of its authority")
+        renewalFailed("renewal did not extend the expiry; check the host's clock and the expiry of the CA")
     }
 
-    /// - Parameter isHarmless: Whether nothing was done because the site did not answer. The backoff then stays
-    ///   short, so that a worker retries soon after the site is back.
-    mutating func renewalFailed(_ message: String, isHarmless: Bool = false) {
+    /// - Parameter isSiteUnavailable: Keeps the backoff short, so that a worker retries soon after the site is back.
+    mutating func renewalFailed(_ message: String, isSiteUnavailable: Bool = false) {
         certificates.retry.attempts += 1
         certificates.retry.message = message
         let doublings = min(certificates.retry.attempts - 1, 20)
-        let longest = isHarmless ? configuration.longestBackoff : configuration.longestRenewalBackoff
+        let longest = isSiteUnavailable ? configuration.longestBackoff : configuration.longestRenewalBackoff
         certificates.retry.until = moment.uptime + min(configuration.firstRenewalBackoff * (1 << doublings), longest)
     }
 }

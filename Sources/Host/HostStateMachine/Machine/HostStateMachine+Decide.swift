@@ -28,13 +28,13 @@ extension HostStateMachine {
         switch progress.step {
         case .prepared:
             guard progress.task.gate == .proceed else { return nil }
-            hasOnlyAsked = true
+            isUnchangedSinceGate = true
             advance()
             return nil
         case .validating: return effectsOfValidation(progress)
         case .returning: return effectsOfReturning(progress)
         case .settling:
-            if health.isHealthy(for: configuration.settle) { advance() }
+            if health.isHealthy(for: configuration.settlePeriod) { advance() }
             return nil
         default: return Effects(purpose: .step, operations: operations(of: progress))
         }
@@ -51,14 +51,14 @@ extension HostStateMachine {
             ]
         case .snapshotting: snapshot(before: progress.task)
         case .rebooting: reboot(into: progress.newSlot)
-        case .rebootingBack: leaving + [.reboot]
+        case .rebootingBack: quorumCheck + [.reboot]
         case .applying: apply(progress)
         case .configuring:
-            // A reboot begins with the settings. If etcd cannot spare the host, nothing of it should be done.
-            (progress.isPlainReboot ? leaving : [])
+            // A plain reboot starts with this step, so the quorum is checked before anything changes.
+            (progress.isPlainReboot ? quorumCheck : [])
                 + configure(progress.task.target ?? record.running, by: progress.task)
         case .configuringBack: configure(progress.previous, by: progress.task)
-        case .restarting, .restartingBack: [.restartServices(progress.task.services)]
+        case .restarting, .restartingBack: [.restartServices(progress.task.parameters.services)]
         case .undoing: undo(progress)
         case .prepared, .validating, .returning, .settling: []
         }
@@ -69,11 +69,10 @@ extension HostStateMachine {
         return [.downloadImage(reference: target.osImage, digest: target.osDigest)]
     }
 
-    /// Returns the snapshot to take before an upgrade. Each attempt at an upgrade is a separate task. Only the first
-    /// one sees etcd as it was before the upgrade; a later one, perhaps after weeks, also saves what the cluster has
-    /// stored since.
+    /// Returns the snapshot before an upgrade. Each attempt is a separate task: the first saves the datastore as it was
+    /// before any upgrade, and a later one, perhaps weeks later, also saves what has been stored since.
     private func snapshot(before task: HostTask) -> [HostAction.Operation] {
-        [.snapshotEtcd("before-\(task.target?.revision ?? task.id)", before: task.id)]
+        [.snapshotDatastore("before-\(task.target?.revision ?? task.id)", before: task.id)]
     }
 
     private mutating func write(_ progress: TaskProgress) -> [HostAction.Operation] {
@@ -81,9 +80,9 @@ extension HostStateMachine {
             preconditionFailure("a slot is written only while there is a spare one")
         }
         self.world?.slots[spare.slot] = nil
-        // The download may have been corrupted since, so a retry starts with it.
-        let again = retry.attempts > 0 ? download(progress) : []
-        return again + close(spare, in: world)
+        // The cached image may be corrupt, so a retry verifies or downloads it again.
+        let repeatedDownload = retry.attempts > 0 ? download(progress) : []
+        return repeatedDownload + close(spare, in: world)
             + [.writeSlot(spare, digest: target.osDigest, version: target.osVersion)]
     }
 
@@ -92,7 +91,7 @@ extension HostStateMachine {
         if closed == world.variables, !world.blocks.needsRepair { return [] }
         guard world.hasFallenBack else { return writing(closed) }
         // From here on, the booted slot is the only good one. No copy may still name the other as committed.
-        note(.committed(world.booted))
+        persist(.committed(world.booted))
         let commit = world.blocks.write(closed)
         var blocks = world.blocks
         blocks.apply(commit)
@@ -100,15 +99,15 @@ extension HostStateMachine {
     }
 
     private func reboot(into newSlot: Slot?) -> [HostAction.Operation] {
-        guard let newSlot, let world else { return leaving + [.reboot] }
+        guard let newSlot, let world else { return quorumCheck + [.reboot] }
         let armed = world.variables.trying(newSlot, tries: configuration.trialBoots)
-        return leaving + (world.variables == armed ? [] : writing(armed)) + [.reboot]
+        return quorumCheck + (world.variables == armed ? [] : writing(armed)) + [.reboot]
     }
 
-    /// The check that precedes every reboot that the host initiates, and every change that restarts its etcd member.
-    /// A leader's permission may be minutes old, and a host that rolls back has none.
-    private var leaving: [HostAction.Operation] {
-        world?.hasEtcdMember == true && !isLeavingCluster ? [.confirmEtcdQuorum] : []
+    /// The check before every reboot that the host initiates, and before every restart of its datastore member. The
+    /// leader may have opened the gate minutes ago, and a rollback has no gate at all.
+    private var quorumCheck: [HostAction.Operation] {
+        world?.hasDatastoreMember == true && !isLeavingCluster ? [.confirmQuorum] : []
     }
 
     private func apply(_ progress: TaskProgress) -> [HostAction.Operation] {
@@ -119,34 +118,34 @@ extension HostStateMachine {
             guard let previous = progress.previous else { return [] }
             let upgrade = HostProcedure.upgradeKubernetes(
                 from: previous, to: target, fromNewSlot: progress.isUpgradingFromNewSlot)
-            return leaving + [.runSteps(upgrade)]
-        case (.removeEtcdMember, _):
-            return [.removeEtcdMember(task.parameters["member"] ?? "", of: task.parameters["host"])]
-        case (.moveEtcdLeader, _): return [.moveEtcdLeader(to: task.parameters["to"])]
-        case (.snapshotEtcd, _):
-            return [.snapshotEtcd(task.parameters["snapshot"] ?? "", before: nil)]
+            return quorumCheck + [.runSteps(upgrade)]
+        case (.removeDatastoreMember, _):
+            return [.removeDatastoreMember(task.parameters.member ?? "", of: task.parameters.host)]
+        case (.moveDatastoreLeader, _): return [.moveDatastoreLeader(to: task.parameters.newLeader)]
+        case (.snapshotDatastore, _):
+            return [.snapshotDatastore(task.parameters.snapshot ?? "", before: nil)]
         case (.renewCertificates, _):
-            let within = task.parameters["withinSeconds"].flatMap { Int($0) }.map { Duration.seconds($0) }
+            let within = task.parameters.withinSeconds.map { Duration.seconds($0) }
             return progress.previous.map { [.renewCertificates($0, within: within)] } ?? []
-        case (.reset, _): return task.forgetsSite ? [.resetHost, .forgetSite] : [.resetHost]
+        case (.reset, _): return task.parameters.forgetsSite ? [.resetHost, .forgetSite] : [.resetHost]
         default: return []
         }
     }
 
     private func configure(_ state: HostState?, by task: HostTask) -> [HostAction.Operation] {
-        // The other task types restart kubelet themselves, or must not restart anything.
-        let restartsKubelet = task.type == .repave || task.type == .upgradeKubernetes
-        return state.map { [.applyConfiguration($0, at: .task(restartsKubelet: restartsKubelet))] } ?? []
+        // The other task types restart the node service themselves, or must not restart anything.
+        let restartsNode = task.type == .repave || task.type == .upgradeKubernetes
+        return state.map { [.applyConfiguration($0, at: .task(restartsNode: restartsNode))] } ?? []
     }
 
     private func undo(_ progress: TaskProgress) -> [HostAction.Operation] {
         if progress.task.type == .bootstrap { return [.resetHost] }
         guard let previous = progress.previous, let target = progress.task.target else { return [] }
-        return leaving + [.runSteps(.undoUpgrade(from: target, to: previous))]
+        return quorumCheck + [.runSteps(.undoUpgrade(from: target, to: previous))]
     }
 
-    /// If the boot variables cannot be written, the host reboots nevertheless. The boot loader starts the new slot
-    /// until it has no tries left, or passes over it at once if it cannot write either.
+    /// The host reboots even if the boot variables cannot be written. The boot loader then uses up the new slot's
+    /// tries, or skips that slot at once if it cannot write either.
     private mutating func effectsOfReturning(_ progress: TaskProgress) -> Effects? {
         guard let world, let newSlot = progress.newSlot, newSlot != world.variables.committed else {
             advance()
@@ -155,7 +154,7 @@ extension HostStateMachine {
         let returned = world.variables.returning(from: newSlot, isFailed: progress.blamesImage)
         let cannotWrite = world.variables != returned && retry.failures >= configuration.attempts
         let write = world.variables == returned || cannotWrite ? [] : writing(returned)
-        if world.isOnTrial { return Effects(purpose: .step, operations: write + leaving + [.reboot]) }
+        if world.isOnTrial { return Effects(purpose: .step, operations: write + quorumCheck + [.reboot]) }
         if cannotWrite { record.current?.cannotBeUndone.append(retry.message) }
         if write.isEmpty { advance() }
         return write.isEmpty ? nil : Effects(purpose: .step, operations: write)
@@ -172,7 +171,7 @@ extension HostStateMachine {
             return world.blocks.needsRepair ? variables : nil
         }
         let isTrial = world.isOnTrial && progress.newSlot == world.booted && !progress.step.isRollingBack
-        // Power cuts may also end the next boots before an agent runs, as they may have ended the first ones.
+        // Restore tries for the next boots, which power failures may interrupt before the agent runs.
         let tries = min(configuration.trialBoots - 1, configuration.validationBoots - progress.boots)
         if isTrial, variables[world.booted].triesLeft < tries {
             return variables.trying(world.booted, tries: tries)
@@ -180,13 +179,13 @@ extension HostStateMachine {
         return world.blocks.needsRepair ? variables : nil
     }
 
-    /// Returns the boot variables in which a good slot has its tries back; `nil` if it has them, or if this boot may
-    /// still be one of a crash loop.
+    /// Returns the boot variables that restore the tries of the booted good slot; `nil` if it has all of them, or if
+    /// this boot may still be part of a crash loop.
     private func restoredTries() -> BootVariables? {
-        guard let world, !world.isOnTrial, !hasFailedBootVariables, moment.uptime >= configuration.steady else {
+        guard let world, !world.isOnTrial, !hasFailedBootVariables, moment.uptime >= configuration.stableUptime else {
             return nil
         }
-        let variables = world.variables.staying(in: world.booted)
+        let variables = world.variables.restoringTries(of: world.booted)
         return variables == world.variables ? nil : variables
     }
 
@@ -195,8 +194,8 @@ extension HostStateMachine {
         return [.setBootVariables(world.blocks.write(variables))]
     }
 
-    /// Whether a postponed rendering still waits. It waits until its time has come and no task is in progress, since
-    /// a task may provide what it lacks.
+    /// Whether rendering is still postponed. It also waits for the current task, which may remove the cause of the
+    /// failure.
     private var isConfigurationPostponed: Bool {
         configurationPostponedUntil.map { moment.uptime < $0 || record.current != nil } ?? false
     }
@@ -207,7 +206,7 @@ extension HostStateMachine {
         switch progress.step {
         // A new system starts with the target's settings, which the step applies.
         case .applying where progress.newSlot == world?.booted: return nil
-        // The previous configuration would undo an upgrade that has begun.
+        // The previous configuration would undo an upgrade that has started.
         case .applying where progress.isUpgradingFromNewSlot: return nil
         case .downloading, .writing, .importing, .prepared, .snapshotting, .applying: return running(progress.previous)
         case .restarting, .validating: return progress.isReconstructed ? nil : progress.task.target

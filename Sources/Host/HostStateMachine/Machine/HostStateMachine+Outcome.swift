@@ -4,7 +4,9 @@ import CorbelAPI
 extension HostStateMachine {
     mutating func finished(_ id: HostAction.ID, _ result: HostResult) {
         guard let batch, let action = batch.actions.first(where: { $0.id == id }) else { return }
-        if batch.purpose == .step, !action.isJournal, record.current?.step != .snapshotting { hasOnlyAsked = false }
+        if batch.purpose == .step, !action.isJournal, record.current?.step != .snapshotting {
+            isUnchangedSinceGate = false
+        }
         switch action.operation {
         case .writeJournal:
             journal.outbox.removeFirst()
@@ -19,10 +21,10 @@ extension HostStateMachine {
         case .setBootVariables(let write), .commit(let write):
             world?.blocks.apply(write)
             world?.variables = write.variables
-        case .resetHost: world?.hasEtcdMember = false
+        case .resetHost: world?.hasDatastoreMember = false
         default: break
         }
-        if let check = result.certificates { certificates.take(check, at: moment.uptime) }
+        if let check = result.certificates { certificates.record(check, at: moment.uptime) }
         guard id == batch.lastID else { return }
         self.batch = nil
         percent = nil
@@ -51,14 +53,14 @@ extension HostStateMachine {
             advance()
         case .snapshotting, .applying, .undoing:
             record.current?.cannotBeUndone += result.cannotBeUndone
-            if let value = result.value { record.current?.result = value }
-            hasOnlyAsked = progress.step == .snapshotting
+            if let snapshot = result.snapshot { record.current?.result = snapshot }
+            isUnchangedSinceGate = progress.step == .snapshotting
             advance()
         default: advance()
         }
     }
 
-    /// Requests the reboot again only if the machine is still up long after its pods should have ended.
+    /// Delays a second reboot request until `shutdownTimeout` has passed.
     private mutating func awaitShutdown() { retry.until = moment.uptime + configuration.shutdownTimeout }
 
     mutating func failed(_ id: HostAction.ID, _ failure: HostFailure) {
@@ -66,10 +68,10 @@ extension HostStateMachine {
         self.batch = nil
         percent = nil
         if action.isJournal { return journalFailed(batch, failure) }
-        // It may have happened nevertheless.
-        if case .setBootVariables(let write) = action.operation { world?.blocks.forget(write) }
+        // The write may have changed the copy although it failed.
+        if case .setBootVariables(let write) = action.operation { world?.blocks.markDamaged(write) }
         if batch.purpose == .certificates {
-            return renewalFailed(failure.message, isHarmless: failure.kind == .unavailable)
+            return renewalFailed(failure.message, isSiteUnavailable: failure.kind == .unavailable)
         }
         if batch.purpose == .tries {
             hasFailedBootVariables = true
@@ -78,25 +80,25 @@ extension HostStateMachine {
         retry.attempts += 1
         retry.since = retry.since ?? moment.uptime
         retry.message = failure.message
-        retry.isRefused = action.operation == .confirmEtcdQuorum
-        // Nothing has been done yet, so the step can wait for as long as etcd needs this host.
-        if retry.isRefused {
-            retry.refusals += 1
+        retry.isBlockedByQuorum = action.operation == .confirmQuorum
+        // Nothing has changed yet, so the step can wait for the quorum indefinitely.
+        if retry.isBlockedByQuorum {
+            retry.blockedAttempts += 1
             return backOff(attempt: retry.attempts)
         }
         let isExhausted = retry.failures >= configuration.attempts
         switch batch.purpose {
         case .step: stepFailed(failure, of: action)
         case .commit where isExhausted:
-            rollBack(.host, "CommitFailed", "the slot could not be committed: \(failure.message)")
+            rollBack(.host, HostTaskStatus.commitFailed, "cannot commit the slot: \(failure.message)")
         case .configuration where isExhausted:
             retry = Retry()
             if failure.kind == .unavailable || configurationPostponedUntil != nil { return postponeConfiguration() }
-            // If something does not work without these files, the host's health shows it.
+            // Stop retrying. If a component needs these files, the health checks report it.
             (isConfigured, configurationPostponedUntil) = (true, nil)
         case .bootVariables where isExhausted:
             retry = Retry()
-            // A step that depends on them fails by itself. Nothing else has to wait.
+            // A step that needs the boot variables fails on its own, so other tasks need not wait.
             hasFailedBootVariables = true
         case .commit, .configuration, .record, .bootVariables, .certificates, .tries:
             backOff(attempt: retry.attempts)
@@ -115,7 +117,7 @@ extension HostStateMachine {
 
     private mutating func stepFailed(_ failure: HostFailure, of action: HostAction) {
         guard let progress = record.current else { return }
-        // A reset has nothing to fall back to, either.
+        // A reset cannot be rolled back, so it is retried forever too.
         let isUnlimited =
             progress.task.type == .reset || progress.step.isUnlimited && !cannotArm(progress, failing: action)
         let mayRetry =
@@ -123,20 +125,21 @@ extension HostStateMachine {
             || failure.kind == .unavailable && waitsForCluster(progress) && !isLeavingCluster
         if mayRetry || failure.kind == .cancelled { return backOff(attempt: retry.attempts) }
         record.current?.cannotBeUndone += failure.cannotBeUndone
-        giveUp(failure)
+        failPermanently(failure)
     }
 
-    /// Whether the action that failed puts the new slot on trial. Without that, the host would reboot for nothing.
+    /// Whether the failed action is the write that puts the new slot on trial. A reboot without that write would be
+    /// pointless.
     private func cannotArm(_ progress: TaskProgress, failing action: HostAction) -> Bool {
         guard progress.step == .rebooting, case .setBootVariables = action.operation else { return false }
         return true
     }
 
-    /// Whether the step is retried even though the cluster does not answer.
+    /// Whether the step is retried while the cluster is unavailable.
     ///
-    /// A joining host may already have a vote in etcd, and the other members may have no quorum without it. This cannot
-    /// be determined, so the host does not roll back. A host that is rolling back waits for as long as its cluster may
-    /// take to recover, and no longer: it may be waiting for a dead member, which is not removed before this task ends.
+    /// A joining host never rolls back: it may already be a voter that the datastore's quorum depends on, and it cannot
+    /// find out. `configuringBack` is retried only up to `validateLimit`: the cause may be a dead member, which is not
+    /// removed before this task ends.
     private func waitsForCluster(_ progress: TaskProgress) -> Bool {
         guard progress.step == .configuringBack else { return progress.isJoining }
         return moment.uptime - (retry.since ?? moment.uptime) < progress.task.validateLimit
@@ -151,19 +154,17 @@ extension HostStateMachine {
 
     private func attempts(at step: TaskProgress.Step, failingBy kind: HostFailure.Kind) -> Int {
         switch (kind, step) {
-        // A slot has space of its own, so an image that does not fit now will not fit later.
+        // A slot has a fixed size, so retrying cannot help.
         case (.noSpace, .writing): 1
         case (.noSpace, _): step.isBeforeGate ? configuration.downloadAttempts : configuration.spaceAttempts
-        // A site may be without its link for days, and a download disrupts nothing.
+        // A site may be offline for days, and a download disrupts nothing.
         case (.network, .downloading), (.timeout, .downloading), (.unavailable, .downloading): .max
         case (_, .downloading) where kind.isTransient: configuration.downloadAttempts
         default: kind.isTransient ? configuration.attempts : 1
         }
     }
 
-    static let bootVariablesNotWritable = "BootVariablesNotWritable"
-
-    private mutating func giveUp(_ failure: HostFailure) {
+    private mutating func failPermanently(_ failure: HostFailure) {
         guard let progress = record.current else { return }
         retry = Retry()
         if progress.step.isRollingBack {
@@ -172,14 +173,14 @@ extension HostStateMachine {
                 record.current?.cannotBeUndone.append(failure.message)
                 return advance()
             }
-            // Rendering the running state also repairs what the task has left behind, which no later task may do.
+            // Rendering the running state later repairs what the task has left behind.
             postponeConfiguration()
             let message = "\(progress.message); the rollback failed too: \(failure.message)"
             return finish(.failed, progress, cause: progress.cause, reason: failure.kind.rawValue, message: message)
         }
         if progress.step == .rebooting {
-            let message = "the boot variables cannot be written: \(failure.message)"
-            return rollBack(.host, Self.bootVariablesNotWritable, message)
+            let message = "cannot write the boot variables: \(failure.message)"
+            return rollBack(.host, HostTaskStatus.bootVariablesNotWritable, message)
         }
         // A failed download is the fault of the network or the registry, unless the host's disk is full.
         let isFetching = progress.step == .downloading && failure.kind != .noSpace
@@ -190,7 +191,7 @@ extension HostStateMachine {
 extension HostStateMachine {
     mutating func set(_ progress: TaskProgress) {
         health.checkpointed = progress.clock?.elapsed ?? .zero
-        note(.progress(progress))
+        persist(.progress(progress))
     }
 
     mutating func enter(_ step: TaskProgress.Step, _ progress: TaskProgress) {
@@ -200,7 +201,7 @@ extension HostStateMachine {
         next.bootID = world?.bootID ?? ""
         retry = Retry()
         switch step {
-        // A host may wait for etcd before its reboot, for as long as it takes.
+        // A host may wait for the quorum before its reboot, for as long as it takes.
         case .configuring where next.isPlainReboot: next.clock = nil
         case .configuring, .validating:
             next.clock = next.clock ?? ValidationClock(bootID: next.bootID, uptime: moment.uptime)
@@ -214,7 +215,7 @@ extension HostStateMachine {
     /// Advances to the next step of the sequence, or finishes the task.
     mutating func advance() {
         guard let progress = record.current, let world else { return }
-        let sequence = StepSequence(progress: progress, hasEtcdMember: world.hasEtcdMember)
+        let sequence = StepSequence(progress: progress, hasDatastoreMember: world.hasDatastoreMember)
         if let next = sequence.next { return enter(next, progress) }
         if !progress.step.isRollingBack { return complete(progress) }
         finish(.reverted, progress, cause: progress.cause, reason: progress.reason, message: progress.message)
@@ -226,54 +227,54 @@ extension HostStateMachine {
         progress.cause = cause
         progress.reason = reason
         progress.message = message
-        let sequence = StepSequence(progress: progress, hasEtcdMember: world.hasEtcdMember)
+        let sequence = StepSequence(progress: progress, hasDatastoreMember: world.hasDatastoreMember)
         guard let first = sequence.firstRollbackStep else {
             return finish(.failed, progress, cause: cause, reason: reason, message: message)
         }
         let isImageAtFault = progress.blamesImage && progress.newSlot != nil && !progress.isUpgradingFromNewSlot
         let failed = isImageAtFault ? progress.task.target?.osDigest : nil
-        if let failed { note(.failedImage(digest: failed)) }
+        if let failed { persist(.failedImage(digest: failed)) }
         enter(first, progress)
-        // Written twice, and not in a row: if the only entry were lost to a corrupted line, the host would start the
+        // Written twice, and not in adjacent lines: if corruption destroyed the only entry, the host would boot the
         // image again.
-        if let failed { note(.failedImage(digest: failed)) }
+        if let failed { persist(.failedImage(digest: failed)) }
     }
 
     mutating func complete(_ progress: TaskProgress) {
-        if record.committed != committed { note(.committed(committed)) }
-        if progress.newSlot != nil, let digest = progress.task.target?.osDigest { forgive(digest) }
+        if record.committed != committed { persist(.committed(committed)) }
+        if progress.newSlot != nil, let digest = progress.task.target?.osDigest { clearFailedImage(digest) }
         if progress.task.type == .reset { return leave(progress) }
         guard let target = progress.task.target else {
             return finish(.done, progress, cause: nil, reason: "", message: "")
         }
-        let running = JournalEntry.running(progress.isReconstructed ? nil : afterwards(target))
-        // From here on the journal says what the host runs, except after a reconstructed task.
+        let running = JournalEntry.running(progress.isReconstructed ? nil : withBootedSystem(target))
+        // The journal now has the running state, unless the task was reconstructed.
         mayRestoreRunningState = progress.isReconstructed
-        note(running)
+        persist(running)
         finish(.done, progress, cause: nil, reason: "", message: "")
-        // Written twice: if the only entry were lost to a corrupted line, the host would take its previous state for
-        // the running one.
-        note(running)
+        // Written twice: if corruption destroyed the only entry, the host would report its previous state as running.
+        persist(running)
     }
 
-    mutating func forgive(_ digest: String) {
-        if record.failedImages.contains(digest) { note(.forgivenImage(digest: digest)) }
+    mutating func clearFailedImage(_ digest: String) {
+        if record.failedImages.contains(digest) { persist(.clearedImage(digest: digest)) }
     }
 
     private mutating func leave(_ progress: TaskProgress) {
         mayRestoreRunningState = false
         certificates = CertificateTracker()
-        // From here on, the host accepts lower epochs, but not from the site that it has just left: a task that was too
-        // old until now does not begin.
-        if let task = spec?.task, FencingToken(of: task) < record.authority { spec = nil }
-        let left = JournalEntry.left(HostTaskStatus(id: progress.task.id, phase: .done, since: moment.now))
-        // Written twice: without it, the next cluster's tasks would look older than those of this one.
-        note(left)
-        note(left)
+        // The fencing token is about to be cleared. Drop a stale task from the former site, which would otherwise
+        // become acceptable.
+        if let task = spec?.task, FencingToken(of: task) < record.fencingToken { spec = nil }
+        let left = JournalEntry.leftCluster(
+            HostTaskStatus(id: progress.task.id, type: progress.task.type, phase: .done, since: moment.now))
+        // Written twice: if the entry were lost, the old fencing token would reject the next cluster's tasks.
+        persist(left)
+        persist(left)
     }
 
     /// Returns the target, but with the operating system that is actually booted.
-    private func afterwards(_ target: HostState) -> HostState {
+    private func withBootedSystem(_ target: HostState) -> HostState {
         var state = target
         guard let content = world?.slots[booted], content.digest != target.osDigest else { return state }
         state.osVersion = content.version
@@ -286,12 +287,13 @@ extension HostStateMachine {
         _ phase: HostTaskStatus.Phase, _ progress: TaskProgress, cause: HostTaskStatus.Cause?, reason: String,
         message: String
     ) {
-        let lost = progress.cannotBeUndone.joined(separator: "; ")
-        let tail = lost.isEmpty || phase == .done ? "" : "; cannot be undone: \(lost)"
-        note(
+        let irreversible = progress.cannotBeUndone.joined(separator: "; ")
+        let tail = irreversible.isEmpty || phase == .done ? "" : "; cannot be undone: \(irreversible)"
+        persist(
             .finished(
                 HostTaskStatus(
-                    id: progress.task.id, phase: phase, cause: cause, reason: reason, message: message + tail,
+                    id: progress.task.id, type: progress.task.type, phase: phase, cause: cause, reason: reason,
+                    message: message + tail,
                     since: moment.now, result: progress.result)))
     }
 }

@@ -1,6 +1,6 @@
 public import CorbelAPI
 
-/// Reports to the plane.
+/// The reports for the HostMachine's status.
 extension HostStateMachine {
     /// The status of the current task, or else of the task in the spec, or else of the last finished task.
     public var status: HostTaskStatus? {
@@ -14,25 +14,23 @@ extension HostStateMachine {
         return report == lastReport ? nil : report
     }
 
-    /// Returns the last report that was durable, with the reason why nothing newer is. Facts that are not kept in the
-    /// journal are reported as they are now.
+    /// Returns the last durable report, with the journal's error. Facts that are not in the journal are up to date.
     private func lastDurableReport() -> HostReport? {
         var report = lastReport ?? reportAtStart
         if let world {
             report?.committed = world.variables.committed
             report?.slots = world.slots
         }
-        report?.certificates = certificates.told
+        report?.certificates = certificates.reported
         if report?.task == nil {
-            report?.task = record.current.map { HostTaskStatus(id: $0.task.id, phase: .accepted) }
+            report?.task = record.current.map { HostTaskStatus(id: $0.task.id, type: $0.task.type, phase: .accepted) }
         }
-        report?.task?.reason = "JournalNotWritable"
-        report?.task?.message = "the journal cannot be written: \(retry.message)"
+        report?.task?.reason = HostTaskStatus.journalNotWritable
+        report?.task?.message = "cannot write the journal: \(retry.message)"
         return report
     }
 
-    /// Returns the report made when a long action began, updated with the action's progress; `nil` if that has not
-    /// changed.
+    /// Returns the last report with the running action's progress; `nil` if the progress has not changed.
     mutating func progressReport() -> HostReport? {
         guard let percent, var report = lastReport, report.task != nil, report.task?.progress != percent else {
             return nil
@@ -46,8 +44,9 @@ extension HostStateMachine {
         guard let world else { return nil }
         return HostReport(
             task: status, running: runningState(world), booted: world.booted, committed: world.variables.committed,
-            slots: world.slots, failedImages: record.failedImages, authority: record.authority, bootID: world.bootID,
-            certificates: certificates.told)
+            slots: world.slots, failedImages: record.failedImages, fencingToken: record.fencingToken,
+            bootID: world.bootID,
+            certificates: certificates.reported)
     }
 
     /// Returns the state that the host runs now. While a slot is on trial, that is the task's target.
@@ -66,45 +65,82 @@ extension HostStateMachine {
     }
 
     private func status(of progress: TaskProgress) -> HostTaskStatus {
-        let (phase, message) = progress.step.shown
-        let isBack = progress.step.isRollingBack
-        var status = HostTaskStatus(
-            id: progress.task.id, phase: phase, cause: progress.cause,
-            reason: isBack ? "Reverting" : reason(of: progress),
-            message: isBack ? "\(message), because: \(progress.message)" : message, since: progress.since, progress: nil
-        )
+        var message = activity(of: progress)
+        if progress.step.isRollingBack { message += "; cause of the rollback: \(progress.message)" }
         if !retry.message.isEmpty, retry.attempts > 0 {
-            status.message += " (attempt \(retry.attempts) failed: \(retry.message))"
+            message += " (attempt \(retry.attempts) failed: \(retry.message))"
         }
-        if progress.clock != nil, health.verdict != nil { status.message += " (\(health.text))" }
-        return status
+        return HostTaskStatus(
+            id: progress.task.id, type: progress.task.type, phase: progress.step.phase, cause: progress.cause,
+            reason: reason(of: progress), message: message, since: progress.since)
     }
 
     private func reason(of progress: TaskProgress) -> String {
-        if progress.step == .prepared { return "WaitingForGate" }
-        return retry.isRefused ? HostTaskStatus.waitingForEtcd : ""
+        if progress.step.isRollingBack { return HostTaskStatus.reverting }
+        if progress.step == .prepared { return HostTaskStatus.waitingForGate }
+        return retry.isBlockedByQuorum ? HostTaskStatus.waitingForDatastore : ""
+    }
+
+    /// Returns what the current step does. Controllers prefix it, as in `host-1 is joining: installing Kubernetes`, so
+    /// it names neither the host nor the phase.
+    private func activity(of progress: TaskProgress) -> String {
+        switch progress.step {
+        case .downloading: "fetching the OS image"
+        case .writing: "copying the OS image to the spare slot"
+        case .importing: "importing container images"
+        case .prepared: "waiting for its turn"
+        case .snapshotting: "saving a datastore snapshot before the upgrade"
+        case .applying: progress.task.activity
+        case .rebooting:
+            progress.newSlot.map { "starting slot \($0.rawValue)" } ?? "starting with the new configuration"
+        case .configuring: "updating the configuration"
+        case .restarting: "restarting services"
+        case .validating, .settling: healthActivity
+        case .undoing: progress.task.type == .bootstrap ? "removing Kubernetes" : "undoing the Kubernetes upgrade"
+        case .configuringBack: "restoring the previous configuration"
+        case .restartingBack: "restarting services with the previous configuration"
+        case .rebootingBack: "starting with the previous configuration"
+        case .returning: "returning to the previous slot"
+        }
+    }
+
+    private var healthActivity: String {
+        switch health.verdict {
+        case nil: return "checking health"
+        case .healthy: return "healthy; verifying that it stays so"
+        case .unknown(let subjects): return "checking " + subjects.joined(separator: ", ")
+        case .hostFailing(let findings), .clusterFailing(let findings):
+            let awaited = findings.map { $0.subject + ($0.detail.isEmpty ? " to be ready" : " (\($0.detail))") }
+            return "waiting for " + awaited.joined(separator: ", ")
+        }
+    }
+}
+
+extension HostTask {
+    /// What the step `applying` does for this task.
+    fileprivate var activity: String {
+        switch self.type {
+        case .bootstrap: "installing Kubernetes"
+        case .upgradeKubernetes, .reboot, .repave: "upgrading Kubernetes to \(self.target?.kubernetesVersion ?? "")"
+        case .reloadConfiguration, .restartServices: "updating the configuration"
+        case .removeDatastoreMember: "removing a datastore member"
+        case .moveDatastoreLeader: "transferring the datastore's leadership"
+        case .snapshotDatastore: "saving a datastore snapshot"
+        case .renewCertificates: "renewing certificates"
+        case .reset: "removing Kubernetes"
+        }
     }
 }
 
 extension TaskProgress.Step {
-    fileprivate var shown: (HostTaskStatus.Phase, String) {
+    fileprivate var phase: HostTaskStatus.Phase {
         switch self {
-        case .downloading: (.downloading, "fetching the image")
-        case .writing: (.writing, "writing the image to the spare slot")
-        case .importing: (.writing, "importing the container images of the new system")
-        case .prepared: (.prepared, "ready to proceed")
-        case .snapshotting: (.applying, "saving etcd before the minor version of Kubernetes changes")
-        case .rebooting: (.rebooting, "rebooting")
-        case .applying: (.applying, "carrying out the task")
-        case .configuring: (.applying, "rendering the configuration")
-        case .restarting: (.applying, "restarting services")
-        case .validating: (.validating, "waiting for the host to become healthy")
-        case .undoing: (.applying, "undoing what can be undone")
-        case .configuringBack: (.applying, "rendering the previous configuration")
-        case .restartingBack: (.applying, "restarting services with the previous configuration")
-        case .rebootingBack: (.rebooting, "rebooting with the previous configuration")
-        case .returning: (.rebooting, "rolling back to the committed slot")
-        case .settling: (.validating, "waiting for the host to become healthy after the rollback")
+        case .downloading: .downloading
+        case .writing, .importing: .writing
+        case .prepared: .prepared
+        case .snapshotting, .applying, .configuring, .restarting, .undoing, .configuringBack, .restartingBack: .applying
+        case .rebooting, .rebootingBack, .returning: .rebooting
+        case .validating, .settling: .validating
         }
     }
 }

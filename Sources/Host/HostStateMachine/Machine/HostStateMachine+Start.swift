@@ -3,17 +3,17 @@ import CorbelAPI
 /// Recovering the state when the agent starts.
 ///
 ///     journal says     | booted        | boot variables       | then
-///     nothing          | committed     | quiet                | wait for tasks
+///     nothing          | committed     | no trial             | wait for tasks
 ///     nothing          | committed     | tried the other slot | the loader fell back: that image has failed here
 ///     nothing          | not committed | not failed           | a trial without a task: validate, commit or return
 ///     nothing          | not committed | failed               | return
-///     anything         | not committed | good                 | the loader fell back from the committed slot: go on
+///     anything         | not committed | good                 | the loader fell back from the committed slot: continue
 ///     rebooting, trial | new slot      | good from before     | the copy that armed it is damaged: continue the trial
 ///     before rebooting | old slot      |                      | repeat the step
 ///     rebooting        | old slot      | not armed            | arm and reboot again
 ///     up to rebooting  | old slot      | no tries left, failed| the loader fell back: settle there, cause Host
 ///     rebooting        | old slot      | armed before the boot| the loader cannot write: settle there, cause Host
-///     up to rebooting  | new slot      | old is committed     | the trial begins
+///     up to rebooting  | new slot      | old is committed     | the trial starts
 ///     trial            | new slot      | old is committed     | continue; a new boot counts
 ///     trial            | new slot      | new is committed     | Done: the commit was the last action
 ///     trial            | old slot      | new slot first       | the loader fell back: settle there, cause Host
@@ -25,7 +25,7 @@ extension HostStateMachine {
         readJournal(facts)
         world = World(
             booted: facts.booted, bootID: facts.bootID, slots: facts.slots, blocks: facts.bootBlocks,
-            variables: bootVariables(facts), hasEtcdMember: facts.hasEtcdMember)
+            variables: bootVariables(facts), hasDatastoreMember: facts.hasDatastoreMember)
         batch = nil
         retry = Retry()
         health = HealthTracker()
@@ -34,7 +34,7 @@ extension HostStateMachine {
         (lastReport, scheduled, percent, cancelled) = (nil, nil, nil, nil)
         recordFailedSlots()
         reportAtStart = makeReport()
-        // A lost journal does not know what runs, but the plane does, so its value stays.
+        // The journal may have been lost, so keep the running state that the HostMachine's status has.
         reportAtStart?.running = nil
         if let progress = record.current { resume(progress) }
         if record.current == nil { resumeWithoutTask() }
@@ -49,14 +49,14 @@ extension HostStateMachine {
         mayRestoreRunningState = replay.entries == 0 || (replay.damage != nil && replay.damage != .tornTail)
     }
 
-    /// Returns the boot variables, with what the journal knows of them if a copy is damaged.
+    /// Returns the boot variables, completed from the journal if a copy is damaged.
     private func bootVariables(_ facts: HostFacts) -> BootVariables {
         let booted = facts.booted
         let variables = facts.bootBlocks.current ?? BootVariables(committed: record.lastGoodSlot ?? booted)
         guard let progress = record.current, !progress.step.isBeforeGate, progress.newSlot == booted,
             variables.committed != booted, variables[booted].isSuccessful
         else { return variables }
-        // The task starts the system before this one again. Only the damaged copy says that its slot is on trial.
+        // The task has booted the previous system, and only the damaged copy recorded that its slot is on trial.
         return variables.trying(booted, tries: 0)
     }
 
@@ -64,17 +64,18 @@ extension HostStateMachine {
     private mutating func recordFailedSlots() {
         guard let world else { return }
         for slot in Slot.allCases where world.variables[slot].isFailed && slot != world.variables.committed {
-            if let digest = world.slots[slot]?.digest { noteFailedImage(digest) }
+            if let digest = world.slots[slot]?.digest { recordFailedImage(digest) }
         }
     }
 
-    private mutating func noteFailedImage(_ digest: String) {
-        if !record.failedImages.contains(digest) { note(.failedImage(digest: digest)) }
+    private mutating func recordFailedImage(_ digest: String) {
+        if !record.failedImages.contains(digest) { persist(.failedImage(digest: digest)) }
     }
 
     private mutating func resume(_ progress: TaskProgress) {
         guard let world else { return }
-        // The boot loader has changed slots since the task was accepted. It has changed nothing yet, and begins anew.
+        // The boot loader has switched slots since the task was accepted. The task has changed nothing yet, so it
+        // restarts.
         let hasWrongSlot =
             changesSlot(progress.task, in: world)
             ? progress.newSlot != world.booted.other : world.hasFallenBack && progress.newSlot != nil
@@ -95,18 +96,19 @@ extension HostStateMachine {
     }
 
     /// Ends a task whose record does not match the booted slot, as can happen after damage. The booted system is
-    /// judged by its health instead.
+    /// validated without a task instead.
     private mutating func abandonInterrupted(_ progress: TaskProgress) {
-        note(
+        persist(
             .finished(
                 HostTaskStatus(
-                    id: progress.task.id, phase: .failed, cause: .host, reason: "Interrupted",
-                    message: "the host runs slot \(booted.rawValue), which this task did not boot",
+                    id: progress.task.id, type: progress.task.type, phase: .failed, cause: .host,
+                    reason: HostTaskStatus.interrupted,
+                    message: "unexpectedly booted slot \(booted.rawValue)",
                     since: moment.now)))
     }
 
     private mutating func resumeInPlace(_ progress: TaskProgress) {
-        // A task's target is recorded as running when the task has finished, so only the entry about its end was lost.
+        // A target is recorded as running only when its task finishes, so only the `finished` entry was lost.
         if let reached = progress.task.target?.revision, record.running?.revision == reached,
             progress.previous?.revision != reached
         {
@@ -123,8 +125,8 @@ extension HostStateMachine {
             next.step = .rebooting
             next.boots = 1
             set(next)
-            // Not before: until the image has started, a retry that is interrupted remains one when it comes again.
-            if let digest = progress.task.target?.osDigest { forgive(digest) }
+            // Cleared only now, so that an image whose retry is interrupted before it boots still counts as failed.
+            if let digest = progress.task.target?.osDigest { clearFailedImage(digest) }
             advance()
         case .undoing where progress.task.type == .repave: enter(.returning, next)
         case .configuringBack, .settling: enter(.returning, next)
@@ -137,8 +139,7 @@ extension HostStateMachine {
     }
 
     private mutating func resumeCommitted(_ progress: TaskProgress) {
-        // Before its gate, a task writes only the slot that is not committed. If that slot is now committed, the
-        // journal is out of date, and how the commit came about is unknown.
+        // The new slot is committed, although the task has not reached its commit, so the journal is out of date.
         if progress.step.isBeforeGate || progress.step.isRollingBack { return abandonInterrupted(progress) }
         complete(progress)
     }
@@ -162,42 +163,40 @@ extension HostStateMachine {
         case .applying, .configuring, .restarting, .validating:
             let agentDecided = variables.first != newSlot && !variables[newSlot].isFailed
             if agentDecided {
-                rollBack(.cluster, "ClusterNotHealthy", "the cluster did not become healthy in time")
+                rollBack(.cluster, HostTaskStatus.clusterNotHealthy, "the cluster did not become healthy in time")
             }
             if !agentDecided { bootLoaderFellBack(progress) }
         }
     }
 
-    /// Whether the boot variables tell that the new slot was started in vain, although the journal lacks it: its last
-    /// lines may have been lost, or could not be written.
+    /// Whether the boot variables show a failed boot of `slot` that the journal lacks, because its last lines were lost
+    /// or could not be written.
     private func wasTried(_ slot: Slot, by progress: TaskProgress, _ world: World) -> Bool {
         let flags = world.variables[slot]
         return switch progress.step {
-        // The slot may have failed with what it held before.
+        // The flags may belong to the slot's previous image.
         case .downloading, .writing: world.variables.first == slot && flags.triesLeft == 0 && holdsImage(progress)
         default: progress.isBeforeTrial && (flags.isFailed || world.variables.first == slot && flags.triesLeft == 0)
         }
     }
-
-    /// The reason of a host whose boot loader passes over a slot with tries left, since it cannot record them.
-    static let bootLoaderCannotWrite = "BootLoaderCannotWrite"
 
     private mutating func resumeRebooting(_ progress: TaskProgress, _ newSlot: Slot, _ world: World) {
         let isArmed = world.variables.first == newSlot
         if progress.bootID == world.bootID { return }
         if isArmed {
             return rollBack(
-                .host, Self.bootLoaderCannotWrite,
-                "the boot loader started no new system, since it cannot write to its partition with this firmware")
+                .host, HostTaskStatus.bootLoaderCannotWrite,
+                "the boot loader skipped the new slot: with this firmware, it cannot write to its partition")
         }
-        // The slot is armed in this boot, whichever boot the step began in.
+        // The step arms the slot in this boot, even if it started in an earlier one.
         var next = progress
         next.bootID = world.bootID
         set(next)
     }
 
     private mutating func bootLoaderFellBack(_ progress: TaskProgress) {
-        rollBack(.host, "BootFailed", "the boot loader fell back from slot \(progress.newSlot?.rawValue ?? "")")
+        rollBack(
+            .host, HostTaskStatus.bootFailed, "the boot loader fell back from slot \(progress.newSlot?.rawValue ?? "")")
     }
 
     /// Whether the new slot contains the complete image of the task.
@@ -211,24 +210,27 @@ extension HostStateMachine {
         if world.isOnTrial { return adoptTrial(world) }
         let other = world.booted.other
         let wasTried = world.variables.first == other && !world.variables[other].isBootable
-        if wasTried, let digest = world.slots[other]?.digest { noteFailedImage(digest) }
+        if wasTried, let digest = world.slots[other]?.digest { recordFailedImage(digest) }
     }
 
-    /// Adopts a trial that is missing from the journal. It is judged like any other, but its tries are not restored
-    /// before the machine has stayed up, since the number of earlier boots is unknown.
+    /// Adopts a trial that is missing from the journal. It is validated as usual, but the number of earlier boots is
+    /// unknown, so its tries are restored only once the machine has stayed up.
     private mutating func adoptTrial(_ world: World) {
         let content = world.slots[world.booted]
         let target = HostState(
             revision: "", osVersion: content?.version ?? "", osImage: "", osDigest: content?.digest ?? "",
             kubernetesVersion: "")
         let task = HostTask(
-            id: "recovered-\(world.bootID)", type: .repave, target: target, epoch: record.authority.epoch,
-            leaseTransitions: record.authority.leaseTransitions, validateTimeout: configuration.defaultValidateTimeout,
+            id: "recovered-\(world.bootID)", type: .repave, target: target, epoch: record.fencingToken.epoch,
+            leaseTransitions: record.fencingToken.leaseTransitions,
+            validateTimeout: configuration.defaultValidateTimeout,
             validateLimit: configuration.defaultValidateLimit)
         var progress = TaskProgress(
             task: task, step: .validating, previous: record.running, newSlot: world.booted, bootID: world.bootID)
         progress.boots = configuration.validationBoots
         enter(.validating, progress)
-        if world.variables[world.booted].isFailed { rollBack(.host, "BootFailed", "the slot is marked as failed") }
+        if world.variables[world.booted].isFailed {
+            rollBack(.host, HostTaskStatus.bootFailed, "the slot is marked as failed")
+        }
     }
 }

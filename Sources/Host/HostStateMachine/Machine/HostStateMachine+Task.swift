@@ -1,10 +1,10 @@
 import CorbelAPI
 
-/// Choosing the task to run. The current task ends before another begins: before its gate it is dropped, and after
-/// its gate it runs to its end.
+/// Choosing the task to run. The current task ends before another starts: before its gate it is dropped, and after its
+/// gate it runs to its end.
 extension HostStateMachine {
     /// - Returns: Cancellations of the actions in flight for a task that is no longer desired.
-    mutating func considerSpec() -> [HostAction.Operation] {
+    mutating func reconcileSpec() -> [HostAction.Operation] {
         guard let spec else { return [] }
         restoreRunningState(spec)
         guard let task = spec.task else {
@@ -14,7 +14,9 @@ extension HostStateMachine {
         if refused?.id != task.id { refused = nil }
         if isForeign(task) {
             // The hub may have been restored to a time when the host belonged to that cluster.
-            refuse(task, HostTaskStatus.servesAnotherCluster, "the host serves \(record.running?.revision ?? "")")
+            refuse(
+                task, HostTaskStatus.belongsToAnotherCluster,
+                "runs revision \(record.running?.revision ?? "") of another cluster")
             return []
         }
         if record.current?.task.id == task.id {
@@ -22,35 +24,31 @@ extension HostStateMachine {
             return []
         }
         if hasEnded(task.id) { return record.current.map { supersede($0) } ?? [] }
-        return takeUp(task)
+        return switchTo(task)
     }
 
-    /// Whether the task resets the hosts of another cluster than the one that this host serves.
+    /// Whether the task is a reset for a cluster that this host does not belong to.
     func isForeign(_ task: HostTask) -> Bool {
-        guard task.type == .reset, let cluster = task.parameters["cluster"], let running = record.running,
+        guard task.type == .reset, let cluster = task.parameters.cluster, let running = record.running,
             !running.kubernetesVersion.isEmpty
         else { return false }
         return ObjectName.cluster(ofRevision: running.revision) != cluster
     }
 
-    /// Whether this is the task that finished last. A task that comes again after another one is new, and so is one
-    /// that was superseded before its gate.
+    /// Whether `id` is the task that finished last. A task counts as new if it is assigned again after another one, or
+    /// after it was superseded.
     private func hasEnded(_ id: String) -> Bool {
         guard let last = record.finished.last, last.id == id else { return false }
-        return last.reason != Self.superseded
+        return last.reason != HostTaskStatus.superseded
     }
 
-    private static let superseded = "Superseded"
-    /// The reason of a host that refuses to initialise a cluster.
-    static let clusterHasBegun = "ClusterHasBegun"
-
-    private mutating func takeUp(_ task: HostTask) -> [HostAction.Operation] {
-        let authority = FencingToken(of: task)
-        guard authority >= record.authority else {
-            refuse(task, "StaleAuthority", staleMessage(authority))
+    private mutating func switchTo(_ task: HostTask) -> [HostAction.Operation] {
+        let token = FencingToken(of: task)
+        guard token >= record.fencingToken else {
+            refuse(task, HostTaskStatus.staleFencingToken, staleMessage(token))
             return []
         }
-        if authority > record.authority { note(.seen(authority)) }
+        if token > record.fencingToken { persist(.fencingToken(token)) }
         if let current = record.current {
             if adopt(task, insteadOf: current) { return [] }
             let cancellations = supersede(current)
@@ -60,11 +58,10 @@ extension HostStateMachine {
         return []
     }
 
-    private func staleMessage(_ authority: FencingToken) -> String {
-        """
-        the task has epoch \(authority.epoch) and lease transitions \(authority.leaseTransitions), but this host \
-        has already seen \(record.authority.epoch) and \(record.authority.leaseTransitions)
-        """
+    private func staleMessage(_ token: FencingToken) -> String {
+        let highest = record.fencingToken
+        return "the task's fencing token (epoch \(token.epoch), lease transitions \(token.leaseTransitions)) is "
+            + "older than (\(highest.epoch), \(highest.leaseTransitions))"
     }
 
     /// Restores the running state from the agent's own last report if the journal has lost it and the report
@@ -77,35 +74,34 @@ extension HostStateMachine {
         else { return }
         mayRestoreRunningState = false
         isConfigured = false
-        note(.running(reported))
+        persist(.running(reported))
     }
 
-    /// Updates the current task from the spec. The same ID means the same task, so only its gate can change. A leader
-    /// that has been replaced cannot change it. The gate closes again only for a host that is still waiting for etcd to
-    /// spare it.
+    /// Updates the current task from the spec. Only its gate can change, and only with a current fencing token. An open
+    /// gate closes again only while `confirmQuorum` blocks the task.
     private mutating func updateCurrent(_ task: HostTask) {
-        guard var progress = record.current, FencingToken(of: task) >= record.authority else { return }
-        if FencingToken(of: task) > record.authority { note(.seen(FencingToken(of: task))) }
+        guard var progress = record.current, FencingToken(of: task) >= record.fencingToken else { return }
+        if FencingToken(of: task) > record.fencingToken { persist(.fencingToken(FencingToken(of: task))) }
         guard task.gate != progress.task.gate else { return }
         progress.task.gate = task.gate
         if task.gate == .proceed { return set(progress) }
-        guard retry.isRefused, batch == nil, canReturn(progress) else { return }
+        guard retry.isBlockedByQuorum, batch == nil, canReturnToGate(progress) else { return }
         // A reboot has rendered its settings already.
         if progress.newSlot == nil { isConfigured = false }
         enter(.prepared, progress)
     }
 
-    /// Whether a task that waits for etcd to spare the host has done nothing yet that lasts.
-    private func canReturn(_ progress: TaskProgress) -> Bool {
+    /// Whether a task that `confirmQuorum` blocks has made no lasting change yet.
+    private func canReturnToGate(_ progress: TaskProgress) -> Bool {
         switch progress.step {
         case .rebooting: !progress.changesKubernetes && progress.newSlot.map { $0 != world?.variables.first } ?? true
-        case .applying: hasOnlyAsked
+        case .applying: isUnchangedSinceGate
         case .configuring: progress.isPlainReboot
         default: false
         }
     }
 
-    /// Assigns the task to a trial that was found without one, if the trial must have come from it.
+    /// Attaches `task` to a reconstructed trial of the same image.
     private mutating func adopt(_ task: HostTask, insteadOf current: TaskProgress) -> Bool {
         guard current.isReconstructed, !current.step.isRollingBack, task.type == .repave,
             task.target?.osDigest == current.task.target?.osDigest
@@ -117,7 +113,7 @@ extension HostStateMachine {
     }
 
     /// Drops a task that is still before its gate. Its running action is cancelled first. Whatever it wrote to the
-    /// spare slot stays there, closed to the boot loader.
+    /// spare slot stays there, unbootable.
     private mutating func supersede(_ current: TaskProgress) -> [HostAction.Operation] {
         guard current.step.isBeforeGate else { return [] }
         if let batch {
@@ -127,35 +123,36 @@ extension HostStateMachine {
         }
         retry = Retry()
         finish(
-            .failed, current, cause: nil, reason: Self.superseded,
+            .failed, current, cause: nil, reason: HostTaskStatus.superseded,
             message: "the task was replaced before its gate opened")
         return []
     }
 
     mutating func accept(_ task: HostTask) {
         guard let world else { return }
-        if let problem = problem(with: task) { return refuse(task, "InvalidTask", problem) }
+        if let problem = problem(with: task) { return refuse(task, HostTaskStatus.invalidTask, problem) }
         if createsSecondCluster(task) {
             return refuse(
-                task, Self.clusterHasBegun,
-                "the cluster already exists, but this host has none of its data, as if the machine or its disk were "
-                    + "new: give the host a new name, and replace the old name in the cluster's pool")
+                task, HostTaskStatus.clusterAlreadyInitialized,
+                "the cluster already exists, but this disk has none of its data; give the host a new name, and "
+                    + "replace the old name in the cluster's pool")
         }
         if task.type == .bootstrap, isMember(in: world) {
             refused = nil
-            return note(.finished(HostTaskStatus(id: task.id, phase: .done, since: moment.now)))
+            return persist(.finished(HostTaskStatus(id: task.id, type: task.type, phase: .done, since: moment.now)))
         }
         let changesSlot = changesSlot(task, in: world)
         guard !changesSlot || world.spare != nil else {
             return refuse(
-                task, "NoSpareSlot", "slot \(world.booted.rawValue) is on trial, and only the other slot is good")
+                task, HostTaskStatus.noSpareSlot,
+                "slot \(world.booted.rawValue) is on trial, and only the other slot is good")
         }
-        if changesSlot, !task.retriesFailedImage, let digest = task.target?.osDigest,
+        if changesSlot, !task.parameters.retriesFailedImage, let digest = task.target?.osDigest,
             record.failedImages.contains(digest)
         {
             return refuse(
-                task, "ImageFailedHere",
-                "the image \(digest) has failed on this host, and is retried only on request")
+                task, HostTaskStatus.imageFailedBefore,
+                "image \(digest) has failed here before, and is retried only on request")
         }
         refused = nil
         var progress = TaskProgress(
@@ -169,28 +166,28 @@ extension HostStateMachine {
         enter(progress.step, progress)
     }
 
-    /// Whether the host is told to initialise a cluster that already exists and that it did not initialise: whatever
-    /// the plane has recorded under its name, its disk has no etcd member. It would create a second cluster.
+    /// Whether the task initializes a cluster that already exists, on a host whose disk has no datastore member. That
+    /// would create a second cluster.
     private func createsSecondCluster(_ task: HostTask?) -> Bool {
-        guard let task, task.type == .bootstrap, task.parameters["mode"] == HostConfig.Mode.initialize.rawValue else {
+        guard let task, task.type == .bootstrap, task.parameters.mode == .initialize else {
             return false
         }
-        return spec?.clusterHasBegun == true && world?.hasEtcdMember == false
+        return spec?.isClusterInitialized == true && world?.hasDatastoreMember == false
     }
 
     /// Whether the host is already a cluster member and only its journal has lost that fact. It must not bootstrap
     /// again: if it were unhealthy, the rollback would wipe its data.
     private func isMember(in world: World) -> Bool {
         guard let running = record.running, !running.kubernetesVersion.isEmpty else { return false }
-        return world.hasEtcdMember || spec?.clusterHasBegun == true
+        return world.hasDatastoreMember || spec?.isClusterInitialized == true
     }
 
-    /// Returns the task with the plane's confirmation that the host's etcd member belongs to its cluster. The next
-    /// report overwrites that confirmation, and the rollback depends on it.
+    /// Returns the task with `isClusterInitialized` set if the host's datastore member belongs to an existing cluster.
+    /// The rollback depends on that, and the next report overwrites the evidence in the HostMachine's status.
     private func confirmingMembership(_ task: HostTask, in world: World) -> HostTask {
-        guard task.type == .bootstrap, world.hasEtcdMember, spec?.clusterHasBegun == true else { return task }
+        guard task.type == .bootstrap, world.hasDatastoreMember, spec?.isClusterInitialized == true else { return task }
         var confirmed = task
-        confirmed.parameters[HostTask.clusterHasBegun] = "true"
+        confirmed.parameters.isClusterInitialized = true
         return confirmed
     }
 
@@ -208,32 +205,32 @@ extension HostStateMachine {
         refused = HostTaskStatus(id: id, phase: .refused, reason: reason, message: message, since: moment.now)
     }
 
-    /// Refuses a task of an unknown type, since its issuer waits for an answer. The agent of a newer system may have
-    /// finished it before the host rolled back.
+    /// Refuses a task of an unknown type, so that its controller does not wait forever. A newer agent may have finished
+    /// the task before the host rolled back.
     private mutating func refuse(_ unknown: HostSpec.UnknownTask?) {
         guard let unknown, !hasEnded(unknown.id) else {
             refused = nil
             return
         }
         refuse(
-            unknown.id, "UnknownTask",
-            "spec.task.type: the host's agent, Corbel \(CorbelVersion.current), does not support \(unknown.type)")
+            unknown.id, HostTaskStatus.unknownTask,
+            "spec.task.type: corbel-agent \(CorbelVersion.current) does not support \(unknown.type)")
     }
 
     /// Returns the problem with a task, naming the field; `nil` if the task is valid.
     private func problem(with task: HostTask) -> String? {
         switch task.type {
-        case .removeEtcdMember: missing("parameters.member", task.parameters["member"])
-        case .snapshotEtcd: missing("parameters.snapshot", task.parameters["snapshot"])
-        case .moveEtcdLeader, .reset: nil
+        case .removeDatastoreMember: missing("parameters.member", task.parameters.member)
+        case .snapshotDatastore: missing("parameters.snapshot", task.parameters.snapshot)
+        case .moveDatastoreLeader, .reset: nil
         case .repave, .bootstrap:
             problem(withImageOf: task) ?? missing("target.kubernetesVersion", task.target?.kubernetesVersion)
         case .upgradeKubernetes:
             missing("target.kubernetesVersion", task.target?.kubernetesVersion)
-                ?? (record.running == nil ? "spec.task.type: this host runs no Kubernetes to upgrade" : nil)
+                ?? (record.running == nil ? "spec.task.type: Kubernetes is not installed" : nil)
         case .renewCertificates:
             record.running == nil
-                ? "spec.task.type: this host has no Kubernetes certificates to renew" : nil
+                ? "spec.task.type: there are no Kubernetes certificates to renew" : nil
         case .reloadConfiguration, .restartServices, .reboot: missing("target.revision", task.target?.revision)
         }
     }
@@ -251,36 +248,19 @@ extension HostStateMachine {
     }
 }
 
-extension HostTask {
-    /// The parameter with which a plane says that the cluster already exists, so that the task `Bootstrap` has
-    /// nothing to initialise.
-    static let clusterHasBegun = "clusterHasBegun"
-
-    var retriesFailedImage: Bool { parameters["retryFailedImage"] == "true" }
-    var ignoresSystemPods: Bool { parameters["ignoreSystemPods"] == "true" }
-    var requiresHubLink: Bool { parameters["requireHubLink"] == "true" }
-    /// Whether the host leaves its site as well. One that its site resets has to report that there.
-    var forgetsSite: Bool { parameters["forgetsSite"] == "true" }
-
-    /// The services that the task restarts; kubelet by default.
-    var services: [String] {
-        let named = (parameters["services"] ?? "").split(separator: ",").map { String($0.filter { $0 != " " }) }
-        return named.isEmpty ? ["kubelet"] : named
-    }
-}
-
 extension TaskProgress {
     /// Whether the failure counts against the image. A full disk or boot variables that cannot be written would fail
     /// any image; a command that fails during a bootstrap may equally be the cluster's fault, and the bootstrap is
     /// retried automatically.
     var blamesImage: Bool {
         if task.type == .bootstrap, reason == HostFailure.Kind.commandFailed.rawValue { return false }
-        let ofDisk = [
-            HostFailure.Kind.noSpace.rawValue, HostStateMachine.bootLoaderCannotWrite, HostStateMachine.bootVariablesNotWritable,
+        let diskFailures = [
+            HostFailure.Kind.noSpace.rawValue, HostTaskStatus.bootLoaderCannotWrite,
+            HostTaskStatus.bootVariablesNotWritable,
         ]
-        return cause == .host && !ofDisk.contains(reason)
+        return cause == .host && !diskFailures.contains(reason)
     }
 
-    /// Whether the task was made up for a trial that was missing from the journal.
+    /// Whether the task was created for a trial that was missing from the journal.
     var isReconstructed: Bool { task.target?.revision.isEmpty ?? false }
 }

@@ -2,7 +2,7 @@ import CorbelAPI
 
 /// Health, deadlines and the commit.
 extension HostStateMachine {
-    /// The host's health since the current step began.
+    /// The host's health since the current step started.
     struct HealthTracker: Sendable {
         var verdict: HealthVerdict?
         /// The uptime of the last check.
@@ -12,24 +12,23 @@ extension HostStateMachine {
         /// How much of the validation clock is in the journal.
         var checkpointed: Duration = .zero
 
-        /// Whether the host was still healthy after `span`. Only a check proves that, not the time since the last one.
+        /// Whether the checks have passed for at least `span`. The time since the last check does not count.
         func isHealthy(for span: Duration) -> Bool { healthySince.map { checked - $0 >= span } ?? false }
     }
 
     mutating func observe(_ report: HealthReport) {
         guard let progress = record.current else { return }
-        // Only a joining host becomes an etcd member. At any other time, the check may be older than the host's reset.
-        if report.etcdMember != nil, progress.task.type == .bootstrap, !progress.step.isRollingBack {
-            world?.hasEtcdMember = true
+        // Only a joining host becomes a datastore member. At any other time, the report may predate a reset.
+        if report.datastoreMember != nil, progress.task.type == .bootstrap, !progress.step.isRollingBack {
+            world?.hasDatastoreMember = true
         }
-        let requiresLink = progress.task.requiresHubLink && !progress.step.isRollingBack
-        // A joining host does not need the pod network yet: the layer that installs it comes once the first host is a
-        // member, and then to each host that has joined. A trial that is missing from the journal may also be joining.
+        // A joining host does not need the pod network, whose layer is installed only after the host has joined. A
+        // reconstructed trial may be a join too.
         let isJoining = progress.task.type == .bootstrap || spec?.task?.type == .bootstrap
-        // A user may allow this after the task has begun, so it is not in the journal's copy.
-        let ignoresSystemPods = spec?.task?.ignoresSystemPods == true
-        let verdict = HealthVerdict.judge(
-            report, requiringHubLink: requiresLink, requiringPodNetwork: !isJoining,
+        // A user may set this after the task has started, so it is read from the spec instead of the journal.
+        let ignoresSystemPods = spec?.task?.parameters.ignoresSystemPods == true
+        let verdict = HealthVerdict.evaluate(
+            report, requiringPodNetwork: !isJoining,
             requiringSystemPods: !isJoining && !ignoresSystemPods)
         let isHealthy = progress.step == .settling ? verdict.isHostHealthy : verdict == .healthy
         health.verdict = verdict
@@ -41,51 +40,54 @@ extension HostStateMachine {
         guard var progress = record.current, var clock = progress.clock, let world else { return }
         clock.advance(bootID: world.bootID, uptime: moment.uptime, isExcused: health.isClusterFailing)
         progress.clock = clock
-        if moment.uptime >= configuration.steady, progress.boots > 0 {
-            // The time that such a boot takes is limited by that of the validation.
+        if moment.uptime >= configuration.stableUptime, progress.boots > 0 {
+            // This boot is stable, so it ends any crash loop. `validateLimit` still bounds the total time.
             progress.boots = 0
             return set(progress)
         }
-        if clock.elapsed - health.checkpointed >= configuration.checkpoint { return set(progress) }
+        if clock.elapsed - health.checkpointed >= configuration.checkpointInterval { return set(progress) }
         record.current = progress
     }
 
-    /// Rolls back a task that has exceeded its deadline, or that waits for a cluster which the host is to leave. A host
-    /// that is healthy at the moment gets the time to settle, unless the checks of its health have stalled.
-    mutating func judgeDeadlines() {
+    /// Rolls back a task that has exceeded its deadline, or that waits for a cluster that the host is leaving. A
+    /// currently healthy host may finish its settle period, unless the health checks have stalled.
+    mutating func enforceDeadlines() {
         guard let progress = record.current, let clock = progress.clock else { return }
         let isOverLimit = clock.elapsed >= progress.task.validateLimit
-        if isOverLimit, moment.uptime - health.checked >= configuration.trial { health.verdict = nil }
+        if isOverLimit, moment.uptime - health.checked >= configuration.trialPeriod { health.verdict = nil }
         guard health.verdict != .healthy else { return }
-        if progress.step == .settling { return judgeSettling(progress, clock) }
+        if progress.step == .settling { return enforceSettlingDeadline(progress, clock) }
         switch health.verdict {
         case .hostFailing(let findings):
             guard isOverLimit || clock.charged >= progress.task.validateTimeout else { return }
-            rollBack(.host, "NotHealthy", "not healthy in time: \(findings.text)")
+            rollBack(.host, HostTaskStatus.notHealthy, "not healthy in time: \(findings.text)")
         case .clusterFailing(let findings):
-            // The cluster that a host is to leave may be gone.
+            // The cluster that a host is leaving may no longer exist.
             if isOverLimit || isLeavingCluster {
-                rollBack(.cluster, "ClusterNotHealthy", "the cluster did not become healthy in time: \(findings.text)")
+                rollBack(
+                    .cluster, HostTaskStatus.clusterNotHealthy,
+                    "the cluster did not become healthy in time: \(findings.text)")
             }
         case .unknown(let subjects):
             if isOverLimit {
-                rollBack(.cluster, "HealthUnknown", "health still unknown: \(subjects.joined(separator: ", "))")
+                rollBack(
+                    .cluster, HostTaskStatus.healthUnknown, "health still unknown: \(subjects.joined(separator: ", "))")
             }
         case .healthy: break
         case nil:
-            if isOverLimit { rollBack(.cluster, "HealthUnknown", "the host's health was not checked in time") }
+            if isOverLimit { rollBack(.cluster, HostTaskStatus.healthUnknown, "no health check completed in time") }
         }
     }
 
-    private mutating func judgeSettling(_ progress: TaskProgress, _ clock: ValidationClock) {
+    private mutating func enforceSettlingDeadline(_ progress: TaskProgress, _ clock: ValidationClock) {
         let isHealthy = health.verdict?.isHostHealthy ?? false
         guard clock.elapsed >= progress.task.validateLimit, !isHealthy else { return }
-        let message = "\(progress.message); the host is unhealthy after the rollback too: \(health.text)"
-        finish(.failed, progress, cause: progress.cause, reason: "UnhealthyAfterRevert", message: message)
+        let message = "\(progress.message); still unhealthy after the rollback: \(health.text)"
+        finish(.failed, progress, cause: progress.cause, reason: HostTaskStatus.unhealthyAfterRevert, message: message)
     }
 
     mutating func effectsOfValidation(_ progress: TaskProgress) -> Effects? {
-        guard health.isHealthy(for: probation) else { return nil }
+        guard health.isHealthy(for: requiredHealthyTime) else { return nil }
         guard let world, world.isOnTrial || wantsFallback(progress, in: world) else {
             complete(progress)
             return nil
@@ -97,7 +99,8 @@ extension HostStateMachine {
         return Effects(purpose: .commit, operations: [.commit(write)])
     }
 
-    /// Whether the task wants the system that the host has fallen back to. Otherwise the next boot would end that.
+    /// Whether the task's target is the slot that the boot loader fell back to. That slot must be committed, or the
+    /// next boot would leave it.
     private func wantsFallback(_ progress: TaskProgress, in world: World) -> Bool {
         world.hasFallenBack && progress.task.target?.osDigest == world.slots[world.booted]?.digest
     }
@@ -112,7 +115,7 @@ extension HostStateMachine {
             let uptime = moment.uptime
             due.append(uptime + progress.task.validateTimeout - clock.charged)
             due.append(uptime + progress.task.validateLimit - clock.elapsed)
-            due.append(uptime + configuration.checkpoint - (clock.elapsed - health.checkpointed))
+            due.append(uptime + configuration.checkpointInterval - (clock.elapsed - health.checkpointed))
         }
         return due.filter { $0 > moment.uptime }.min()
     }
@@ -122,5 +125,5 @@ extension HostStateMachine.HealthTracker {
     var isClusterFailing: Bool { if case .clusterFailing = verdict { true } else { false } }
 
     /// The verdict, phrased to end a sentence.
-    var text: String { verdict?.description ?? "its health has not been checked" }
+    var text: String { verdict?.description ?? "no health check has completed" }
 }

@@ -11,10 +11,10 @@ import CorbelAPI
 ///     writing         | boot variables close the slot, writeSlot| next                 | Failed
 ///     importing       | prepareSlot                             | prepared             | Failed
 ///     prepared        | none: waits for the gate                | next in sequence    |
-///     snapshotting    | snapshotEtcd                            | next                 | Failed
+///     snapshotting    | snapshotDatastore                       | next                 | Failed
 ///     applying        | the procedure or task of the type       | next                 | rollback
 ///     rebooting       | boot variables arm the new slot,        |                      | returning, cause Host
-///                     | reboot                                  | (start, new slot)    | never gives up
+///                     | reboot                                  | (start, new slot)    | retried forever
 ///       started, new slot      |                                | next                 |
 ///       started, old slot      |                                |                      | returning, cause Host
 ///     configuring     | applyConfiguration(target)              | next                 | rollback
@@ -23,49 +23,51 @@ import CorbelAPI
 ///     undoing         | undoUpgrade, or resetHost               | next                 | Failed; on trial: next
 ///     configuringBack | applyConfiguration(previous)            | next                 | Failed
 ///     restartingBack  | restartServices                         | next                 | Failed
-///     rebootingBack   | reboot                                  | (start) next         | never gives up
-///     returning       | boot variables return; reboot if needed | (start, old slot) next | never gives up
+///     rebootingBack   | reboot                                  | (start) next         | retried forever
+///     returning       | boot variables return; reboot if needed | (start, old slot) next | retried forever
 ///     settling        | none: waits until the host is healthy   | Reverted             | Failed, UnhealthyAfterRevert
 ///
-/// The `StepSequence` of a task type defines its steps. While the cluster does not answer, a joining host keeps
+/// The `StepSequence` of a task type defines its steps. While the cluster is unavailable, a joining host keeps
 /// retrying; a host that renders its previous configuration retries up to the hard limit, and again once the task has
 /// finished. During validation, with time counted as uptime across reboots:
 ///
 ///     verdict                   | before the deadline | after it         | after the hard limit
-///     healthy for `probation`   | Done                | Done             | Done
+///     healthy for long enough   | Done                | Done             | Done
 ///     host failing              | wait                | rollback, Host   | rollback, Host
 ///     cluster failing           | wait, extends       | wait, extends    | rollback, Cluster
 ///     unknown                   | wait                | wait             | rollback, Cluster
 ///
-/// A host that is to leave its cluster does not wait for that: if the cluster fails, the host rolls back at once.
+/// A host that is leaving its cluster rolls back as soon as the cluster fails.
 ///
 /// Independently of the task, and before its next step, the host itself renews Kubernetes certificates that are about
 /// to expire because no task has renewed them.
 ///
-/// If a committed system no longer starts, the boot loader falls back to the other good slot. The committed one stays
-/// so, and is started again at the next boot: power cuts may have been the reason. Only a task that needs its slot, or
-/// wants the system that runs instead, ends that.
+/// If the committed system no longer boots, the boot loader falls back to the other good slot. The commit does not
+/// change, and the next boot tries the committed slot again, since power failures may have been the cause. The fallback
+/// slot is committed only by a task that targets it or overwrites the other slot.
 ///
 /// Invariants: the committed slot is never written (``SpareSlot``); only `validating` commits a new slot; a journal
-/// entry is durable before the action that it describes begins; an image that failed on this host with cause Host is
-/// refused until an operator asks to try it again.
+/// entry is durable before the action that it describes starts; an image that failed on this host with cause Host is
+/// refused until an operator retries it.
 public struct HostStateMachine: Sendable {
     public struct Configuration: Sendable, Hashable {
         /// How long a host must be continuously healthy.
-        public var settle: Duration = .seconds(10)
-        /// The same for a new slot before it is committed, since some systems fail soon after everything looks healthy.
-        public var trial: Duration = .seconds(60)
+        public var settlePeriod: Duration = .seconds(10)
+        /// How long a new slot must be continuously healthy before it is committed. Some systems fail soon after they
+        /// first look healthy.
+        public var trialPeriod: Duration = .seconds(60)
         /// How often the validation clock is written to the journal.
-        public var checkpoint: Duration = .seconds(30)
+        public var checkpointInterval: Duration = .seconds(30)
         /// How many times the boot loader may start a new slot before the agent in it has started. More than one, so
         /// that a power failure during a boot is not mistaken for an image that does not boot.
         public var trialBoots = 3
-        /// How many boots in a row one validation allows a new slot if none of them lasts for `steady`: enough to
-        /// survive a series of power failures, but few enough to end a crash loop.
+        /// How many consecutive boots shorter than `stableUptime` a validation allows: enough to survive a series of
+        /// power failures, but few enough to end a crash loop.
         public var validationBoots = 5
-        /// How long a machine has to stay up for its boot not to count as one of a crash loop.
-        public var steady: Duration = .seconds(300)
-        /// How long a machine may take to shut down after a reboot was requested. kubelet delays that to end its pods.
+        /// How long a machine has to stay up for its boot not to count towards a crash loop.
+        public var stableUptime: Duration = .seconds(300)
+        /// How long a machine may take to shut down after a reboot was requested. kubelet delays the shutdown to
+        /// terminate its pods.
         public var shutdownTimeout: Duration = .seconds(120)
         public var attempts = 5
         public var downloadAttempts = 60
@@ -74,14 +76,13 @@ public struct HostStateMachine: Sendable {
         public var spaceAttempts = 12
         public var firstBackoff: Duration = .seconds(1)
         public var longestBackoff: Duration = .seconds(300)
-        /// How long before its expiry the host renews a certificate that no task has renewed. Once it has expired, no
-        /// API server is left to ask for the renewal.
-        public var certificateReserve: Duration = .seconds(600)
+        /// How long before a certificate expires the host renews it without a task.
+        public var renewBefore: Duration = .seconds(600)
         public var firstRenewalBackoff: Duration = .seconds(60)
         public var longestRenewalBackoff: Duration = .seconds(3600)
         /// The limits for a slot on trial whose task is unknown.
-        public var defaultValidateTimeout: Duration = .seconds(600)
-        public var defaultValidateLimit: Duration = .seconds(3600)
+        public var defaultValidateTimeout: Duration = Defaults.validateTimeout
+        public var defaultValidateLimit: Duration = Defaults.validateLimit
 
         public init() {}
     }
@@ -96,19 +97,18 @@ public struct HostStateMachine: Sendable {
     // State of this run of the agent only.
     var health = HealthTracker()
     var retry = Retry()
-    /// Whether the task has done nothing since its gate opened but ask etcd.
-    var hasOnlyAsked = false
+    /// Whether the task has changed nothing since its gate opened.
+    var isUnchangedSinceGate = false
     var journal = JournalWriter()
     var batch: Batch?
     var nextID = 1
-    /// The task that was refused. It is not journalled: a refusal changes nothing, and is reached again after a
-    /// restart.
+    /// The status of a refused task. It is not journaled, since the same task is refused again after a restart.
     var refused: HostTaskStatus?
     /// Whether the journal has lost the running state, so that the agent's own last report may supply it.
     var mayRestoreRunningState = false
     /// Whether the files derived from the revision and the slot have been rendered since the agent started.
     var isConfigured = false
-    /// The uptime until which rendering them is postponed because the cluster did not answer, or a rollback failed.
+    /// The uptime until which rendering is postponed because the cluster was unavailable or a rollback failed.
     var configurationPostponedUntil: Duration?
     /// Whether the boot variables could not be written outside a step. The agent's next run tries again.
     var hasFailedBootVariables = false
@@ -131,7 +131,7 @@ public struct HostStateMachine: Sendable {
         var slots: HostSlots
         var blocks: BootBlocks
         var variables: BootVariables
-        var hasEtcdMember: Bool
+        var hasDatastoreMember: Bool
 
         /// Whether the committed slot did not start, so that the boot loader fell back to this one, which is good too.
         var hasFallenBack: Bool { booted != variables.committed && variables[booted].isSuccessful }
@@ -141,13 +141,15 @@ public struct HostStateMachine: Sendable {
     }
 
     /// How long the host must be healthy in the booted slot.
-    var probation: Duration { world?.isOnTrial == true ? configuration.trial : configuration.settle }
+    var requiredHealthyTime: Duration {
+        world?.isOnTrial == true ? configuration.trialPeriod : configuration.settlePeriod
+    }
 
     public var committed: Slot { world?.variables.committed ?? .a }
     public var booted: Slot { world?.booted ?? .a }
 
-    /// Whether the host has been told to leave its cluster. It then waits for nothing in that cluster: etcd has
-    /// already removed this host's member, or ends with it.
+    /// Whether the spec asks for a reset. The host then no longer waits for its cluster, whose datastore has already
+    /// removed this host's member or is being deleted.
     var isLeavingCluster: Bool { spec?.task.map { $0.type == .reset && !isForeign($0) } ?? false }
 
     /// Whether the next decision depends on health, so that the agent should check it often.
@@ -162,14 +164,14 @@ public struct HostStateMachine: Sendable {
             return []
         }
         advanceClock()
-        absorb(event)
-        let cancellations = considerSpec()
-        if batch.map({ $0.purpose == .record }) ?? true { judgeDeadlines() }
+        process(event)
+        let cancellations = reconcileSpec()
+        if batch.map({ $0.purpose == .record }) ?? true { enforceDeadlines() }
         let effects = batch == nil && !retry.isWaiting(at: moment.uptime) ? decide() : nil
         return emit(effects, cancellations)
     }
 
-    private mutating func absorb(_ event: HostEvent) {
+    private mutating func process(_ event: HostEvent) {
         switch event {
         case .started: break
         case .specChanged(let spec): self.spec = spec
@@ -177,7 +179,7 @@ public struct HostStateMachine: Sendable {
         case .finished(let id, let result): finished(id, result)
         case .failed(let id, let failure): failed(id, failure)
         case .health(let report): observe(report)
-        case .certificates(let look): certificates.take(look, at: moment.uptime)
+        case .certificates(let check): certificates.record(check, at: moment.uptime)
         case .tick: scheduled = nil
         }
     }

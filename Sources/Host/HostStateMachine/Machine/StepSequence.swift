@@ -19,18 +19,18 @@ import CorbelAPI
 ///                             | validating                          | settling
 ///     ReloadConfiguration     | prepared configuring                | configuringBack
 ///     RenewCertificates       | prepared applying validating        |
-///     etcd's tasks, Reset     | prepared applying                   |
+///     datastore tasks, Reset  | prepared applying                   |
 ///
-/// Members of etcd take `snapshotting` before the Kubernetes minor version changes. A repave or a reboot takes
+/// Datastore members take `snapshotting` before the Kubernetes minor version changes. A repave or a reboot takes
 /// `applying` if Kubernetes changes with it: the control plane is upgraded before the new kubelet starts, as the
-/// version skew policy requires. `undoing` a `Bootstrap` wipes the host, so a host whose etcd member belongs to its
-/// cluster skips it and is given the task again. A failure in `snapshotting` or earlier has changed nothing and needs
-/// no rollback. A repave that fails in `applying` is still in its committed slot, and its rollback begins with
-/// `undoing`. After a failure in `rebooting`, the rollback begins with `returning`. A host that ran nothing before has
-/// nothing to settle on.
+/// version skew policy requires. `undoing` a `Bootstrap` wipes the host, so a host whose datastore member belongs to
+/// its cluster skips it and retries the task. A failure in `snapshotting` or earlier has changed nothing and needs no
+/// rollback. A repave that fails in `applying` is still in its committed slot, and its rollback starts with `undoing`.
+/// After a failure in `rebooting`, the rollback starts with `returning`. A host that was not bootstrapped skips
+/// `settling`.
 struct StepSequence {
     var progress: TaskProgress
-    var hasEtcdMember: Bool
+    var hasDatastoreMember: Bool
 
     /// The step after the current one; `nil` at the end.
     var next: TaskProgress.Step? {
@@ -47,7 +47,7 @@ struct StepSequence {
     }
 
     private var forwardAfterGate: [TaskProgress.Step] {
-        let snapshot: [TaskProgress.Step] = hasEtcdMember && progress.changesKubernetesMinor ? [.snapshotting] : []
+        let snapshot: [TaskProgress.Step] = hasDatastoreMember && progress.changesKubernetesMinor ? [.snapshotting] : []
         let upgrade: [TaskProgress.Step] = progress.changesKubernetes ? snapshot + [.applying] : []
         switch progress.task.type {
         case .repave where progress.newSlot != nil: return upgrade + [.rebooting, .configuring, .validating]
@@ -58,7 +58,7 @@ struct StepSequence {
         case .restartServices: return [.configuring, .restarting, .validating]
         case .reloadConfiguration: return [.configuring]
         case .renewCertificates: return [.applying, .validating]
-        case .removeEtcdMember, .moveEtcdLeader, .snapshotEtcd, .reset: return [.applying]
+        case .removeDatastoreMember, .moveDatastoreLeader, .snapshotDatastore, .reset: return [.applying]
         }
     }
 
@@ -66,17 +66,17 @@ struct StepSequence {
     /// previous state.
     var back: [TaskProgress.Step] {
         switch progress.task.type {
-        // Both slots share the Kubernetes configuration. The old kubelet comes first: it may be behind the control
-        // plane, but the new one may not be ahead of it.
+        // Both slots share the Kubernetes configuration. The old kubelet returns first, since a kubelet may be older
+        // than the control plane, but not newer.
         case .repave where progress.newSlot != nil: [.returning] + undoing + configuringBack + settling
         case .bootstrap:
-            (progress.mayBeOnlyEtcdMember ? [] : [.undoing]) + (progress.newSlot == nil ? [] : [.returning])
+            (progress.mayBeOnlyDatastoreMember ? [] : [.undoing]) + (progress.newSlot == nil ? [] : [.returning])
         case .upgradeKubernetes: [.undoing] + configuringBack + settling
         case .repave: configuringBack + settling
         case .reboot: undoing + configuringBack + [.rebootingBack] + settling
         case .restartServices: configuringBack + [.restartingBack] + settling
         case .reloadConfiguration: configuringBack
-        case .renewCertificates, .removeEtcdMember, .moveEtcdLeader, .snapshotEtcd, .reset: []
+        case .renewCertificates, .removeDatastoreMember, .moveDatastoreLeader, .snapshotDatastore, .reset: []
         }
     }
 

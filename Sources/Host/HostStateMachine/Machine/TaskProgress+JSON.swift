@@ -11,7 +11,7 @@ extension TaskProgress {
         json["newSlot"] = newSlot.map { .string($0.rawValue) }
         json["clock"] = clock?.json
         json["cause"] = cause.map { .string($0.rawValue) }
-        json["result"] = result
+        json["result"] = result?.json
         return json
     }
 
@@ -21,7 +21,7 @@ extension TaskProgress {
             let bootID = json["bootID"]?.stringValue
         else { return nil }
         self.init(
-            task: task, step: step, previous: json["previous"].flatMap(HostState.init(json:)),
+            task: task, step: step, previous: json["previous"].flatMap(HostState.decodeField),
             newSlot: json["newSlot"]?.stringValue.flatMap(Slot.init), bootID: bootID)
         since = json["since"]?.stringValue.flatMap(Timestamp.init(rfc3339:))
         boots = json["boots"]?.intValue ?? 0
@@ -30,7 +30,7 @@ extension TaskProgress {
         reason = json["reason"]?.stringValue ?? ""
         message = json["message"]?.stringValue ?? ""
         cannotBeUndone = (json["cannotBeUndone"]?.arrayValue ?? []).compactMap(\.stringValue)
-        result = json["result"]
+        result = json["result"].flatMap(SnapshotResult.decodeField)
     }
 }
 

@@ -39,13 +39,13 @@ public struct TaskProgress: Sendable, Hashable {
 
     public var task: HostTask
     public var step: Step
-    /// The wall-clock time at which the step began.
+    /// The wall-clock time at which the step started.
     public var since: Timestamp?
     /// The state that the host ran when it accepted the task.
     public var previous: HostState?
     /// The slot that the task boots into; `nil` for a task that does not change slots.
     public var newSlot: Slot?
-    /// The boot in which the step began.
+    /// The boot in which the step started.
     public var bootID: String
     /// How many times in a row the new slot has been started without staying up.
     public var boots: Int
@@ -55,7 +55,7 @@ public struct TaskProgress: Sendable, Hashable {
     public var reason: String
     public var message: String
     public var cannotBeUndone: [String]
-    public var result: JSONValue?
+    public var result: SnapshotResult?
 
     public init(task: HostTask, step: Step, previous: HostState?, newSlot: Slot?, bootID: String) {
         self.task = task
@@ -72,13 +72,13 @@ public struct TaskProgress: Sendable, Hashable {
     /// Whether Kubernetes ran before the task.
     var wasBootstrapped: Bool { previous.map { !$0.kubernetesVersion.isEmpty } ?? false }
 
-    /// Whether a host with a `Bootstrap` task already has an etcd member that belongs to its cluster, and may be the
-    /// only one.
-    var mayBeOnlyEtcdMember: Bool { task.type == .bootstrap && task.parameters[HostTask.clusterHasBegun] == "true" }
+    /// Whether a host with a `Bootstrap` task already has a datastore member that belongs to its cluster, and may be
+    /// the only one.
+    var mayBeOnlyDatastoreMember: Bool { task.type == .bootstrap && task.parameters.isClusterInitialized }
 
     /// Whether the host is joining an existing cluster.
     var isJoining: Bool {
-        task.type == .bootstrap && step == .applying && task.parameters["mode"] == HostConfig.Mode.join.rawValue
+        task.type == .bootstrap && step == .applying && task.parameters.mode == .join
     }
 
     /// Whether the task renders its settings and reboots, and does nothing else.
@@ -87,7 +87,7 @@ public struct TaskProgress: Sendable, Hashable {
     /// Whether the current step upgrades Kubernetes with the programs of the new slot, which has not been booted yet.
     var isUpgradingFromNewSlot: Bool { step == .applying && task.type == .repave }
 
-    /// Whether a task that changes slots has not started the new one yet, by its current step.
+    /// Whether the current step precedes the first boot of the new slot.
     var isBeforeTrial: Bool {
         step.isBeforeGate || step == .snapshotting || isUpgradingFromNewSlot || step == .rebooting
     }
@@ -97,7 +97,7 @@ public struct TaskProgress: Sendable, Hashable {
         return previous.kubernetesVersion != target.kubernetesVersion
     }
 
-    /// Whether the Kubernetes minor version changes, and with it possibly the format of the data in etcd.
+    /// Whether the Kubernetes minor version changes, and with it possibly the format of the data in the datastore.
     var changesKubernetesMinor: Bool {
         guard changesKubernetes, let previous, let target = task.target else { return false }
         return previous.kubernetesMinor != target.kubernetesMinor
@@ -105,5 +105,5 @@ public struct TaskProgress: Sendable, Hashable {
 }
 
 extension HostState {
-    fileprivate var kubernetesMinor: [Substring] { Array(kubernetesVersion.split(separator: ".").prefix(2)) }
+    fileprivate var kubernetesMinor: [Substring] { Array(self.kubernetesVersion.split(separator: ".").prefix(2)) }
 }

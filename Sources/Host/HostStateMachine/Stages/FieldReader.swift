@@ -58,7 +58,7 @@ struct FieldReader {
         return object.map { ($0.key, FieldReader(json: $0.value, path: path.isEmpty ? $0.key : "\(path).\($0.key)")) }
     }
 
-    func refuseUnknown(_ allowed: Set<String>, _ errors: inout [FieldError]) {
+    func rejectUnknownKeys(_ allowed: Set<String>, _ errors: inout [FieldError]) {
         for (key, field) in fields(&errors) where !allowed.contains(key) {
             errors.append(
                 FieldError(.notSupported, field.path, "supported here: \(allowed.sorted().joined(separator: ", "))"))

@@ -1,7 +1,7 @@
-/// The stages of a host's boot, and the one that runs regularly, with the names that Kairos documents.
+/// The boot stages and the periodic `reconcile` stage, with Kairos' names.
 ///
-/// Kairos' stages of an installation, an upgrade and a reset are refused: they would never run, since hosts write
-/// complete images.
+/// Kairos' install, upgrade and reset stages are rejected. Hosts write complete images, so those stages would never
+/// run.
 public enum StageName: String, Sendable, Hashable, CaseIterable {
     case rootfs, initramfs, boot, fs, network, reconcile
 

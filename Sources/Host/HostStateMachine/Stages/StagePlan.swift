@@ -31,8 +31,8 @@ public struct StagePlan: Sendable, Hashable {
         return errors
     }
 
-    /// Returns user data without the stages that hosts do not run. They are refused in new user data, but an earlier
-    /// release may have accepted them, and a host must not ignore all the rest because of them.
+    /// Returns user data without unknown stages. Validation rejects them, but an earlier release may have accepted
+    /// them, and the host must still run the other stages.
     public static func withoutUnknownStages(_ document: JSONValue) -> JSONValue {
         guard let stages = document["stages"]?.objectValue else { return document }
         var known = document
@@ -51,11 +51,15 @@ public struct StagePlan: Sendable, Hashable {
 
     private static func parse(_ document: FieldReader, _ errors: inout [FieldError]) -> StagePlan {
         var plan = StagePlan()
-        document.refuseUnknown(cloudInitKeys, &errors)
-        plan.stages[.initramfs] = StageStep.hostname(document, &errors).map { StageStep.relaxed($0, onlyIf: []) }
-        plan.stages[.boot] = StageStep.cloudInitBoot(document, &errors).map { StageStep.relaxed($0, onlyIf: []) }
+        document.rejectUnknownKeys(cloudInitKeys, &errors)
+        plan.stages[.initramfs] = StageStep.hostname(document, &errors).map {
+            StageStep.allowingFailure($0, onlyIf: [])
+        }
+        plan.stages[.boot] = StageStep.cloudInitBoot(document, &errors).map {
+            StageStep.allowingFailure($0, onlyIf: [])
+        }
         guard let stages = document.child("stages") else { return plan }
-        stages.refuseUnknown(stageKeys, &errors)
+        stages.rejectUnknownKeys(stageKeys, &errors)
         for stage in StageName.allCases {
             for key in stage.keys {
                 for item in stages.items(key, &errors) {

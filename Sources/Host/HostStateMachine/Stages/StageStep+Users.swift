@@ -23,7 +23,7 @@ extension StageStep {
     }
 
     static func user(_ item: FieldReader, name: String?, _ errors: inout [FieldError]) -> [HostStep] {
-        item.refuseUnknown(userKeys, &errors)
+        item.rejectUnknownKeys(userKeys, &errors)
         guard let name else {
             errors.append(.required("\(item.path).name", "the user's name"))
             return []

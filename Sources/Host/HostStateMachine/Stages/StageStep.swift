@@ -10,14 +10,14 @@ enum StageStep {
     ]
 
     static func steps(_ item: FieldReader, _ errors: inout [FieldError]) -> [HostStep] {
-        item.refuseUnknown(keys, &errors)
+        item.rejectUnknownKeys(keys, &errors)
         let conditions = conditions(item, &errors)
         let label = item.text("name", &errors) ?? item.path
         var steps = directories(item, &errors) + files("files", item, &errors)
         steps += commands("commands", item, &errors) + hostname(item, &errors)
         steps += usersByName(item, &errors) + keysByUser(item, &errors) + timeServers(item, &errors)
         return steps.map { step in
-            var named = relaxed(step, onlyIf: conditions)
+            var named = allowingFailure(step, onlyIf: conditions)
             named.name = "\(label): \(step.name)"
             return named
         }
@@ -61,11 +61,11 @@ enum StageStep {
         ]
     }
 
-    static func relaxed(_ step: HostStep, onlyIf conditions: [HostCondition]) -> HostStep {
-        var relaxed = step
-        relaxed.onlyIf = conditions
-        relaxed.mayFail = true
-        return relaxed
+    static func allowingFailure(_ step: HostStep, onlyIf conditions: [HostCondition]) -> HostStep {
+        var step = step
+        step.onlyIf = conditions
+        step.mayFail = true
+        return step
     }
 
     private static func conditions(_ item: FieldReader, _ errors: inout [FieldError]) -> [HostCondition] {
@@ -87,7 +87,7 @@ enum StageStep {
 
     private static func directories(_ item: FieldReader, _ errors: inout [FieldError]) -> [HostStep] {
         item.items("directories", &errors).compactMap { directory in
-            directory.refuseUnknown(["path", "permissions"], &errors)
+            directory.rejectUnknownKeys(["path", "permissions"], &errors)
             let mode = mode(directory, &errors) ?? 0o755
             return path(directory, &errors).map { HostStep("create \($0)", .makeDirectory(path: $0, mode: mode)) }
         }
@@ -95,7 +95,7 @@ enum StageStep {
 
     private static func files(_ key: String, _ item: FieldReader, _ errors: inout [FieldError]) -> [HostStep] {
         item.items(key, &errors).compactMap { file in
-            file.refuseUnknown(["path", "permissions", "owner", "content", "encoding"], &errors)
+            file.rejectUnknownKeys(["path", "permissions", "owner", "content", "encoding"], &errors)
             guard let path = path(file, &errors), let content = content(file, &errors) else { return nil }
             let mode = mode(file, &errors) ?? 0o644
             let owner = file.text("owner", &errors)

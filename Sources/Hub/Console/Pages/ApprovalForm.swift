@@ -1,4 +1,6 @@
 import CorbelAPI
+import Digests
+import HTML
 import Reports
 import Revisions
 
@@ -6,25 +8,25 @@ import Revisions
 /// form identifies what was shown: if that has changed in the meantime, nothing is approved.
 struct ApprovalForm {
     let update: ClusterUpdate
-    /// The findings of a preflight check as of now, if the user may see them.
+    /// The current preflight findings, if the user may see them.
     var preflight: Preflight?
 
-    /// Returns a digest that identifies the plan shown: no other plan can have the same one.
-    static func fingerprint(of update: ClusterUpdate) -> String { ContentDigest.sha256(update.plan.encoded) }
+    /// Returns a digest that identifies the plan that is shown.
+    static func fingerprint(of update: ClusterUpdate) -> String { SHA256Digest.prefixed(of: update.plan.json.encoded) }
 
     var section: HTML {
-        HTML("section", .class("card asks")) {
+        HTML("section", .class("card attention")) {
             HTML("h2") { title }
             HTML("p") { update.effect }
             if let window { HTML("p") { "When: \(window)." } }
             let forecast = ForecastText(update: update, after: preflight)
             if let sentence = forecast.sentence {
-                HTML("p", forecast.isSafe ? nil : .class("notice asks")) { "Forecast: \(sentence)." }
+                HTML("p", forecast.isSafe ? nil : .class("notice attention")) { "Forecast: \(sentence)." }
             }
             for finding in findings {
-                HTML("p", .class("notice asks")) { "\(finding.line). Remedy: \(finding.remedy)." }
+                HTML("p", .class("notice attention")) { "\(finding.line). Remedy: \(finding.remedy)." }
             }
-            for warning in warnings { HTML("p", .class("notice asks")) { warning } }
+            for warning in warnings { HTML("p", .class("notice attention")) { warning } }
             HTML(
                 "form", Attribute("method", "post"),
                 Attribute("action", "\(ConsolePath.update(update))/approve")
@@ -39,7 +41,7 @@ struct ApprovalForm {
                         "outsideWindows", "It is urgent: hosts may go down at any time, from now on",
                         isRequired: update.awaitsWindow)
                 }
-                HTML("button", .class("main")) { update.awaitsWindow ? "Begin now" : "Approve this change" }
+                HTML("button", .class("primary")) { update.awaitsWindow ? "Start now" : "Approve this change" }
             }
         }
     }
@@ -51,7 +53,7 @@ struct ApprovalForm {
 
     /// The maintenance window that the update waits for, or would wait for.
     private var window: String? {
-        update.awaitsWindow ? update.condition("Approved")?.message : preflight?.window?.text
+        update.awaitsWindow ? update.condition(.approved)?.message : preflight?.window?.text
     }
 
     private func checkbox(_ name: String, _ text: String, isRequired: Bool) -> HTML {
@@ -63,13 +65,13 @@ struct ApprovalForm {
         }
     }
 
-    private var findings: [Preflight.Finding] {
-        preflight?.findings ?? UpdateForecast(of: update)?.findings ?? []
+    private var findings: [PreflightFinding] {
+        preflight?.findings ?? ForecastRecord(of: update)?.findings ?? []
     }
 
     private var warnings: [String] {
-        let planned = (update.plan["warnings"]?.arrayValue ?? []).compactMap { $0["message"]?.stringValue }
-        let final = (update.plan["irreversible"]?.stringList ?? []).map { "Cannot be undone: \($0)" }
-        return planned + final
+        let planned = update.plan.warnings.map { $0.message }
+        let irreversible = update.plan.irreversible.map { "Cannot be undone: \($0)" }
+        return planned + irreversible
     }
 }

@@ -1,11 +1,12 @@
 import CorbelAPI
+import HTML
 import Reports
 import Revisions
 
 /// One cluster: its state, what it waits for, what it runs, and its changes.
 struct ClusterPage: Page {
     /// The maximum number of updates listed.
-    private static let history = 20
+    private static let historyLimit = 20
 
     let cluster: EdgeCluster
     /// The cluster's EdgeHosts, and those that its pools name.
@@ -19,25 +20,21 @@ struct ClusterPage: Page {
     var title: String { cluster.name }
     var section: Section? { .clusters }
 
-    private var site: SiteContact { SiteContact(cluster, hosts: hosts) }
+    private var site: SiteConnectivity { SiteConnectivity(cluster, hosts: hosts) }
 
     var content: HTML {
-        let wanted = updates.first { $0.key == cluster.wantedUpdate }
-        let standing = ClusterStanding(cluster, site: site, wanted: wanted)
+        let desiredUpdate = updates.first { $0.key == cluster.desiredUpdateKey }
+        let status = DisplayStatus(cluster, site: site, desiredUpdate: desiredUpdate)
         let explanation = Explanation(cluster, updates: updates, hosts: hosts, now: now)
         HTML("h1") {
             cluster.name
             HTML("small") { cluster.namespace }
-            HTML.badge(standing.tone, standing.word)
+            status.badge
         }
-        if let silence = site.silence(now: now) {
-            HTML("p", .class("notice silent")) {
-                "\(silence). If only its link is down, it keeps running. The information below is from its last report."
-            }
-        }
+        if let notice = site.notice(now: now) { HTML("p", .class("notice neutral")) { notice } }
         for update in unfinished { card(update) }
-        // The reason of a halt is shown above, with what the user can do.
-        let halts = unfinished.compactMap(\.halt)
+        // The update's card already shows why it has halted.
+        let halts = unfinished.compactMap(\.haltReason)
         let findings = explanation.findings.filter { finding in !halts.contains { finding.hasSuffix($0) } }
         if !findings.isEmpty {
             HTML("section") {
@@ -45,11 +42,11 @@ struct ClusterPage: Page {
                 HTML("ul") { for finding in findings { HTML("li") { finding } } }
             }
         }
-        let waits = explanation.waits.filter { $0.reason != UpdateWaits.approval && !halts.contains($0.message) }
+        let waits = explanation.waits.filter { $0.reason != .pendingApproval && !halts.contains($0.message) }
         WaitList(waits: waits, now: now).section
         members
         layers
-        past
+        history
     }
 
     private var newestFirst: [ClusterUpdate] { updates.sorted { $0.order > $1.order } }
@@ -57,16 +54,16 @@ struct ClusterPage: Page {
     private var unfinished: [ClusterUpdate] { newestFirst.filter { !$0.isFinal } }
 
     private func card(_ update: ClusterUpdate) -> HTML {
-        let standing = UpdateStanding(update)
-        let isQuestion = update.awaitsApproval && !update.isAborted
-        return HTML("section", .class("card \(standing.tone.rawValue)")) {
+        let status = DisplayStatus(update)
+        return HTML("section", .class("card \(status.tone.rawValue)")) {
             HTML("h2") {
                 HTML.link(
-                    ConsolePath.update(update), isQuestion ? "A change requires approval" : "The current change")
-                if !isQuestion { HTML.badge(standing.tone, standing.word) }
+                    ConsolePath.update(update),
+                    update.needsDecision ? "A change requires approval" : "The current change")
+                if !update.needsDecision { status.badge }
             }
             HTML("p") { update.awaitsApproval ? update.effect : update.progress }
-            if let halt = update.halt {
+            if let halt = update.haltReason {
                 HTML("p") { HTML("strong") { halt } }
                 if !update.isAborted { HTML("p") { "Open the change to retry, abort or undo it." } }
             } else if let forecast = ForecastText(update: update).sentence {
@@ -77,8 +74,8 @@ struct ClusterPage: Page {
 
     private var members: HTML {
         let own = hosts.filter { $0.consumerCluster == cluster.name }.sorted { $0.name < $1.name }
-        // A wait names the node that it is on.
-        let awaited = Set(WaitReason.all(of: cluster).filter { $0.reason == "NodeNotReady" }.map(\.on))
+        // The `on` field of a `NodeNotReady` wait names the Node.
+        let awaited = Set(cluster.waits.filter { $0.reason == .nodeNotReady }.map(\.on))
         let unready = Set(own.map(\.name).filter { awaited.contains("Node \($0)") })
         return HTML("section") {
             HTML("h2") { "Hosts" }
@@ -97,17 +94,16 @@ struct ClusterPage: Page {
         }
         return HTML("section") {
             HTML("h2") { "Layers" }
-            HTML("p", .class("facts")) { "Kubernetes \(revision.kubernetesVersion) · revision \(revision.name)" }
+            HTML("p", .class("meta")) { "Kubernetes \(revision.kubernetesVersion) · revision \(revision.name)" }
             HTML.table(["Layer", "Pack", "Version", "Profile"], rows)
         }
     }
 
-    private var past: HTML {
-        let rows = newestFirst.prefix(Self.history).map { update in
-            let standing = UpdateStanding(update)
-            return [
+    private var history: HTML {
+        let rows = newestFirst.prefix(Self.historyLimit).map { update in
+            [
                 HTML.link(ConsolePath.update(update), update.toRevision),
-                HTML.badge(standing.tone, standing.word), HTML(text: update.plannedImpact.rawValue),
+                DisplayStatus(update).badge, HTML(text: update.plan.impact.rawValue),
                 update.creationTimestamp.map { HTML.ago($0, now: now) } ?? HTML(),
             ]
         }

@@ -1,12 +1,13 @@
 import CorbelAPI
+import HTML
 import Reports
 
 /// All clusters that the user may see, the most urgent first.
 struct FleetPage: Page {
     private struct Entry {
         var cluster: EdgeCluster
-        var site: SiteContact
-        var standing: ClusterStanding
+        var site: SiteConnectivity
+        var status: DisplayStatus
         var hosts: [EdgeHost]
     }
 
@@ -17,26 +18,27 @@ struct FleetPage: Page {
     let section: Section? = .clusters
     private let entries: [Entry]
     /// Whether the clusters belong to several projects, which the cards then name.
-    private let namesProjects: Bool
+    private let showsProjects: Bool
     /// The number of hosts that wait for approval.
-    private let newHosts: Int
+    private let unapprovedHosts: Int
     private let query: PageQuery
     private let now: Timestamp
 
-    /// - Parameter wanted: The updates to desired revisions that are not running yet, by their keys.
+    /// - Parameter desiredUpdates: The updates to desired revisions that are not running yet, by their keys.
     init(
-        _ clusters: [EdgeCluster], hosts: [EdgeHost], wanted: [ObjectKey: ClusterUpdate], query: PageQuery,
+        _ clusters: [EdgeCluster], hosts: [EdgeHost], desiredUpdates: [ObjectKey: ClusterUpdate], query: PageQuery,
         now: Timestamp
     ) {
         let members = Dictionary(grouping: hosts) { Membership(namespace: $0.namespace, cluster: $0.consumerCluster) }
         entries = clusters.map { cluster in
             let own = members[Membership(namespace: cluster.namespace, cluster: cluster.name)] ?? []
-            let site = SiteContact(cluster, hosts: own)
-            let standing = ClusterStanding(cluster, site: site, wanted: cluster.wantedUpdate.flatMap { wanted[$0] })
-            return Entry(cluster: cluster, site: site, standing: standing, hosts: own)
-        }.sorted { ($0.standing.tone, $0.cluster.key) < ($1.standing.tone, $1.cluster.key) }
-        namesProjects = Set(clusters.map(\.namespace)).count > 1
-        newHosts = hosts.count { HostStanding($0).tone == .asks }
+            let site = SiteConnectivity(cluster, hosts: own)
+            let update = cluster.desiredUpdateKey.flatMap { desiredUpdates[$0] }
+            let status = DisplayStatus(cluster, site: site, desiredUpdate: update)
+            return Entry(cluster: cluster, site: site, status: status, hosts: own)
+        }.sorted { ($0.status.tone, $0.cluster.key) < ($1.status.tone, $1.cluster.key) }
+        showsProjects = Set(clusters.map(\.namespace)).count > 1
+        unapprovedHosts = hosts.count { DisplayStatus($0).tone == .attention }
         self.query = query
         self.now = now
     }
@@ -53,7 +55,7 @@ struct FleetPage: Page {
 
     var content: HTML {
         HTML("h1") { "Clusters" }
-        if !entries.isEmpty || newHosts > 0 { tally }
+        if !entries.isEmpty || unapprovedHosts > 0 { stats }
         if entries.isEmpty {
             firstSteps
         } else {
@@ -67,27 +69,28 @@ struct FleetPage: Page {
     }
 
     /// The number of clusters in each state, with links to their lists, and of hosts that wait for approval.
-    private var tally: HTML {
-        let counts = Dictionary(grouping: entries, by: \.standing.tone).mapValues(\.count)
-        let words: [(tone: Tone, one: String, many: String)] = [
-            (.bad, "needs attention", "need attention"), (.asks, "waiting for a decision", "waiting for a decision"),
-            (.warns, "is degraded", "are degraded"), (.silent, "is unreachable", "are unreachable"),
-            (.busy, "is changing", "are changing"), (.good, "is healthy", "are healthy"),
+    private var stats: HTML {
+        let counts = Dictionary(grouping: entries, by: \.status.tone).mapValues(\.count)
+        let labels: [(tone: Tone, one: String, many: String)] = [
+            (.danger, "needs attention", "need attention"),
+            (.attention, "waiting for a decision", "waiting for a decision"),
+            (.warning, "is degraded", "are degraded"), (.neutral, "is unreachable", "are unreachable"),
+            (.progress, "is changing", "are changing"), (.success, "is healthy", "are healthy"),
         ]
-        return HTML("ul", .class("tally")) {
-            for (tone, one, many) in words {
-                if let count = counts[tone] { Self.figure(tone, count, count == 1 ? one : many, "#\(tone.rawValue)") }
+        return HTML("ul", .class("stats")) {
+            for (tone, one, many) in labels {
+                if let count = counts[tone] { Self.stat(tone, count, count == 1 ? one : many, "#\(tone.rawValue)") }
             }
-            if newHosts > 0 {
-                let text = newHosts == 1 ? "new host to approve" : "new hosts to approve"
-                Self.figure(.asks, newHosts, text, ConsolePath.hosts)
+            if unapprovedHosts > 0 {
+                let text = unapprovedHosts == 1 ? "new host to approve" : "new hosts to approve"
+                Self.stat(.attention, unapprovedHosts, text, ConsolePath.hosts)
             }
         }
     }
 
-    private static func figure(_ tone: Tone, _ count: Int, _ text: String, _ address: String) -> HTML {
+    private static func stat(_ tone: Tone, _ count: Int, _ text: String, _ url: String) -> HTML {
         HTML("li", .class(tone.rawValue)) {
-            HTML("a", .href(address)) {
+            HTML("a", .href(url)) {
                 HTML("strong") { String(count) }
                 " \(text)"
             }
@@ -96,7 +99,7 @@ struct FleetPage: Page {
 
     /// A list of clusters for each state.
     private var lists: HTML {
-        let groups = Dictionary(grouping: found.prefix(Self.limit), by: \.standing.tone).sorted { $0.key < $1.key }
+        let groups = Dictionary(grouping: found.prefix(Self.limit), by: \.status.tone).sorted { $0.key < $1.key }
         return HTML("div") {
             for (tone, group) in groups {
                 HTML("ul", .class("clusters \(tone.rawValue)"), Attribute("id", tone.rawValue)) {
@@ -107,25 +110,22 @@ struct FleetPage: Page {
     }
 
     private func card(_ entry: Entry) -> HTML {
-        let (cluster, standing) = (entry.cluster, entry.standing)
-        let silence = entry.site.silence(now: now).map {
-            "\($0). If only its link is down, it keeps running. This information is from its last report."
-        }
-        let detail = silence ?? standing.detail
-        let version = cluster.json["status", "kubernetesVersion"]?.stringValue.map { version in
+        let (cluster, status) = (entry.cluster, entry.status)
+        let detail = entry.site.notice(now: now) ?? status.detail
+        let version = cluster.kubernetesVersion.map { version in
             "Kubernetes \(version.drop { $0 == "v" })"
         }
         // All hosts of a healthy cluster are ready.
-        let ready = standing.tone == .good ? nil : "\(cluster.readyHosts) of \(cluster.desiredHosts) hosts ready"
-        return HTML("li", .class("card \(standing.tone.rawValue)")) {
+        let ready = status.tone == .success ? nil : EdgeClusterSummary(cluster).readiness
+        return HTML("li", .class("card \(status.tone.rawValue)")) {
             HTML("h2") {
                 HTML.link(ConsolePath.cluster(cluster), cluster.name)
-                if namesProjects { HTML("small") { cluster.namespace } }
+                if showsProjects { HTML("small") { cluster.namespace } }
             }
-            HTML.badge(standing.tone, standing.word)
+            status.badge
             if !detail.isEmpty { HTML("p", .class("detail")) { detail } }
-            HTML("p", .class("facts")) {
-                HostSquares(cluster, hosts: entry.hosts, site: entry.site).picture
+            HTML("p", .class("meta")) {
+                HostSquares(cluster, hosts: entry.hosts, site: entry.site).markup
                 [ready, version].compactMap(\.self).joined(separator: " · ")
             }
         }

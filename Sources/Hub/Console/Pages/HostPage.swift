@@ -1,5 +1,6 @@
 import APIMachinery
 import CorbelAPI
+import HTML
 import Reports
 import Revisions
 
@@ -12,14 +13,13 @@ struct HostPage: Page {
     var section: Section? { .hosts }
 
     var content: HTML {
-        let standing = HostStanding(host)
         HTML("h1") {
             host.name
             HTML("small") { host.namespace }
-            HTML.badge(standing.tone, standing.word)
+            DisplayStatus(host).badge
         }
-        if let since = standing.silentSince {
-            HTML("p", .class("notice silent")) {
+        if let since = host.outageStart {
+            HTML("p", .class("notice neutral")) {
                 "The host has been unreachable for \(HumanDuration.text(max(now - since, .zero))). "
                 "Check its power, its network and its corbel-agent. The information below is from its last report."
             }
@@ -29,11 +29,11 @@ struct HostPage: Page {
             HTML("h2") { "Details" }
             HTML("dl", .class("card")) {
                 if let cluster = host.consumerCluster {
-                    HTML.fact("Cluster") { HTML.link(ConsolePath.cluster(host.namespace, cluster), cluster) }
+                    HTML.definition("Cluster") { HTML.link(ConsolePath.cluster(host.namespace, cluster), cluster) }
                 }
-                for (name, value) in facts { HTML.fact(name) { value } }
-                if let condition = host.condition("Reachable"), let since = condition.lastTransitionTime {
-                    HTML.fact(condition.status == .isTrue ? "Reachable since" : "Silent since") {
+                for (name, value) in details { HTML.definition(name) { value } }
+                if let condition = host.condition(.reachable), let since = condition.lastTransitionTime {
+                    HTML.definition(condition.status == .isTrue ? "Reachable since" : "Unreachable since") {
                         HTML.ago(since, now: now)
                     }
                 }
@@ -41,15 +41,14 @@ struct HostPage: Page {
         }
     }
 
-    private var facts: [(String, String)] {
-        let (os, inventory) = (host.json["status", "os"], host.json["status", "inventory"])
-        func bytes(_ field: String) -> String? { inventory?[field]?.intValue.map { ByteCount.text(Int64($0)) } }
+    private var details: [(String, String)] {
+        let (os, inventory) = (host.os, host.inventory)
+        func size(_ bytes: Int64?) -> String? { bytes.map { ByteCount.text($0) } }
         let all: [(String, String?)] = [
-            ("System", os?["version"]?.stringValue), ("Booted from slot", os?["slot"]?.stringValue),
-            ("Image", os?["digest"]?.stringValue), ("Address", host.address),
-            ("Agent", host.json["status", "agentVersion"]?.stringValue),
-            ("Processors", inventory?["processors"]?.intValue.map { String($0) }), ("Memory", bytes("memoryBytes")),
-            ("Size of the other slot", bytes("slotBytes")), ("Space for an image", bytes("imageRoomBytes")),
+            ("System", os.version), ("Booted from slot", os.slot), ("Image", os.digest), ("Address", host.address),
+            ("Agent", host.agentVersion), ("Processors", inventory.processors.map { String($0) }),
+            ("Memory", size(inventory.memoryBytes)), ("Size of the other slot", size(inventory.slotBytes)),
+            ("Space for an image", size(inventory.imageRoomBytes)),
             ("Certificate expires", host.certificateExpiry?.rfc3339),
         ]
         return all.compactMap { name, value in value.map { (name, $0) } }
@@ -58,8 +57,8 @@ struct HostPage: Page {
     /// Asks the operator to compare the host's key with the one that the machine shows, since any machine could have
     /// registered under this name.
     private var approval: HTML {
-        let key = host.json["status", "publicKeyDigest"]?.stringValue
-        return HTML("section", .class("card asks")) {
+        let key = host.publicKeyDigest
+        return HTML("section", .class("card attention")) {
             HTML("h2") { "This host requires approval" }
             if let key {
                 HTML("p") {

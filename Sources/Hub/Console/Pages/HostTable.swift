@@ -1,31 +1,32 @@
 import APIMachinery
 import CorbelAPI
+import HTML
 
 /// A table of hosts and their most important properties.
 struct HostTable {
     var hosts: [EdgeHost]
     var now: Timestamp
-    /// The names of hosts that are not ready as far as their cluster knows.
+    /// The names of hosts that their cluster reports as not ready.
     var unready: Set<String> = []
-    /// Whether the hosts belong to several clusters and projects, which the table then names.
-    var isOfFleet = false
+    /// Whether the table has columns for each host's cluster and project.
+    var showsCluster = false
 
     var table: HTML {
-        let headings = ["Host", "State", "System", "Slot", "Address"] + (isOfFleet ? ["Cluster", "Project"] : [])
+        let headings = ["Host", "State", "System", "Slot", "Address"] + (showsCluster ? ["Cluster", "Project"] : [])
         return HTML.table(headings, hosts.map(row))
     }
 
     private func row(_ host: EdgeHost) -> [HTML] {
-        let standing = HostStanding(host, isReady: !unready.contains(host.name))
-        let silence = standing.silentSince.map { " for \(HumanDuration.text(max(now - $0, .zero)))" } ?? ""
-        let facts = [
+        let status = DisplayStatus(host, isReady: !unready.contains(host.name))
+        let outage = host.outageStart.map { " for \(HumanDuration.text(max(now - $0, .zero)))" } ?? ""
+        let cells = [
             HTML.link(ConsolePath.host(host), host.name),
-            HTML([HTML.badge(standing.tone, standing.word), HTML(text: silence)]),
-            HTML(text: host.json["status", "os", "version"]?.stringValue ?? ""),
-            HTML(text: host.json["status", "os", "slot"]?.stringValue ?? ""), HTML(text: host.address ?? ""),
+            HTML([status.badge, HTML(text: outage)]),
+            HTML(text: host.os.version ?? ""),
+            HTML(text: host.os.slot ?? ""), HTML(text: host.address ?? ""),
         ]
-        guard isOfFleet else { return facts }
+        guard showsCluster else { return cells }
         let cluster = host.consumerCluster.map { HTML.link(ConsolePath.cluster(host.namespace, $0), $0) }
-        return facts + [cluster ?? HTML(), HTML(text: host.namespace)]
+        return cells + [cluster ?? HTML(), HTML(text: host.namespace)]
     }
 }

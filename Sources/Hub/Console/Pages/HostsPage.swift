@@ -1,4 +1,5 @@
 import CorbelAPI
+import HTML
 
 /// All hosts that the user may see; those that need attention come first.
 struct HostsPage: Page {
@@ -17,7 +18,7 @@ struct HostsPage: Page {
         self.query = query
         self.now = now
         found = hosts.filter { query.search.isEmpty || "\($0.name) \($0.consumerCluster ?? "")".contains(query.search) }
-            .map { (host: $0, tone: HostStanding($0).tone, key: $0.key) }.sorted {
+            .map { (host: $0, tone: DisplayStatus($0).tone, key: $0.key) }.sorted {
                 ($0.tone, $0.key) < ($1.tone, $1.key)
             }
             .map(\.host)
@@ -36,7 +37,7 @@ struct HostsPage: Page {
             if found.isEmpty {
                 HTML("p") { "No host or cluster has “\(query.search)” in its name." }
             } else {
-                HostTable(hosts: Array(found.prefix(Self.limit)), now: now, isOfFleet: true).table
+                HostTable(hosts: Array(found.prefix(Self.limit)), now: now, showsCluster: true).table
             }
             if found.count > Self.limit {
                 HTML("p") { "Showing \(Self.limit) of \(found.count). Use the search to find the others." }

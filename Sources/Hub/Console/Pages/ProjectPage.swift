@@ -1,3 +1,5 @@
+import HTML
+
 /// Asks for a project if the user may not see all of them.
 struct ProjectPage: Page {
     let section: Section?
@@ -13,7 +15,7 @@ struct ProjectPage: Page {
             HTML("form") {
                 HTML("label", Attribute("for", "project")) { "Project" }
                 HTML("input", Attribute("id", "project"), Attribute("name", "project"), Attribute("required"))
-                HTML("button", .class("main")) { "Show" }
+                HTML("button", .class("primary")) { "Show" }
             }
         }
     }

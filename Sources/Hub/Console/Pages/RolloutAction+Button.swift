@@ -4,16 +4,12 @@ import Reports
 // The actions as buttons.
 extension RolloutAction {
     /// Whether the action would change anything, as far as the hub knows.
-    func isOffered(for update: ClusterUpdate) -> Bool {
-        if update.isFinal || update.isAborted { return false }
-        switch self {
-        case .pause: return update.isApproved && !update.isPaused && update.phase != .halted
-        case .resume: return update.isPaused || update.phase == .halted
-        case .abort: return true
-        }
+    func isAvailable(for update: ClusterUpdate) -> Bool {
+        guard !update.isFinal, !update.isAborted, patch(update) != nil else { return false }
+        return self != .pause || update.isApproved && update.phase != .halted
     }
 
-    func word(for update: ClusterUpdate) -> String {
+    func label(for update: ClusterUpdate) -> String {
         switch self {
         case .pause: "Pause"
         case .resume: update.phase == .halted ? "Retry" : "Resume"
@@ -21,7 +17,7 @@ extension RolloutAction {
         }
     }
 
-    func meaning(for update: ClusterUpdate) -> String {
+    func explanation(for update: ClusterUpdate) -> String {
         switch self {
         case .pause: "The host being updated finishes, and no further host is updated."
         case .resume: "The update continues as soon as the cluster allows it."

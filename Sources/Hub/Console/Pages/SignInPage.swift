@@ -1,13 +1,15 @@
-/// Asks for a token, or leads to the page of the identity provider.
+import HTML
+
+/// Asks for a token, or links to the identity provider.
 struct SignInPage: Page {
     /// The page to open after signing in.
     var destination = ConsolePath.root
-    /// The user who is already signed in: a link from someone else must not silently switch to another one.
+    /// The user who is already signed in: a link must not switch to another user without confirmation.
     var user: String?
     /// The name of the identity provider, if there is one.
     var provider: String?
-    /// The reason why the last attempt failed.
-    var problem: String?
+    /// Why the last attempt failed.
+    var error: String?
 
     let title = "Sign in"
     let section: Section? = nil
@@ -17,9 +19,9 @@ struct SignInPage: Page {
         HTML("section", .class("card narrow")) {
             HTML("h1") { "Sign in" }
             if let user { HTML("p") { "You are signed in as \(user). To switch users, sign in as another one." } }
-            if let problem { HTML("p", .class("notice bad")) { problem } }
+            if let error { HTML("p", .class("notice danger")) { error } }
             if let provider {
-                HTML("a", .class("main"), .href(ConsolePath.provider(before: destination))) {
+                HTML("a", .class("primary"), .href(ConsolePath.provider(before: destination))) {
                     "Sign in with \(provider)"
                 }
             }
@@ -33,7 +35,7 @@ struct SignInPage: Page {
                 HTML(
                     "input", Attribute("id", "token"), Attribute("name", "token"), Attribute("type", "password"),
                     Attribute("autocomplete", "off"), Attribute("required"), Attribute("autofocus"))
-                HTML("button", .class("main")) { "Sign in" }
+                HTML("button", .class("primary")) { "Sign in" }
             }
             HTML("p") {
                 "On the hub's machine, "

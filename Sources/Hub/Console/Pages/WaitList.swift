@@ -1,9 +1,10 @@
 import CorbelAPI
+import HTML
 import Reports
 
-/// A list of waits: what each one is on, since when, and what would end it.
+/// A list of waits: the reason, the age and the remedy of each.
 struct WaitList {
-    var waits: [WaitReason]
+    var waits: [RecordedWait]
     var now: Timestamp
 
     var section: HTML {
@@ -14,7 +15,7 @@ struct WaitList {
         }
     }
 
-    private func row(_ wait: WaitReason) -> [HTML] {
+    private func row(_ wait: RecordedWait) -> [HTML] {
         // Most messages name the object already.
         let name = wait.on.split { $0 == " " || $0 == "/" }.last
         let words = wait.message.split { " ,:;`".contains($0) }

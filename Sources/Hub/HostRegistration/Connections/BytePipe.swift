@@ -1,11 +1,11 @@
 import Effects
 import Synchronization
 
-/// Passes bytes from one task to another, a piece at a time. The client waits until the receiver has taken the previous
-/// piece, so a slow receiver slows it down instead of filling memory.
+/// Passes bytes from one task to another, a chunk at a time. `send` waits until the receiver has read the previous
+/// chunk, which gives backpressure.
 final class BytePipe: Sendable {
     private struct State {
-        var piece: [UInt8]?
+        var chunk: [UInt8]?
         var isClosed = false
         /// Sent with the next change.
         var change = Signal()
@@ -13,23 +13,23 @@ final class BytePipe: Sendable {
 
     private let state = Mutex(State())
 
-    /// Sends a piece that is not empty. Returns `false` if the pipe is closed or the task is cancelled.
-    func send(_ piece: [UInt8]) async -> Bool {
+    /// Sends a non-empty chunk. Returns `false` if the pipe is closed or the task is cancelled.
+    func send(_ chunk: [UInt8]) async -> Bool {
         await result { state in
             if state.isClosed { return false }
-            guard state.piece == nil else { return nil }
-            state.piece = piece
+            guard state.chunk == nil else { return nil }
+            state.chunk = chunk
             return true
         } ?? false
     }
 
-    /// Returns the next piece; `nil` if the pipe is closed and empty, or the task is cancelled.
+    /// Returns the next chunk; `nil` if the pipe is closed and empty, or the task is cancelled.
     func next() async -> [UInt8]? {
-        let piece = await result { $0.piece.take() ?? ($0.isClosed ? [] : nil) } ?? []
-        return piece.isEmpty ? nil : piece
+        let chunk = await result { $0.chunk.take() ?? ($0.isClosed ? [] : nil) } ?? []
+        return chunk.isEmpty ? nil : chunk
     }
 
-    /// Ends the pipe. The receiver still gets the piece that was sent last.
+    /// Closes the pipe. The receiver still gets the chunk that was sent last.
     func close() {
         let change = state.withLock { state in
             state.isClosed = true

@@ -10,15 +10,15 @@ public import ResourceClient
 ///     POST /connections/v1alpha1/bytes?id=ID                     sends the body to the other end
 ///
 /// The first two respond with what the other end sends, for as long as the connection lasts. Clients choose the ID, a
-/// random text. The hub cannot read the bytes: TLS runs between the user and the API server.
+/// random string. The hub cannot read the bytes: TLS runs between the user and the API server.
 public struct SiteConnectionHandler: RequestHandler {
     public static let pathPrefix = "/connections/v1alpha1/"
     public static let bytesPath = pathPrefix + "bytes"
 
-    /// The most bytes that one request may send. The window of an HTTP/2 stream has room for as many.
-    private static let pieceLimit = 64 << 10
-    /// How long a user waits for a host. Hosts learn that they are wanted with their next heartbeat.
-    private static let patience = Duration.seconds(60)
+    /// The maximum size of a request body in bytes: the window of an HTTP/2 stream.
+    private static let chunkLimit = 64 << 10
+    /// How long a user waits for a host. Hosts learn of the demand from their next heartbeat.
+    private static let connectTimeout = Duration.seconds(60)
 
     private let connections: SiteConnections
     private let client: any ResourceClient
@@ -37,7 +37,7 @@ public struct SiteConnectionHandler: RequestHandler {
 
     public func handle(_ request: APIRequest) async -> APIResponse {
         do {
-            return try await answer(request)
+            return try await respond(to: request)
         } catch let error as StatusError {
             return .failure(error)
         } catch {
@@ -45,10 +45,10 @@ public struct SiteConnectionHandler: RequestHandler {
         }
     }
 
-    private func answer(_ request: APIRequest) async throws -> APIResponse {
+    private func respond(to request: APIRequest) async throws -> APIResponse {
         let id = request.query.first { $0.name == "id" }?.value ?? ""
         guard (16...64).contains(id.utf8.count) else {
-            throw StatusError(.badRequest, "query parameter id: must be a random text of 16 to 64 bytes")
+            throw StatusError(.badRequest, "query parameter id: must be a random string of 16 to 64 bytes")
         }
         let caller = SiteConnections.Caller(user: request.user, id: id)
         let path = request.path.dropFirst(Self.pathPrefix.count).split(separator: "/").map(String.init)
@@ -58,82 +58,83 @@ public struct SiteConnectionHandler: RequestHandler {
             throw StatusError(.notFound, "the server could not find the requested resource")
         }
         let cluster = EdgeCluster.key(namespace: path[1], name: path[2])
-        if let refusal = await refusal(of: request.user, to: cluster) { throw refusal }
+        if let error = await authorizationError(of: request.user, to: cluster) { throw error }
         return stream(try await isHost ? offer(to: cluster, by: caller) : connect(to: cluster, by: caller))
     }
 
     /// Returns why a user has no access to a site; `nil` if the user has.
     ///
-    /// Whoever may request a certificate from the site may connect to it. A host that may report for its site may
-    /// connect users to it.
-    private func refusal(of user: UserInfo, to cluster: ObjectKey) async -> StatusError? {
+    /// A user who may request a certificate from the site may connect to it. A host that may write the cluster's status
+    /// may relay connections.
+    private func authorizationError(of user: UserInfo, to cluster: ObjectKey) async -> StatusError? {
         let actions =
             HostIdentity(user) == nil
             ? CertificateSigningRequest.SiteRole.allCases.map { ($0.verb, "kubeconfig") } : [("update", "status")]
-        var refusal: StatusError?
+        var error: StatusError?
         for (verb, subresource) in actions {
-            let wish = RequestAttributes(
+            let attributes = RequestAttributes(
                 user: user, verb: verb, resource: EdgeCluster.definition.groupResource, subresource: subresource,
                 namespace: cluster.namespace, name: cluster.name)
-            if await authorizer.allows(wish) { return nil }
-            refusal = wish.refusal
+            if await authorizer.allows(attributes) { return nil }
+            error = attributes.forbiddenError
         }
-        return refusal
+        return error
     }
 
     // MARK: The two ends
 
     private func offer(to cluster: ObjectKey, by host: SiteConnections.Caller) throws -> SiteConnections.End {
         guard let end = connections.offer(to: cluster, by: host) else {
-            throw StatusError(.conflict, "no user wants a connection to \(cluster.name)")
+            throw StatusError(.conflict, "no user has requested a connection to \(cluster.name)")
         }
         return end
     }
 
     private func connect(to key: ObjectKey, by user: SiteConnections.Caller) async throws -> SiteConnections.End {
         let cluster = EdgeCluster(try await client.get(key))
-        try connections.want(key, by: user.user.name)
-        if let end = await take(to: key, by: user) { return end }
+        try connections.recordDemand(for: key, by: user.user.name)
+        if let end = await acquire(to: key, by: user) { return end }
         let hosts = try await reachableHosts(of: cluster)
-        let deadline = time.uptime + Self.patience
+        let deadline = time.uptime + Self.connectTimeout
         while time.uptime < deadline {
             try await time.sleep(for: .milliseconds(100))
-            if let end = await take(to: key, by: user) { return end }
+            if let end = await acquire(to: key, by: user) { return end }
         }
         throw StatusError(
             .timeout,
-            "no connection to the site of \(key.name) was free within \(Self.patience.components.seconds) s, although "
-                + "the hub hears from \(hosts.joined(separator: ", ")): too many are in use (one user gets at most "
-                + "half of them), or the agent is older than the hub, has hub.connections set to false or "
+            "no connection to the site of \(key.name) was free within \(Self.connectTimeout.goNotation), although "
+                + "these hosts are reachable: \(hosts.joined(separator: ", ")); too many are in use (one user gets at "
+                + "most half), or the agent is older than the hub, has hub.connections set to false or "
                 + "heartbeatSeconds to a minute or more, or is connected to another one of several hubs")
     }
 
-    /// Takes a ready connection. Its host may have been revoked since it offered the connection.
-    private func take(to cluster: ObjectKey, by user: SiteConnections.Caller) async -> SiteConnections.End? {
-        while let end = connections.take(to: cluster, by: user) {
-            if await refusal(of: end.host, to: cluster) == nil { return end }
+    /// Acquires an idle connection. Its host may have been revoked since it offered the connection.
+    private func acquire(to cluster: ObjectKey, by user: SiteConnections.Caller) async -> SiteConnections.End? {
+        while let end = connections.acquire(to: cluster, by: user) {
+            if await authorizationError(of: end.host, to: cluster) == nil { return end }
         }
         return nil
     }
 
-    /// Returns the control-plane hosts of a cluster that have been heard from.
+    /// Returns the control-plane hosts of a cluster that are not unreachable.
     ///
     /// - Throws: `serviceUnavailable` if there are none.
     private func reachableHosts(of cluster: EdgeCluster) async throws -> [String] {
-        var heard: [String] = []
-        var silent: [String] = []
+        var reachable: [String] = []
+        var unreachable: [String] = []
         let members = cluster.controlPlaneMembers
         for host in try await client.find(EdgeHost.self, namespace: cluster.namespace, names: members) {
-            let reachable = host.condition("Reachable")
-            if reachable?.status == .isFalse {
-                let since = reachable?.lastTransitionTime.map { " since \($0)" } ?? ""
-                silent.append("\(host.name) has not been heard from\(since)")
+            let condition = host.condition(.reachable)
+            if condition?.status == .isFalse {
+                let since = condition?.lastTransitionTime.map { " since \($0)" } ?? ""
+                unreachable.append("\(host.name) has been unreachable\(since)")
             } else {
-                heard.append(host.name)
+                reachable.append(host.name)
             }
         }
-        if !heard.isEmpty { return heard }
-        let reason = silent.isEmpty ? "has no API server yet" : "is offline: \(silent.joined(separator: ", "))"
+        if !reachable.isEmpty { return reachable }
+        let reason =
+            unreachable.isEmpty ? "has no API server yet" : "is offline: \(unreachable.joined(separator: ", "))"
         throw StatusError(.serviceUnavailable, "the site of \(cluster.name) \(reason)")
     }
 
@@ -143,8 +144,8 @@ public struct SiteConnectionHandler: RequestHandler {
             defer { withExtendedLifetime(end) {} }
             let received = end.received
             writer.whenDisconnected { received.close() }
-            while let piece = await received.next(), await refusal(of: end.user, to: end.cluster) == nil {
-                try await writer.write([piece])
+            while let chunk = await received.next(), await authorizationError(of: end.user, to: end.cluster) == nil {
+                try await writer.write([chunk])
             }
         }
     }
@@ -152,15 +153,15 @@ public struct SiteConnectionHandler: RequestHandler {
     // MARK: Bytes
 
     private func send(_ request: APIRequest, from caller: SiteConnections.Caller) async throws -> APIResponse {
-        guard (1...Self.pieceLimit).contains(request.body.count) else {
+        guard (1...Self.chunkLimit).contains(request.body.count) else {
             throw StatusError(
-                .badRequest, "the body has \(request.body.count) bytes, but must have 1 to \(Self.pieceLimit)")
+                .badRequest, "the body has \(request.body.count) bytes, but must have 1 to \(Self.chunkLimit)")
         }
         guard let route = connections.route(of: caller) else { throw Self.closed }
-        // Whoever loses access neither sends nor receives any more.
-        if let refusal = await refusal(of: request.user, to: route.cluster) {
+        // A caller that loses access can no longer send or receive.
+        if let error = await authorizationError(of: request.user, to: route.cluster) {
             route.connection.close()
-            throw refusal
+            throw error
         }
         guard await route.destination.send(request.body) else { throw Self.closed }
         return .document(.init(body: JSONValue.object([:]).encoded))

@@ -5,10 +5,10 @@ import Synchronization
 
 /// The connections between users and the API servers of sites that pass through this hub.
 ///
-/// Hosts only dial out. So while users want connections to a cluster, the hosts of its control plane hold some ready,
-/// and each user takes one.
+/// Hosts only dial out. So while there is demand for a cluster, its control-plane hosts keep idle connections open,
+/// and each user acquires one.
 public final class SiteConnections: Sendable {
-    /// The bytes that are on their way between a user and a host.
+    /// The two pipes between a user and a host.
     final class Connection: Sendable {
         let host: UserInfo
         let toUser = BytePipe()
@@ -27,7 +27,7 @@ public final class SiteConnections: Sendable {
         var user: UserInfo
         var id: String
 
-        /// Identifies the client's end. Of the user, only the name counts: a token, and the groups in it, may be
+        /// Identifies the client's end. It includes only the user's name, because a token and its groups may be
         /// renewed while the connection lasts.
         fileprivate var key: [String] { [user.name, id] }
     }
@@ -67,14 +67,14 @@ public final class SiteConnections: Sendable {
         }
     }
 
-    /// A cluster that users want connections to.
+    /// A cluster that users have requested connections to.
     private struct Site {
-        /// The user who was the first to want one.
+        /// The first user who requested one.
         let user: String
-        /// The uptime at which a user last wanted one.
-        var wanted: Duration
-        /// The connections that its hosts hold ready, the newest last.
-        var ready: [Connection] = []
+        /// The uptime of the last request.
+        var lastRequest: Duration
+        /// The hosts' idle connections, newest last.
+        var idle: [Connection] = []
     }
 
     /// A user and a cluster.
@@ -91,11 +91,11 @@ public final class SiteConnections: Sendable {
         var uses: [Use: Int] = [:]
     }
 
-    /// How long hosts hold connections ready after a user has last wanted one.
-    static let interest = Duration.seconds(600)
-    /// The most clusters whose hosts hold connections ready. Those of each take up to a megabyte.
+    /// How long hosts keep idle connections open after the last request.
+    static let idleTimeout = Duration.seconds(600)
+    /// The maximum number of clusters with idle connections. Each cluster's connections use up to 1 MB.
     static let siteLimit = 500
-    /// The most of these clusters that one user may take up.
+    /// One user's maximum share of ``siteLimit``.
     static let userSiteLimit = 250
 
     private let time: any TimeSource
@@ -103,68 +103,68 @@ public final class SiteConnections: Sendable {
 
     public init(time: any TimeSource) { self.time = time }
 
-    /// Records that a user wants a connection to a cluster now.
+    /// Records that a user requests a connection to a cluster.
     ///
-    /// - Throws: `tooManyRequests` if this user, or all users together, want connections to too many other clusters.
-    func want(_ cluster: ObjectKey, by user: String) throws {
-        forgetUnwanted()
+    /// - Throws: `tooManyRequests` if this user, or all users together, have connected to too many other clusters.
+    func recordDemand(for cluster: ObjectKey, by user: String) throws {
+        removeExpiredSites()
         let now = time.uptime
         let excess = state.withLock { state -> String? in
             if state.sites[cluster] == nil {
                 if state.sites.count >= Self.siteLimit { return "users have connected to \(Self.siteLimit)" }
                 let own = state.sites.values.count { $0.user == user }
                 if own >= Self.userSiteLimit { return "\(user) has connected to \(own)" }
-                state.sites[cluster] = Site(user: user, wanted: now)
+                state.sites[cluster] = Site(user: user, lastRequest: now)
             }
-            state.sites[cluster]?.wanted = now
+            state.sites[cluster]?.lastRequest = now
             return nil
         }
         guard let excess else { return }
         throw StatusError(
             .tooManyRequests,
-            "\(excess) other sites within the last \(Self.interest.components.seconds / 60) minutes, which is the "
+            "\(excess) other sites within the last \(Self.idleTimeout.goNotation), which is the "
                 + "limit: try again later")
     }
 
-    /// Returns whether the hosts of a cluster are to hold connections ready.
-    func areWanted(by cluster: ObjectKey) -> Bool {
-        forgetUnwanted()
+    /// Returns whether a cluster's hosts should keep idle connections open.
+    func hasDemand(for cluster: ObjectKey) -> Bool {
+        removeExpiredSites()
         return state.withLock { $0.sites[cluster] != nil }
     }
 
-    /// Closes the connections that are held ready although nobody has wanted any for a while.
-    private func forgetUnwanted() {
+    /// Closes the idle connections of clusters without a request in the last ``idleTimeout``.
+    private func removeExpiredSites() {
         let now = time.uptime
-        let unwanted = state.withLock { state in
-            let sites = state.sites.filter { now - $0.value.wanted >= Self.interest }
+        let expired = state.withLock { state in
+            let sites = state.sites.filter { now - $0.value.lastRequest >= Self.idleTimeout }
             for cluster in sites.keys { state.sites[cluster] = nil }
-            return sites.values.flatMap(\.ready)
+            return sites.values.flatMap(\.idle)
         }
-        for connection in unwanted { connection.close() }
+        for connection in expired { connection.close() }
     }
 
-    /// Holds a host's connection ready for the next user. Returns `nil` if no user wants one.
+    /// Adds a host's idle connection. Returns `nil` if there is no demand.
     func offer(to cluster: ObjectKey, by caller: Caller) -> End? {
         let connection = Connection(host: caller.user)
         let route = Route(cluster: cluster, connection: connection, destination: connection.toUser)
-        let isWanted = state.withLock { state in
+        let hasDemand = state.withLock { state in
             guard state.sites[cluster] != nil else { return false }
-            state.sites[cluster]?.ready.append(connection)
+            state.sites[cluster]?.idle.append(connection)
             state.routes[caller.key] = route
             return true
         }
-        return isWanted ? End(receiving: connection.toHost, sendingBy: route, caller, in: self) : nil
+        return hasDemand ? End(receiving: connection.toHost, sendingBy: route, caller, in: self) : nil
     }
 
-    /// Gives a user one of the connections that are ready. Returns `nil` if there is none for this user.
+    /// Gives a user an idle connection. Returns `nil` if there is none for this user.
     ///
-    /// A user leaves as many ready as it already has, so that none can take up a site's connections for all others.
-    func take(to cluster: ObjectKey, by caller: Caller) -> End? {
+    /// A user must leave as many idle connections as it already holds, so that it cannot starve other users.
+    func acquire(to cluster: ObjectKey, by caller: Caller) -> End? {
         let use = Use(user: caller.user.name, cluster: cluster)
         let route = state.withLock { state -> Route? in
             let own = state.uses[use, default: 0]
-            guard state.sites[cluster]?.ready.count ?? 0 > own,
-                let connection = state.sites[cluster]?.ready.popLast()
+            guard state.sites[cluster]?.idle.count ?? 0 > own,
+                let connection = state.sites[cluster]?.idle.popLast()
             else { return nil }
             state.uses[use] = own + 1
             let route = Route(cluster: cluster, connection: connection, destination: connection.toHost)
@@ -179,8 +179,8 @@ public final class SiteConnections: Sendable {
     private func remove(_ route: Route, of caller: Caller) {
         state.withLock { state in
             if state.routes[caller.key]?.connection === route.connection { state.routes[caller.key] = nil }
-            state.sites[route.cluster]?.ready.removeAll { $0 === route.connection }
-            // The end of a host does not count.
+            state.sites[route.cluster]?.idle.removeAll { $0 === route.connection }
+            // Hosts have no entry in `uses`.
             let use = Use(user: caller.user.name, cluster: route.cluster)
             if let own = state.uses[use] { state.uses[use] = own > 1 ? own - 1 : nil }
         }

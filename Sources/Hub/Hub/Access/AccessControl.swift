@@ -1,9 +1,9 @@
 import APIMachinery
 import APIServer
+import ClusterControllers
 import CorbelAPI
 import Effects
 import HostRegistration
-import ClusterControllers
 import Logging
 import PKI
 import ResourceClient
@@ -12,11 +12,11 @@ import ResourceStore
 /// Authentication and authorization at the hub: certificates and tokens, roles, and the permissions of hosts.
 struct AccessControl: Sendable {
     let authenticator: HubAuthenticator
-    /// Combines `system:masters`, roles, and the small set of permissions that a host has. Roles give hosts access to
-    /// paths only: a role that is bound to all authenticated users does not include hosts.
+    /// Combines `system:masters`, RBAC and `HostAuthorizer`. For hosts, RBAC grants only non-resource URLs, so that a
+    /// binding to `system:authenticated` gives them no access to objects.
     let authorizer: any Authorizer
     let admission: RoleAdmission
-    /// Reads objects without authorization, for decisions that are made before the server exists.
+    /// A privileged client that bypasses the admission plugins, for use by authorization and admission themselves.
     let reader: any ResourceClient
 
     private let cache: RoleCache
@@ -41,19 +41,19 @@ struct AccessControl: Sendable {
         admission = RoleAdmission(cache: cache, authorizer: authorizer)
     }
 
-    /// Updates the roles that come with a hub, and loads all roles. Runs before the first request.
+    /// Reconciles the default roles and fills the role cache. Call this before serving the first request.
     func bootstrap(_ client: any ResourceClient) async throws {
         try await RoleBootstrap(client: client, defaults: DefaultRoles(for: .hub)).run()
         do {
-            try await aggregator(client).settle()
+            try await aggregator(client).reconcile()
         } catch let error as StatusError {
-            // The aggregator tries again while the hub runs; until then, the roles stay as they are.
-            logger.warning("cannot aggregate roles: \(error.message)")
+            // Not fatal: `RoleAggregator.run()` retries while the hub runs.
+            logger.warning("cannot aggregate roles", metadata: ["error": "\(error)"])
         }
         try await cache.load()
     }
 
-    /// Follows changes to roles, and to the keys of the OpenID Connect provider, until it is cancelled.
+    /// Keeps the role cache, aggregated roles and the OIDC provider's keys up to date until it is cancelled.
     func run(_ client: any ResourceClient) async throws {
         try await runTogether([cache.run, aggregator(client).run, authenticator.provider?.run])
     }

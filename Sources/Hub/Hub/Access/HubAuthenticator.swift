@@ -30,7 +30,7 @@ struct HubAuthenticator: Authenticator {
 }
 
 extension UserInfo {
-    /// Creates the user that a verified token identifies. The audit log contains the token's ID.
+    /// Creates the user that a verified token identifies. `tokenID` appears in the audit log.
     init(bearer name: String, groups: [String], tokenID: String?) {
         self.init(
             name: name, groups: groups.filter { $0 != Self.authenticatedGroup } + [Self.authenticatedGroup],

@@ -7,12 +7,16 @@ public import CorbelAPI
 public struct OIDCConfiguration: Sendable {
     let issuer: String
     let clientID: String
-    /// The address at which the provider returns browsers to the console; empty if users cannot sign in there with it.
+    /// The console's OAuth redirect URI; empty if the console offers no sign-in with the provider.
     let redirectURL: String
     /// The scopes that the console requests, separated by spaces.
     let scope: String
-    /// The secret of the client; empty if it has none.
-    public var clientSecret = ""
+    /// Empty for a public client.
+    var clientSecret = ""
+    /// The file from which `clientSecret` is read at startup.
+    public var clientSecretFile: String?
+    /// The provider's CA bundle, as a PEM file; `nil` to trust the system's CAs.
+    public var caFile: String?
     private let usernameClaim: String
     private let usernamePrefix: String
     private let groupsClaim: String
@@ -24,10 +28,10 @@ public struct OIDCConfiguration: Sendable {
     ///   - usernamePrefix: `-` for none. If empty, the prefix is `ISSUER#`, or none for the claim `email`.
     ///   - groupsClaim: If empty, the provider's users are in no groups.
     ///   - requiredClaims: The claims that tokens must have, each as `CLAIM=VALUE`.
-    ///   - redirectURL: The console's address as the client is registered with it. If empty, the console offers no
-    ///     sign-in with the provider.
+    ///   - redirectURL: The redirect URI that is registered with the provider. If empty, the console offers no sign-in
+    ///     with the provider.
     ///   - extraScopes: The scopes that the console requests in addition to `openid`.
-    /// - Throws: `invalid`, with the option that cannot be used.
+    /// - Throws: `invalid`, naming the invalid option.
     public init(
         issuerURL: String, clientID: String, usernameClaim: String = "sub", usernamePrefix: String = "",
         groupsClaim: String = "", groupsPrefix: String = "", requiredClaims: [String] = [], redirectURL: String = "",
@@ -35,7 +39,7 @@ public struct OIDCConfiguration: Sendable {
     ) throws(StatusError) {
         guard issuerURL.hasPrefix("https://"), !issuerURL.contains(where: { "?#".contains($0) }) else {
             throw StatusError(
-                .invalid, "--oidc-issuer-url: \"\(issuerURL)\" must begin with https://, and contain neither ? nor #")
+                .invalid, "--oidc-issuer-url: \"\(issuerURL)\" must start with https://, and contain neither ? nor #")
         }
         for (option, prefix) in [("username", usernamePrefix), ("groups", groupsPrefix)]
         where ReservedNames.isReserved(prefix) {
@@ -73,8 +77,8 @@ public struct OIDCConfiguration: Sendable {
 
     /// Returns the user that the claims of a verified ID token describe. Groups with reserved names are left out.
     ///
-    /// - Throws: `unauthorized` if a required claim is missing, or if the claims name no user, or one that the provider
-    ///   cannot vouch for.
+    /// - Throws: `unauthorized` if a required claim is missing, or if the user name is missing, reserved or an
+    ///   unverified email address.
     func user(_ claims: JSONValue) throws(StatusError) -> UserInfo {
         for (claim, value) in requiredClaims where claims[claim] != .string(value) {
             throw StatusError(.unauthorized, "the claim \"\(claim)\" of the ID token must be \"\(value)\"")

@@ -7,25 +7,25 @@ import Synchronization
 
 /// An OpenID Connect provider whose users the hub accepts.
 ///
-/// Its keys are fetched in the background. Only a request with a token that names an unknown key waits for that.
+/// The provider's keys are fetched in the background. A request waits for a fetch only if its token has an unknown key
+/// ID.
 public final class OIDCProvider: Sendable {
-    /// How often the keys are fetched if no token names an unknown one. Keys that the provider has withdrawn are
-    /// accepted until then.
+    /// How often the keys are refreshed. A key that the provider has withdrawn is accepted until the next refresh.
     private static let refreshInterval = Duration.seconds(3600)
-    /// The time between two fetches, however many tokens name unknown keys.
-    private static let shortestInterval = Duration.seconds(10)
-    /// The time for a whole fetch, and for the answer to any other request.
+    /// The minimum time between two fetches, however many tokens have unknown key IDs.
+    private static let minimumInterval = Duration.seconds(10)
+    /// The timeout of a whole fetch, and of any other request to the provider.
     private static let timeout = Duration.seconds(10)
-    /// The maximum length of each document of the provider.
+    /// The maximum size of a response from the provider, in bytes.
     private static let documentLimit = 256 << 10
-    /// The maximum number of requests that wait for keys. Their clients are still unknown, and while the provider does
-    /// not answer, strangers could otherwise fill the memory with them.
+    /// The maximum number of requests that wait for keys. They are not authenticated yet, so without a limit anybody
+    /// could exhaust the hub's memory while the provider is unresponsive.
     static let waitingLimit = 1000
 
-    /// A fetch of the keys, which is to come, in progress or complete.
+    /// One fetch of the keys: pending, in progress or complete.
     private struct Fetch {
-        /// Sent if the fetch should not wait any longer.
-        let demand = Signal()
+        /// Starts the fetch before `refreshInterval` has passed.
+        let trigger = Signal()
         let completion = Signal()
     }
 
@@ -43,7 +43,7 @@ public final class OIDCProvider: Sendable {
     private let logger: Logger
     private let state = Mutex(State())
 
-    /// - Parameter client: The client for the provider's documents, with the authorities that its server is trusted by.
+    /// - Parameter httpClient: A client that trusts the provider's CA.
     public init(_ configuration: OIDCConfiguration, httpClient: any HTTPClient, time: any TimeSource, logger: Logger) {
         self.configuration = configuration
         self.httpClient = httpClient
@@ -53,7 +53,7 @@ public final class OIDCProvider: Sendable {
 
     // MARK: Users
 
-    /// Whether a token claims to be from this provider, and is to be verified by it.
+    /// Whether the token's unverified `iss` claim names this provider.
     func isIssuer(of token: JSONWebToken) -> Bool { token.claimedIssuer == configuration.issuer }
 
     /// Returns the user that an ID token identifies.
@@ -72,7 +72,7 @@ public final class OIDCProvider: Sendable {
             from: configuration.issuer, to: configuration.clientID, signedWith: keys, at: time.now)
     }
 
-    /// Returns the known keys, after another fetch if the token names none of them; `nil` if none are known.
+    /// Returns the cached keys, after a fetch if the token's key ID is unknown; `nil` if no fetch has succeeded yet.
     func keys(for token: JSONWebToken) async -> JSONWebKeySet? {
         if let keys = state.withLock({ $0.keys }), keys.hasKey(of: token) { return keys }
         await waitForFetch()
@@ -81,39 +81,39 @@ public final class OIDCProvider: Sendable {
 
     // MARK: Requests
 
-    /// Returns the address of an endpoint, such as `token_endpoint`, from the provider's metadata.
+    /// Returns the URL of an endpoint, such as `token_endpoint`, from the provider's discovery document.
     ///
-    /// - Throws: `serviceUnavailable` if the provider has not answered since the hub started.
+    /// - Throws: `serviceUnavailable` if no fetch has succeeded since the hub started.
     func endpoint(_ name: String) async throws(StatusError) -> String {
         if state.withLock({ $0.metadata == nil }) { await waitForFetch() }
         guard let metadata = state.withLock({ $0.metadata }) else {
             throw StatusError(
-                .serviceUnavailable, "\(configuration.issuer) has not answered yet, and the hub's log says why")
+                .serviceUnavailable, "\(configuration.issuer) has not responded yet; see the hub's log")
         }
         return try Self.address(name, in: metadata)
     }
 
-    /// Sends a request to the provider, and limits the answer in time and length.
+    /// Sends a request to the provider, with a timeout and a limit on the size of the response.
     func send(_ request: HTTPRequest) async throws -> HTTPResponse {
-        try await inTime { try await self.httpClient.send(request, limit: Self.documentLimit) }
+        try await withTimeout { try await self.httpClient.send(request, limit: Self.documentLimit) }
     }
 
-    /// Ends a request after a while, however slowly the provider answers.
-    private func inTime<Answer: Sendable>(
-        _ request: @escaping @Sendable () async throws -> Answer
-    ) async throws -> Answer {
+    /// Limits the total duration of `request`, even if the provider keeps sending data slowly.
+    private func withTimeout<Value: Sendable>(
+        _ request: @escaping @Sendable () async throws -> Value
+    ) async throws -> Value {
         try await firstResult(of: [
             request,
             {
                 try await self.time.sleep(for: Self.timeout)
-                throw StatusError(.timeout, "no complete answer within \(Self.timeout)")
+                throw StatusError(.timeout, "no complete response within \(Self.timeout.goNotation)")
             },
         ])
     }
 
     // MARK: Keys
 
-    /// Demands a fetch, and returns once it is complete, or at once if too many requests wait for it already.
+    /// Triggers a fetch and waits for it. Returns at once if `waitingLimit` requests are already waiting.
     private func waitForFetch() async {
         let fetch = state.withLock { state -> Fetch? in
             guard state.waiting < Self.waitingLimit else { return nil }
@@ -122,53 +122,55 @@ public final class OIDCProvider: Sendable {
         }
         guard let fetch else { return }
         defer { state.withLock { $0.waiting -= 1 } }
-        fetch.demand.send()
+        fetch.trigger.send()
         await fetch.completion.wait()
     }
 
     /// The number of requests that wait for keys.
     var waitingCount: Int { state.withLock { $0.waiting } }
 
-    /// Keeps the keys up to date until it is cancelled. While the provider does not answer, the known ones stay in use.
+    /// Refreshes the keys until it is cancelled. While the provider is unavailable, the cached keys stay in use.
     func run() async throws {
         while true {
             try await refresh()
-            // Until this is over, tokens with unknown keys are refused without waiting.
-            try await time.sleep(for: Self.shortestInterval)
+            // During this sleep, tokens with unknown key IDs are rejected without waiting.
+            try await time.sleep(for: Self.minimumInterval)
             let next = Fetch()
             state.withLock { $0.fetch = next }
-            try await runTogether([next.demand.wait, { try await self.time.sleep(for: Self.refreshInterval) }])
+            try await runTogether([next.trigger.wait, { try await self.time.sleep(for: Self.refreshInterval) }])
         }
     }
 
     private func refresh() async throws {
         defer { state.withLock { $0.fetch }.completion.send() }
         do {
-            let (metadata, keys) = try await inTime { try await self.fetchKeys() }
+            let (metadata, keys) = try await withTimeout { try await self.fetchKeys() }
             state.withLock { state in
                 state.metadata = metadata
                 state.keys = keys
             }
         } catch let error as StatusError {
-            logger.warning("cannot fetch the keys of \(configuration.issuer): \(error.message)")
+            logger.warning(
+                "cannot fetch the keys of the OIDC provider",
+                metadata: ["issuer": "\(configuration.issuer)", "error": "\(error)"])
         }
     }
 
-    /// Fetches the provider's metadata, and the keys from where it says (OpenID Connect Discovery 1.0, section 4).
+    /// Fetches the discovery document, and the keys at its `jwks_uri` (OpenID Connect Discovery 1.0, section 4).
     private func fetchKeys() async throws -> (JSONValue, JSONWebKeySet) {
         let issuer = configuration.issuer
         let metadata = try await document(
             at: (issuer.hasSuffix("/") ? String(issuer.dropLast()) : issuer) + "/.well-known/openid-configuration")
         guard metadata["issuer"] == .string(issuer) else {
             let found = metadata["issuer"]?.stringValue ?? ""
-            throw StatusError(.invalid, "it calls itself \"\(found)\", and --oidc-issuer-url must be the same")
+            throw StatusError(.invalid, "the provider's issuer \"\(found)\" does not match --oidc-issuer-url")
         }
         return (metadata, try JSONWebKeySet(json: try await document(at: Self.address("jwks_uri", in: metadata))))
     }
 
     private static func address(_ name: String, in metadata: JSONValue) throws(StatusError) -> String {
         guard let address = metadata[name]?.stringValue, address.hasPrefix("https://") else {
-            throw StatusError(.invalid, "the \(name) in its metadata must begin with https://")
+            throw StatusError(.invalid, "the provider's \(name) must start with https://")
         }
         return address
     }
@@ -177,7 +179,7 @@ public final class OIDCProvider: Sendable {
         let response = try await httpClient.send(
             HTTPRequest("GET", url, timeout: Self.timeout), limit: Self.documentLimit)
         guard response.status == 200 else {
-            throw StatusError(.serviceUnavailable, "\(url) answered with status \(response.status)")
+            throw StatusError(.serviceUnavailable, "\(url) returned status \(response.status)")
         }
         do {
             return try JSONValue(parsing: response.body)

@@ -4,10 +4,10 @@ import CorbelAPI
 import Effects
 import PKI
 
-/// Signs users of the console in at the page of their OpenID Connect provider: the authorization code flow (OpenID
-/// Connect Core 1.0, section 3.1) with PKCE (RFC 7636).
+/// Signs console users in through their OpenID Connect provider, using the authorization code flow (OpenID Connect Core
+/// 1.0, section 3.1) with PKCE (RFC 7636).
 ///
-/// Only the browser remembers a sign-in, so it may return to another hub over the same store.
+/// The browser holds all state of a sign-in, so any hub that shares the store can handle the callback.
 struct OIDCSignIn: SignInProvider {
     /// What to do about the errors that providers report (RFC 6749, sections 4.1.2.1 and 5.2).
     private static let remedies = [
@@ -21,7 +21,7 @@ struct OIDCSignIn: SignInProvider {
     private let provider: OIDCProvider
     private let random: any RandomSource
 
-    /// Returns `nil` if the provider has no address at which to return browsers.
+    /// Returns `nil` if no redirect URL is configured.
     init?(_ provider: OIDCProvider, random: any RandomSource) {
         if provider.configuration.redirectURL.isEmpty { return nil }
         self.provider = provider
@@ -32,7 +32,7 @@ struct OIDCSignIn: SignInProvider {
 
     var name: String { String(configuration.issuer.dropFirst("https://".count)) }
 
-    func begin() async throws -> (address: String, secret: String) {
+    func start() async throws -> (address: String, secret: String) {
         let endpoint = try await provider.endpoint("authorization_endpoint")
         let secret = SignInSecret(random: random)
         let query = FormEncoding.encode([
@@ -48,17 +48,17 @@ struct OIDCSignIn: SignInProvider {
         guard let secret = SignInSecret(verifier: secret), parameter("state") == secret.state else {
             throw StatusError(
                 .badRequest,
-                "it took too long, was followed by a newer one, or began in another browser or at another address of "
-                    + "the hub; sign in again")
+                "it expired, was superseded, or started in another browser or at another hub address; "
+                    + "sign in again")
         }
-        if let error = parameter("error") { throw Self.refusal(error, parameter("error_description")) }
+        if let error = parameter("error") { throw Self.providerError(error, parameter("error_description")) }
         let text = try await idToken(for: parameter("code") ?? "", secret)
         guard let token = JSONWebToken(text), try await provider.claims(of: token)["nonce"] == .string(secret.nonce)
         else { throw StatusError(.unauthorized, "the ID token does not belong to this sign-in; sign in again") }
         return text
     }
 
-    /// Exchanges the code with which the browser has returned for the user's ID token.
+    /// Exchanges an authorization code for the user's ID token.
     private func idToken(for code: String, _ secret: SignInSecret) async throws -> String {
         var form: [(name: String, value: String)] = [
             ("grant_type", "authorization_code"), ("code", code), ("redirect_uri", configuration.redirectURL),
@@ -75,16 +75,16 @@ struct OIDCSignIn: SignInProvider {
         let endpoint = try await provider.endpoint("token_endpoint")
         let response = try await provider.send(
             HTTPRequest("POST", endpoint, headers: headers, body: Array(FormEncoding.encode(form).utf8)))
-        let answer = try? JSONValue(parsing: response.body)
-        if response.status == 200, let token = answer?["id_token"]?.stringValue { return token }
-        guard let error = answer?["error"]?.stringValue else {
+        let body = try? JSONValue(parsing: response.body)
+        if response.status == 200, let token = body?["id_token"]?.stringValue { return token }
+        guard let error = body?["error"]?.stringValue else {
             throw StatusError(
-                .serviceUnavailable, "\(endpoint) answered with status \(response.status) and without an ID token")
+                .serviceUnavailable, "\(endpoint) returned status \(response.status) without an ID token")
         }
-        throw Self.refusal(error, answer?["error_description"]?.stringValue)
+        throw Self.providerError(error, body?["error_description"]?.stringValue)
     }
 
-    private static func refusal(_ error: String, _ description: String?) -> StatusError {
+    private static func providerError(_ error: String, _ description: String?) -> StatusError {
         let details = [description.map { String($0.prefix(300)) }, remedies[error]].compactMap(\.self)
         return StatusError(
             .forbidden, (["the provider reports \"\(error.prefix(100))\""] + details).joined(separator: "; "))

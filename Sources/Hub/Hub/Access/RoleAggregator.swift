@@ -16,30 +16,34 @@ struct RoleAggregator: Sendable {
     /// Runs until it is cancelled.
     func run() async throws {
         let reflector = Reflector(client: client, time: time, logger: logger)
-        try await reflector.follow(ClusterRole.groupKind) { _ in
-            try await settle()
+        try await reflector.listAndWatch(ClusterRole.groupKind) { _ in
+            try await reconcile()
         } change: { _, _ in
-            try await settle()
+            try await reconcile()
         }
     }
 
-    /// Updates roles until none is out of date. Stops after one round more than there are roles; anything left waits
-    /// for the next change.
-    func settle() async throws {
-        var refused: Set<String> = []
+    /// Updates roles until none is outdated, in at most one round more than there are roles. Any that remain wait for
+    /// the next change.
+    func reconcile() async throws {
+        var rejected: Set<String> = []
         var round = 0
         while true {
             let list = try await client.list(ClusterRole.groupKind, ListOptions())
-            let due = RoleAggregation.due(list.items.map { ClusterRole($0) }).filter { !refused.contains($0.name) }
-            if due.isEmpty { return }
+            let outdated = RoleAggregation.outdated(list.items.map { ClusterRole($0) }).filter {
+                !rejected.contains($0.name)
+            }
+            if outdated.isEmpty { return }
             round += 1
             guard round <= list.items.count + 1 else {
-                logger.warning("aggregated roles keep changing each other: \(due.map(\.name))")
+                logger.warning(
+                    "role aggregation does not converge", metadata: ["roles": .array(outdated.map { .string($0.name) })]
+                )
                 return
             }
-            for role in due {
-                let isWritable = try await write(role)
-                if !isWritable { refused.insert(role.name) }
+            for role in outdated {
+                let isAccepted = try await write(role)
+                if !isAccepted { rejected.insert(role.name) }
             }
         }
     }
@@ -49,9 +53,9 @@ struct RoleAggregator: Sendable {
         do {
             _ = try await client.update(role, by: Self.manager)
         } catch let error as StatusError where [.conflict, .notFound].contains(error.reason) {
-            return true  // Another client was faster: the next round sees its change.
+            return true  // The next round sees the concurrent change.
         } catch let error as StatusError where [.invalid, .forbidden].contains(error.reason) {
-            logger.warning("cannot aggregate the role \(role.name): \(error.message)")
+            logger.warning("cannot aggregate a role", metadata: ["role": "\(role.name)", "error": "\(error)"])
             return false
         }
         return true

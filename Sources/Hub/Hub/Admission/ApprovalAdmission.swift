@@ -1,90 +1,68 @@
 import APIServer
 import CorbelAPI
 
-/// Leaves the planning of updates to the hub: users only decide on the updates that it has planned. An approval
-/// applies to exactly the revision that an update leads to, and lasts. The hub records who gave it and when.
+/// Validates what users write to a ClusterUpdate, and records who approved it and when.
+///
+/// Only the hub creates and plans updates. An approval must name the update's `toRevision`, and cannot be withdrawn.
 struct ApprovalAdmission: AdmissionPlugin {
-    /// The fields of an approval that the user sets. The hub fills in the others.
-    private static let words = ["approved", "revision", "downtime", "outsideWindows", "ignoreSystemPods"]
-
     let kinds: Set<GroupKind>? = [ClusterUpdate.groupKind]
 
     func admit(_ request: AdmissionRequest) throws -> Unstructured {
-        // Approvals that the hub writes were given elsewhere: to a site, or in an EdgeCluster.
-        guard request.subresource.isEmpty, request.user.name != HubServer.systemUser.name else {
-            return request.object
-        }
-        guard let old = request.old else { throw Self.refusal(toCreate: request) }
-        // The plan defines what carrying out the update means, including its downtime.
-        guard request.object.spec["plan"] == old.spec["plan"] else {
-            throw StatusError.invalid(
-                old.groupKind, old.name,
-                [.forbidden("spec.plan", "only the hub plans updates; approve this one, or change the EdgeCluster")])
-        }
+        // The hub only copies approvals that were given at a site or in an EdgeCluster.
+        guard request.subresource.isEmpty, !request.isFromHub else { return request.object }
+        guard let old = request.old.map({ ClusterUpdate($0) }) else { throw Self.creationError(request) }
         var update = ClusterUpdate(request.object)
-        try requireLasting(approvalOf: ClusterUpdate(old), in: update)
-        let before = old.spec["approval"]
-        guard let approval = update.spec["approval"], approval.objectValue != nil, approval != before else {
-            return request.object
+        if let error = Self.planError(update, old: old) ?? Self.withdrawalError(update, old: old) {
+            throw request.invalid([error])
         }
-        let isNews = Self.words.contains { approval[$0] != before?[$0] }
-        if isNews, approval["approved"] == true, !update.isApproved {
-            let rule = "must be \(update.toRevision), the revision that the update leads to"
-            throw StatusError.invalid(
-                update.groupKind, update.name,
-                [.invalid("spec.approval.revision", approval["revision"] ?? .null, rule)])
+        guard update.has(\.approval), update.approval != old.approval else { return request.object }
+        // Users cannot set the approver or the time.
+        var approval = update.approval
+        approval.approver = old.approval.approver
+        approval.time = old.approval.time
+        if approval != old.approval {
+            if let error = Self.approvalError(update) { throw request.invalid([error]) }
+            approval.approver = request.user.name
+            approval.time = request.now
         }
-        if isNews, update.isApproved, approval["downtime"] != true, let downtime = update.plan["downtime"] {
-            // The update would start, and then wait for this consent halfway through.
-            let rule = "must be true, because the update causes downtime: \(downtime.stringValue ?? "")"
-            throw StatusError.invalid(
-                update.groupKind, update.name,
-                [.invalid("spec.approval.downtime", approval["downtime"] ?? .null, rule)])
-        }
-        update.json["spec", "approval", "by"] = isNews ? .string(request.user.name) : before?["by"]
-        update.json["spec", "approval", "time"] = isNews ? .string(request.now.rfc3339) : before?["time"]
+        update.approval = approval
         return Unstructured(update)
     }
 
-    /// Refuses to withdraw an approval. The site may have begun without being heard from since, and the hub would
-    /// no longer expect that.
-    private func requireLasting(approvalOf old: ClusterUpdate, in new: ClusterUpdate) throws {
-        guard old.isApproved, !old.isFinal, new.spec["approval", "approved"] != true else { return }
-        let name = "\(new.name) -n \(new.namespace)"
-        throw StatusError.invalid(
-            new.groupKind, new.name,
-            [
-                .forbidden(
-                    "spec.approval.approved",
-                    "an approval cannot be withdrawn, because the site may have begun; run `corbel rollout pause "
-                        + "\(name)` or `corbel rollout abort \(name)`")
-            ])
-    }
-
-    /// Returns the error for an update that the hub has not planned. It would name neither hosts nor downtime, and
-    /// nothing would define where it leads.
-    private static func refusal(toCreate request: AdmissionRequest) -> StatusError {
+    /// An update that the hub has not planned would list no hosts, and bypass the approval of downtime.
+    private static func creationError(_ request: AdmissionRequest) -> StatusError {
         .forbidden(
             request.definition.groupResource, request.object.name,
-            "the hub creates an update when the desired state of an EdgeCluster differs from what it runs. Approve "
-                + "that update, or approve the change in the EdgeCluster itself: spec.update.approvedRevision")
+            "only the hub creates updates; change the EdgeCluster, then approve the resulting update or set "
+                + "spec.update.approvedRevision")
     }
-}
 
-/// Restricts approvals within an EdgeCluster to users who may approve its updates.
-struct IntentApprovalAdmission: AdmissionPlugin {
-    let kinds: Set<GroupKind>? = [EdgeCluster.groupKind]
-    let authorizer: any Authorizer
+    private static func planError(_ update: ClusterUpdate, old: ClusterUpdate) -> FieldError? {
+        guard update.plan != old.plan else { return nil }
+        return .forbidden("spec.plan", "only the hub plans updates; approve this one, or change the EdgeCluster")
+    }
 
-    func admit(_ request: AdmissionRequest) async throws -> Unstructured {
-        let (new, old) = (request.object.spec["update"], request.old?.spec["update"])
-        guard request.subresource.isEmpty,
-            EdgeCluster.approvals.contains(where: { new?[$0] != nil && new?[$0] != old?[$0] })
-        else { return request.object }
-        let wish = RequestAttributes(
-            user: request.user, verb: "patch", resource: ClusterUpdate.definition.groupResource,
-            namespace: request.object.namespace)
-        guard await authorizer.allows(wish) else { throw wish.refusal }
-        return request.object
+    /// An unreachable site may have started an approved update without the hub knowing.
+    private static func withdrawalError(_ update: ClusterUpdate, old: ClusterUpdate) -> FieldError? {
+        guard old.isApproved, !old.isFinal, !update.approval.isApproved else { return nil }
+        let name = "\(update.name) -n \(update.namespace)"
+        return .forbidden(
+            "spec.approval.approved",
+            "an approval cannot be withdrawn, because the site may have started; run `corbel rollout pause \(name)` "
+                + "or `corbel rollout abort \(name)`")
+    }
+
+    private static func approvalError(_ update: ClusterUpdate) -> FieldError? {
+        let approval = update.approval
+        guard approval.isApproved else { return nil }
+        guard approval.revision == update.toRevision else {
+            return .invalid(
+                "spec.approval.revision", approval.revision.encodedField ?? .null,
+                "must be \(update.toRevision), the update's target revision")
+        }
+        // Otherwise the rollout would start, and then wait halfway through for the approval of the downtime.
+        guard !approval.allowsDowntime, let downtime = update.plan.downtime else { return nil }
+        return .invalid(
+            "spec.approval.downtime", .bool(false), "must be true, because the update causes downtime: \(downtime)")
     }
 }

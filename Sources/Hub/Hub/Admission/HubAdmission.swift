@@ -3,8 +3,7 @@ import Effects
 import HostRegistration
 import PKI
 
-/// The admission plugins of the hub, in order: first authorization, then validation, and last what
-/// the hub adds.
+/// The hub's admission plugins, in the order in which they run.
 enum HubAdmission {
     static func plugins(
         _ access: AccessControl, signer: Signer, _ hostBudget: HostWriteBudget, files: any FileReader,
@@ -16,11 +15,11 @@ enum HubAdmission {
             ProfileAdmission(),
             ClusterAdmission(), TimeZoneAdmission(files: files), PoolAdmission(), NetworkAdmission(),
             EndpointAdmission(client: client),
-            HostNameAdmission(), ClaimAdmission(client: client, time: time), ProjectAdmission(client: client),
+            HostNameAdmission(), HostDeletionAdmission(client: client, time: time), ProjectAdmission(client: client),
             ProfileUseAdmission(client: client),
             RestoredAdmission(), ReportAdmission(),
             RevisionAdmission(signer: signer), ClusterLabelAdmission(), NewClusterAdmission(),
-            ApprovalAdmission(), IntentApprovalAdmission(authorizer: access.authorizer),
+            ApprovalAdmission(), ClusterApprovalAdmission(authorizer: access.authorizer),
             OpenUpdateAdmission(client: client),
             HostWriteAdmission(budget: hostBudget),
         ]

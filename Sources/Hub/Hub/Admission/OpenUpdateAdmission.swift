@@ -2,11 +2,10 @@ import APIServer
 import CorbelAPI
 import ResourceClient
 
-/// Protects approved updates until they have ended. The site carries out its own copy, perhaps only when the next
-/// maintenance window opens, and without the original nobody could pause or abort that.
+/// Rejects the deletion of an approved update until it has finished. The site runs its own copy, possibly in a later
+/// maintenance window, and users need the hub's object to pause or abort it.
 struct OpenUpdateAdmission: AdmissionPlugin {
     let kinds: Set<GroupKind>? = [ClusterUpdate.groupKind]
-    /// Acts as the server itself.
     let client: any ResourceClient
 
     func admit(_ request: AdmissionRequest) -> Unstructured { request.object }
@@ -21,7 +20,7 @@ struct OpenUpdateAdmission: AdmissionPlugin {
         else { return }
         throw StatusError.conflict(
             ClusterUpdate.definition.groupResource, update.name,
-            "the site may be carrying it out; run `corbel rollout abort \(update.name) -n \(update.namespace)`, and "
-                + "delete it once it has ended")
+            "the site may be running it; run `corbel rollout abort \(update.name) -n \(update.namespace)`, and "
+                + "delete it once it has finished")
     }
 }

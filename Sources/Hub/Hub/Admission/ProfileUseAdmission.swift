@@ -3,11 +3,10 @@ import CorbelAPI
 import Profiles
 import ResourceClient
 
-/// Protects the profiles and packs that clusters are built from: without them, a cluster keeps running, but accepts no
-/// change. Secrets are not protected, since tools replace them by deleting and creating them.
+/// Rejects the deletion of profiles and packs that clusters use: such a cluster would keep running, but could not be
+/// changed. Secrets are not protected, because tools replace them by deleting and recreating them.
 struct ProfileUseAdmission: AdmissionPlugin {
     let kinds: Set<GroupKind>? = [ClusterProfile.groupKind, Pack.groupKind]
-    /// Acts as the server itself.
     let client: any ResourceClient
 
     func admit(_ request: AdmissionRequest) -> Unstructured { request.object }
@@ -18,19 +17,19 @@ struct ProfileUseAdmission: AdmissionPlugin {
         let profiles = try await client.list(ClusterProfile.self, namespace: object.namespace)
         if object.groupKind == ClusterProfile.groupKind {
             let users = clusters.filter { $0.needs(ClusterProfile(object), among: profiles) }
-            try refuse(
+            try requireUnused(
                 ClusterProfile.definition, object.name, users,
                 "name another profile or version in spec.profiles, or delete the clusters that use it first")
         } else {
             let packs = try await client.list(Pack.self, namespace: object.namespace)
             let users = clusters.filter { $0.needs(Pack(object), among: packs, profiles: profiles) }
-            try refuse(
+            try requireUnused(
                 Pack.definition, object.name, users,
                 "name another pack or version in the profiles, or delete the clusters that use it first")
         }
     }
 
-    private func refuse(
+    private func requireUnused(
         _ definition: ResourceDefinition, _ name: String, _ users: [EdgeCluster], _ remedy: String
     ) throws {
         guard !users.isEmpty else { return }

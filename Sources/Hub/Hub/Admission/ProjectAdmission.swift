@@ -2,11 +2,10 @@ import APIServer
 import CorbelAPI
 import ResourceClient
 
-/// Protects a namespace while there are clusters in it. To delete a cluster, the hub creates objects in the
-/// namespace, such as the order to reset a host, and nothing can be created in a namespace that is being deleted.
+/// Rejects the deletion of a namespace that contains clusters. Deleting a cluster creates objects, such as those that
+/// reset its hosts, and nothing can be created in a terminating namespace.
 struct ProjectAdmission: AdmissionPlugin {
     let kinds: Set<GroupKind>? = [Namespace.groupKind]
-    /// Acts as the server itself.
     let client: any ResourceClient
 
     func admit(_ request: AdmissionRequest) -> Unstructured { request.object }
@@ -24,7 +23,7 @@ struct ProjectAdmission: AdmissionPlugin {
 extension [String] {
     /// The first ten names, and the number of those left out.
     var abridged: String {
-        let rest = count - 10
-        return prefix(10).joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")
+        let omitted = count - 10
+        return prefix(10).joined(separator: ", ") + (omitted > 0 ? " and \(omitted) more" : "")
     }
 }

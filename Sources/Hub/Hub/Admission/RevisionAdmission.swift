@@ -12,9 +12,7 @@ struct RevisionAdmission: AdmissionPlugin {
         var revision = ClusterRevision(request.object)
         if let old = request.old {
             guard revision.spec == old.spec else {
-                throw StatusError.invalid(
-                    revision.groupKind, revision.name,
-                    [.forbidden("spec", "a revision is immutable; create a new one")])
+                throw request.invalid([.forbidden("spec", "a revision is immutable; create a new one")])
             }
         } else {
             try check(revision)
@@ -31,7 +29,7 @@ struct RevisionAdmission: AdmissionPlugin {
                 revision.groupKind, revision.name,
                 [.invalid("spec.digest", .string(revision.digest), "must be the digest of the revision's content")])
         }
-        // Only a revision that a site returns to a restored hub comes with a signature.
+        // A new revision is already signed only if a site is returning it to a restored hub.
         guard let signature = revision.signature else { return }
         guard try signer.verifier.isValid(Base64.decode(signature) ?? [], for: revision.signedBytes) else {
             throw StatusError.invalid(

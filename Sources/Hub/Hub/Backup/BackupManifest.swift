@@ -15,7 +15,7 @@ public struct BackupManifest: Sendable, Hashable {
     /// The version of this format. Backups with a newer one are refused.
     static let version = 1
 
-    /// The version of the program that made the backup.
+    /// The version of Corbel that created the backup.
     public var corbel: String
     public var time: Timestamp
     /// The revision of the store.
@@ -44,7 +44,7 @@ extension BackupManifest {
         self.files = files
     }
 
-    /// - Throws: `invalid` for anything that this program would not have written.
+    /// - Throws: `invalid` if the manifest is malformed or has a newer format.
     init(json: JSONValue) throws {
         let version = json["version"]?.intValue
         guard version.map({ $0 <= Self.version }) ?? true else {
@@ -76,7 +76,7 @@ extension BackupManifest.File {
         guard let path = json["path"]?.stringValue, let bytes = json["bytes"]?.intValue,
             let sha256 = json["sha256"]?.stringValue
         else { throw StatusError(.invalid, "files: path, bytes and sha256 are required") }
-        // A path that leads elsewhere would make a restore write there.
+        // Prevents path traversal: a restore writes to these paths.
         let parts = path.split(separator: "/", omittingEmptySubsequences: false)
         let isInDirectory = parts.count == 2 && BackupManifest.directories.contains(String(parts[0]))
         guard ["VERSION", BackupManifest.store].contains(path) || isInDirectory, let name = parts.last,

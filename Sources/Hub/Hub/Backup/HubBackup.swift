@@ -3,17 +3,16 @@ public import Effects
 import ResourceStore
 import Revisions
 
-/// Backs up the data directory of a hub while it serves: the store, the authority with its keys, and the images.
+/// Backs up the data directory of a hub while it serves: the store, the CA with its keys, and the images.
 /// The audit log is left out, and the administrator's kubeconfig is written again at every start.
 public struct HubBackup: Sendable {
     let files: any FileStore
-    private let store: any StoreArchive
+    private let store = StoreArchive()
     let report: @Sendable (String) -> Void
 
     /// - Parameter report: A closure that receives a human-readable message for every step.
-    public init(files: any FileStore, store: any StoreArchive, report: @escaping @Sendable (String) -> Void) {
+    public init(files: any FileStore, report: @escaping @Sendable (String) -> Void) {
         self.files = files
-        self.store = store
         self.report = report
     }
 
@@ -22,7 +21,7 @@ public struct HubBackup: Sendable {
     ///
     /// - Throws: `notFound` if no hub has served from the data directory, `conflict` if the target is not empty.
     ///   After an error, a new directory is removed again.
-    public func make(
+    public func create(
         of dataDirectory: String, to target: String, withImages: Bool, version: String, at now: Timestamp
     ) async throws -> BackupManifest {
         guard try await files.entry(at: "\(dataDirectory)/\(BackupManifest.store)") != nil else {
@@ -35,10 +34,10 @@ public struct HubBackup: Sendable {
         do {
             try await write(target, of: dataDirectory, withImages: withImages, version: version, at: now)
             let manifest = try await verify(target)
-            await note(now, in: dataDirectory)
+            await record(now, in: dataDirectory)
             return manifest
         } catch {
-            // The files may have filled a disk that the hub needs too. The first error says more than one from here.
+            // The files may have filled a disk that the hub needs too. A cleanup error must not hide `error`.
             if isNew { try? await files.remove(target) }
             throw error
         }
@@ -50,7 +49,7 @@ public struct HubBackup: Sendable {
         try await files.makeDirectory(target, mode: 0o700)
         let (file, archived) = try await copyStore(of: dataDirectory, to: target)
         var copied = [file]
-        // Copy the images after the store: the images that its revisions refer to were there first.
+        // Copy the images after the store, so that every image that its revisions refer to is included.
         for directory in BackupManifest.directories where directory != "images" || withImages {
             copied += try await copy(directory, of: dataDirectory, to: target)
         }
@@ -61,12 +60,12 @@ public struct HubBackup: Sendable {
             "\(target)/\(BackupManifest.name)", manifest.json.encoded + [UInt8(ascii: "\n")], mode: 0o600)
     }
 
-    /// Records the time of the backup for the metrics of the hub. The hub may run as another user than the
-    /// backup, so every user with access to the directory may read the file.
-    private func note(_ moment: Timestamp, in dataDirectory: String) async {
+    /// Records the time of the backup for the hub's metrics. The file is world-readable, because the hub may run as a
+    /// different user.
+    private func record(_ time: Timestamp, in dataDirectory: String) async {
         let path = "\(dataDirectory)/\(DataDirectory.lastBackupName)"
         do {
-            try await files.writeDurably(path, Array("\(moment.rfc3339)\n".utf8), mode: 0o644)
+            try await files.writeDurably(path, Array("\(time.rfc3339)\n".utf8), mode: 0o644)
         } catch {
             report(
                 "the backup is complete, but \(path) cannot be written, so the hub's metrics do not show the "
@@ -92,7 +91,7 @@ public struct HubBackup: Sendable {
         _ directory: String, of dataDirectory: String, to target: String
     ) async throws -> [BackupManifest.File] {
         guard try await files.exists("\(dataDirectory)/\(directory)") else { return [] }
-        // Files that begin with a dot are still being written.
+        // Dot files are still being written.
         let names = try await files.list("\(dataDirectory)/\(directory)")
             .filter { $0.kind == .file && !$0.name.hasPrefix(".") }.map(\.name)
         try await files.makeDirectory("\(target)/\(directory)", mode: 0o700)
@@ -106,7 +105,7 @@ public struct HubBackup: Sendable {
         return copied
     }
 
-    /// Verifies a backup by its digests and by reading its store.
+    /// Verifies the digests of a backup's files, and the integrity of its store.
     ///
     /// - Throws: `notFound` or `invalid`, naming the file and what is wrong with it.
     public func verify(_ backup: String) async throws -> BackupManifest {

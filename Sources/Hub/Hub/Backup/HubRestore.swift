@@ -2,7 +2,8 @@ import ControlLoop
 import ControllerRuntime
 public import CorbelAPI
 public import Effects
-import ClusterControllers
+import EffectsLinux
+import HubSync
 import ResourceClient
 import ResourceStore
 
@@ -13,24 +14,23 @@ import ResourceStore
 ///     store.sqlite.restored  the finished store; `restoring` is removed then
 ///     store.sqlite           by a single rename, which completes the restore
 ///
-/// An interrupted restore leaves a directory that no hub serves from, and can be run again.
+/// An interrupted restore can be run again. Until then, a hub refuses to start from the directory.
 public struct HubRestore: Sendable {
     static let staging = "restoring"
     static let finished = BackupManifest.store + ".restored"
 
     private let files: any FileStore
-    private let store: any StoreArchive
+    private let store = StoreArchive()
     private let time: any TimeSource
     private let random: any RandomSource
     private let version: String
     private let report: @Sendable (String) -> Void
 
     public init(
-        files: any FileStore, store: any StoreArchive, time: any TimeSource, random: any RandomSource, version: String,
+        files: any FileStore, time: any TimeSource, random: any RandomSource, version: String,
         report: @escaping @Sendable (String) -> Void
     ) {
         self.files = files
-        self.store = store
         self.time = time
         self.random = random
         self.version = version
@@ -40,18 +40,27 @@ public struct HubRestore: Sendable {
     /// Restores a backup.
     ///
     /// - Parameters:
-    ///   - dataDirectory: An existing directory that no other process uses in the meantime.
+    ///   - dataDirectory: The directory to restore into. It is created if it is missing, and locked meanwhile.
     ///   - hosts: EdgeHosts that were revoked after the backup, and have to be revoked from the first start on.
     /// - Returns: The manifest of the backup.
-    /// - Throws: `conflict` if the directory has a store, or the authority of another hub; the errors of `verify`
+    /// - Throws: `conflict` if the directory has a store, or the CA of another hub; the errors of `verify`
     ///   for a damaged backup. Nothing has been written then. `notFound` if the backup lacks one of the hosts.
     public func restore(
         from backup: String, to dataDirectory: String, revoking hosts: [ObjectKey] = []
     ) async throws -> BackupManifest {
-        try await refuseStore(in: dataDirectory)
-        let manifest = try await HubBackup(files: files, store: store, report: report).verify(backup)
+        try await files.makeDirectory(dataDirectory, mode: 0o700)
+        return try await FileLock(directory: dataDirectory).hold {
+            try await restoreLocked(from: backup, to: dataDirectory, revoking: hosts)
+        }
+    }
+
+    private func restoreLocked(
+        from backup: String, to dataDirectory: String, revoking hosts: [ObjectKey]
+    ) async throws -> BackupManifest {
+        try await requireNoStore(in: dataDirectory)
+        let manifest = try await HubBackup(files: files, report: report).verify(backup)
         report("the backup of \(manifest.time.rfc3339) is intact: \(manifest.objects) objects")
-        try await refuseOtherAuthority(than: backup, in: dataDirectory)
+        try await requireSameCA(as: backup, in: dataDirectory)
         let staging = "\(dataDirectory)/\(Self.staging)"
         try await files.remove(staging)
         try await files.makeDirectory(staging, mode: 0o700)
@@ -78,8 +87,8 @@ public struct HubRestore: Sendable {
         try await files.rename(finished, to: "\(dataDirectory)/\(BackupManifest.store)")
     }
 
-    /// Rejects a directory that has a store. A log left beside a database would be read into the new one.
-    private func refuseStore(in dataDirectory: String) async throws {
+    /// Rejects a directory that has a store. SQLite would replay a leftover write-ahead log into the new database.
+    private func requireNoStore(in dataDirectory: String) async throws {
         for name in [BackupManifest.store, BackupManifest.store + "-wal"] {
             let path = "\(dataDirectory)/\(name)"
             guard let size = try await files.entry(at: path)?.size, size > 0 else { continue }
@@ -91,7 +100,7 @@ public struct HubRestore: Sendable {
         try await files.remove("\(dataDirectory)/\(BackupManifest.store)-shm")
     }
 
-    private func refuseOtherAuthority(than backup: String, in dataDirectory: String) async throws {
+    private func requireSameCA(as backup: String, in dataDirectory: String) async throws {
         let path = "\(dataDirectory)/pki/ca.pem"
         guard try await files.exists(path), try await files.exists("\(backup)/pki/ca.pem") else { return }
         let (present, backedUp) = (
@@ -105,16 +114,16 @@ public struct HubRestore: Sendable {
         }
     }
 
-    /// Revokes hosts, and marks the objects that sites may know better, before anything acts on them.
+    /// Revokes `hosts`, and marks the objects of which sites may have newer versions, before any controller runs.
     private func prepare(_ store: any ResourceStore, _ time: Timestamp, revoking hosts: [ObjectKey]) async throws {
         let client = HubServer.client(of: store, time: self.time, random: random, version: version)
         for key in hosts { try await revoke(key, through: client) }
         let writer = MutationWriter(client: client, manager: "corbel-restore")
         let backup = try await Self.snapshot(of: client)
-        for intent in RestoredStore.mutations(in: backup, backedUpAt: time) { try await writer.write(intent) }
+        for mutation in RestoredStore.mutations(in: backup, backedUpAt: time) { try await writer.write(mutation) }
         let marked = try await Self.snapshot(of: client)
-        for intent in RestoredStore.statuses(in: marked, now: self.time.now) { try await writer.write(intent) }
-        report("clusters that are waiting for a report from their sites: \(marked.list(EdgeCluster.self).count)")
+        for mutation in RestoredStore.statuses(in: marked, now: self.time.now) { try await writer.write(mutation) }
+        report("clusters waiting for a report from their site: \(marked.list(EdgeCluster.self).count)")
     }
 
     private static func snapshot(of client: any ResourceClient) async throws -> Snapshot {
@@ -132,7 +141,7 @@ public struct HubRestore: Sendable {
                 "the backup contains no EdgeHost \(key.namespace)/\(key.name) to revoke: correct the name, or omit "
                     + "it if the host registered after the backup, since it will require approval")
         }
-        host.json["spec", "revoked"] = true
+        host.isRevoked = true
         _ = try await client.update(host, by: "corbel-restore")
         report("\(key.namespace)/\(key.name) is revoked")
     }
@@ -140,7 +149,7 @@ public struct HubRestore: Sendable {
 
 extension DataDirectory {
     /// Rejects a directory in which a restore was interrupted.
-    func refuseUnfinishedRestore() async throws {
+    func requireNoUnfinishedRestore() async throws {
         for name in [HubRestore.staging, HubRestore.finished] where try await files.exists("\(path)/\(name)") {
             throw StatusError(
                 .invalid,

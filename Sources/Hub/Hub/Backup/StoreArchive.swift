@@ -1,26 +1,40 @@
-public import ResourceStore
+import CorbelAPI
+import ResourceStore
+import StoreSQLite
 
-/// The parts of a backup that depend on the kind of store.
-public protocol StoreArchive: Sendable {
-    /// Copies the store of a directory, as of one moment, into an empty file, while a hub continues to use it.
-    func copyStore(of directory: String, to path: String) async throws
+/// The operations on a hub's SQLite store that backup and restore need.
+struct StoreArchive: Sendable {
+    /// Copies a consistent snapshot of the store in a directory into an empty file, while a hub continues to use it.
+    func copyStore(of directory: String, to path: String) async throws {
+        try SQLiteArchive.copy(storeIn: directory, to: path)
+    }
 
-    /// Checks such a file without changing it.
-    func check(_ path: String) async throws -> ArchivedStore
+    /// Checks a copy without changing it.
+    func check(_ path: String) async throws -> ArchivedStore {
+        let contents = try SQLiteArchive.check(path)
+        return ArchivedStore(revision: contents.revision, objects: contents.objects)
+    }
 
-    /// Starts a new history for the store of a directory: every object stays as it is, and every revision that a
-    /// client may have seen is in the past. Then passes the store to `body`, and closes it.
+    /// Advances the store in `directory` past every revision that a client may have seen, without changing any object.
+    /// Then passes the store to `body`, and closes it.
     func resetHistory(
-        storeOf directory: String, _ body: @Sendable (any ResourceStore) async throws -> Void) async throws
+        storeOf directory: String, _ body: @Sendable (any ResourceStore) async throws -> Void
+    ) async throws {
+        _ = try SQLiteArchive.resetHistory(storeIn: directory)
+        let store = try SQLiteStore(directory: directory)
+        do {
+            try await body(store)
+        } catch {
+            // An error from closing must not hide `error`.
+            try? store.close()
+            throw error
+        }
+        try store.close()
+    }
 }
 
-/// The state of a store in a file.
-public struct ArchivedStore: Sendable, Hashable {
-    public var revision: StoreRevision
-    public var objects: Int
-
-    public init(revision: StoreRevision, objects: Int) {
-        self.revision = revision
-        self.objects = objects
-    }
+/// The revision and the number of objects of a store file.
+struct ArchivedStore: Sendable, Hashable {
+    var revision: StoreRevision
+    var objects: Int
 }

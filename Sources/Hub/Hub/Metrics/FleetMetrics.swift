@@ -6,60 +6,59 @@ import PKI
 import ResourceClient
 import Synchronization
 
-/// Keeps the census of the fleet up to date, and adds readings from the hub's own files.
+/// Keeps a `FleetCollector` up to date, and adds samples from the hub's own files.
 final class FleetMetrics: Sendable {
     private let reflector: Reflector
     private let directory: DataDirectory
     private let hasOwnStore: Bool
-    private let census = Mutex(FleetCensus())
+    private let collector = Mutex(FleetCollector())
 
-    /// - Parameter hasOwnStore: Whether `corbel backup` backs up this hub. A shared store has backups of its own,
-    ///   which the hub knows nothing about.
+    /// - Parameter hasOwnStore: Whether the store is SQLite, which `corbel backup` backs up. The hub knows nothing
+    ///   about etcd's backups.
     init(_ reflector: Reflector, directory: DataDirectory, hasOwnStore: Bool) {
         self.reflector = reflector
         self.directory = directory
         self.hasOwnStore = hasOwnStore
     }
 
-    /// Runs until it is cancelled. While the store does not answer, the census stays unchanged, so that alerts do not
-    /// end for lack of data.
+    /// Runs until it is cancelled. While the store is unavailable, the samples are kept, so that alerts do not resolve
+    /// for lack of data.
     func run() async throws {
-        try await runTogether(FleetCensus.kinds.map { kind in { try await self.follow(kind) } })
+        try await runTogether(FleetCollector.kinds.map { kind in { try await self.watch(kind) } })
     }
 
-    private func follow(_ kind: GroupKind) async throws {
-        try await reflector.follow(kind) { objects in
-            census.withLock { $0.replace(kind, with: objects) }
-        } change: { object, isGone in
-            census.withLock { if isGone { $0.remove(object) } else { $0.take(object) } }
+    private func watch(_ kind: GroupKind) async throws {
+        try await reflector.listAndWatch(kind) { objects in
+            collector.withLock { $0.replace(kind, with: objects) }
+        } change: { object, isDeleted in
+            collector.withLock { if isDeleted { $0.remove(object) } else { $0.upsert(object) } }
         }
     }
 
     func gauges() async -> [Gauge] {
-        var own = await directory.certificateReadings()
+        var hubSamples = await directory.certificateSamples()
         if hasOwnStore {
-            // A time that cannot be read counts as no backup, which draws attention to it.
+            // An unreadable file counts as no backup, which fires the alert.
             let last = try? await directory.lastBackup()
-            own.append(Reading(.backup, [], last ?? Timestamp(seconds: 0)))
+            hubSamples.append(MetricSample(.backup, [], last ?? Timestamp(seconds: 0)))
         }
         if let free = try? await directory.files.freeBytes(at: directory.path) {
-            own.append(Reading(.freeSpace, [], Int(free)))
+            hubSamples.append(MetricSample(.freeSpace, [], Int(free)))
         }
-        return census.withLock { $0 }.gauges(with: own)
+        return collector.withLock { $0 }.gauges(with: hubSamples)
     }
 }
 
 extension DataDirectory {
-    /// Returns when the certificates of the hub itself expire. Files that are missing or cannot be read
-    /// are left out.
-    func certificateReadings() async -> [Reading] {
-        var readings: [Reading] = []
-        for (file, name) in [("server", "server"), ("ca", "authority"), ("hosts", "host-authority")] {
+    /// Returns the expiry times of the hub's own certificates, skipping missing or unreadable files.
+    func certificateSamples() async -> [MetricSample] {
+        var samples: [MetricSample] = []
+        for (file, name) in [("server", "server"), ("ca", "ca"), ("hosts", "host-ca")] {
             guard let text = try? await files.read("\(path)/pki/\(file).pem", limit: 64 << 10),
                 let info = try? CertificateInfo(pem: PEM(bytes: text))
             else { continue }
-            readings.append(Reading(.certificates, ["", "", name], info.validity.notAfter))
+            samples.append(MetricSample(.certificates, ["", "", name], info.validity.notAfter))
         }
-        return readings
+        return samples
     }
 }

@@ -1,59 +1,60 @@
 import CorbelAPI
-public import ResourceStore
+import ResourceStore
 
-/// What a store records about the hub that it belongs to: one entry beside all objects, which no API serves.
+/// The entry in a store that identifies its hub and tracks migrations. No API serves it.
 ///
-///     (none)  --a hub starts on a shared store----> serving
-///     (none)  --a migration into it begins-----------> filling --everything is there--> serving
-///     serving --a migration out of it----------------> moved
+///     (none)    -> serving     a hub starts on an empty shared store
+///     (none)    -> importing   a migration into the store starts
+///     importing -> serving     that migration completes
+///     serving   -> moved       a migration out of the store closes it
 ///
-/// A shared store always has a record, with the keys that its hubs share. A store in files, whose keys are beside
-/// it, has one only if a migration has touched it.
-public struct HubRecord: Sendable, Hashable {
-    public enum State: Sendable, Hashable {
+/// A shared store always has a record, which contains the keys of its hubs. An SQLite store has one only after a
+/// migration, and its keys are in the data directory.
+struct HubRecord: Sendable, Hashable {
+    enum State: Sendable, Hashable {
         case serving
         /// A migration has yet to copy all of the objects.
-        case filling(from: String)
+        case importing(from: String)
         case moved(to: String)
     }
 
     /// Outside the prefix of every tenant.
-    public static let key: StoreKey = "/.hub"
+    static let key: StoreKey = "/.hub"
     /// The version of this format. A record with another one is refused.
     static let version = 1
 
     var state: State
-    /// The last migration that involved the store, so that a migration only continues what it began itself; empty if
+    /// The ID of the last migration into or out of the store, so that only that migration can be resumed; empty if
     /// there was none.
     var migration = ""
     var keys: HubKeys
-    /// How far the store's revisions are ahead of those of its database.
-    public var ahead: Int64
+    /// The offset of the store's revisions from etcd's; see `EtcdStore.Configuration.ahead`.
+    var ahead: Int64
 
     /// A record, and the revision at which it was stored.
-    public struct Found: Sendable, Hashable {
-        public var record: HubRecord
-        public var revision: StoreRevision
+    struct Stored: Sendable, Hashable {
+        var record: HubRecord
+        var revision: StoreRevision
 
-        /// The same revision in the store that hubs serve from. The record is read from a store that counts like
-        /// its database, because only the record says how far ahead the other one is.
-        public var servedRevision: StoreRevision { StoreRevision(revision.rawValue + record.ahead) }
+        /// `revision` as a serving hub sees it. The record is first read without the offset, because only the record
+        /// contains that offset.
+        var servedRevision: StoreRevision { StoreRevision(revision.rawValue + record.ahead) }
     }
 
-    public static func find(in store: any ResourceStore) async throws -> Found? {
+    static func find(in store: any ResourceStore) async throws -> Stored? {
         guard let entry = try await store.get(key) else { return nil }
         do {
-            return Found(record: try HubRecord(json: JSONValue(parsing: entry.value)), revision: entry.revision)
+            return Stored(record: try HubRecord(json: JSONValue(parsing: entry.value)), revision: entry.revision)
         } catch let error as JSONError {
             throw StatusError(.internalError, "\(key) in the store is not a JSON document: \(error)")
         }
     }
 
-    /// - Throws: `conflict`, saying what to do, if no hub may serve from the store.
+    /// - Throws: `conflict` if the store is being migrated into, or was migrated away.
     func requireServing(_ store: String) throws {
         switch state {
         case .serving: return
-        case .filling(let source):
+        case .importing(let source):
             throw StatusError(
                 .conflict,
                 "a migration from \(source) into \(store) was interrupted or is still running: run the same `corbel "
@@ -78,8 +79,8 @@ extension HubRecord {
         ]
         switch state {
         case .serving: json["state"] = "Serving"
-        case .filling(let source):
-            json["state"] = "Filling"
+        case .importing(let source):
+            json["state"] = "Importing"
             json["from"] = .string(source)
         case .moved(let target):
             json["state"] = "Moved"
@@ -88,7 +89,7 @@ extension HubRecord {
         return json
     }
 
-    /// - Throws: `internalError` for anything that this program would not have written.
+    /// - Throws: `internalError` if the record has another version or an unknown state.
     init(json: JSONValue) throws {
         let version = json["version"]?.intValue ?? 0
         guard version == Self.version else {
@@ -99,7 +100,7 @@ extension HubRecord {
         migration = json["migration"]?.stringValue ?? ""
         switch json["state"]?.stringValue {
         case "Serving": state = .serving
-        case "Filling": state = .filling(from: json["from"]?.stringValue ?? "")
+        case "Importing": state = .importing(from: json["from"]?.stringValue ?? "")
         case "Moved": state = .moved(to: json["to"]?.stringValue ?? "")
         default: throw StatusError(.internalError, "\(Self.key) in the store is in an unknown state")
         }

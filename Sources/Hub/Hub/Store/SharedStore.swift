@@ -1,41 +1,41 @@
 import CorbelAPI
-public import Effects
-public import ResourceStore
+import Effects
+import ResourceStore
 
-/// Lets a hub join the others that share its store.
-public struct SharedStore: Sendable {
+/// A hub's membership in a store that several hubs share.
+struct SharedStore: Sendable {
     private let directory: DataDirectory
     /// The name of the store, for display.
     private let name: String
 
-    public init(
+    init(
         _ name: String, dataDirectory: String, files: any FileStore, time: any TimeSource, random: any RandomSource
     ) {
         self.name = name
         directory = DataDirectory(path: dataDirectory, files: files, random: random, time: time)
     }
 
-    /// Copies the keys of the store's hubs into the data directory. The very first hub gives the store the keys
-    /// of its own directory, or new ones.
+    /// Copies the shared keys from the store into the data directory. The first hub instead stores the keys of its own
+    /// directory, or new ones.
     ///
-    /// - Returns: The record, which does not change for as long as this hub may write to the store.
+    /// - Returns: The record. This hub may write to the store only while the record is unchanged.
     /// - Throws: `conflict` if the store or the directory belongs to something else, or if the hub has moved
     ///   to another store.
-    public func join(_ store: any ResourceStore) async throws -> HubRecord.Found {
+    func join(_ store: any ResourceStore) async throws -> HubRecord.Stored {
         while true {
             if let found = try await HubRecord.find(in: store) {
                 try found.record.requireServing(name)
                 try await directory.adopt(found.record.keys, of: name)
                 if found.record.keys.isComplete { return found }
-                // An older version had fewer keys in common. Hubs that still run it can write nothing from here
-                // on, and end. Keys that only a newer version knows are kept, so each version changes the record at
-                // most once, and two versions never alternate.
+                // The record is from an older release with fewer shared keys. Changing it fences off the hubs that are
+                // still running, which then exit. Keys of newer releases are kept, so each release changes the record
+                // at most once.
                 var record = found.record
                 record.keys = record.keys.adding(try await directory.completeKeys())
                 _ = try await store.put(HubRecord.key, record.json.encoded, expecting: .revision(found.revision))
                 continue
             }
-            try await refuseForeignStore(store)
+            try await requireNewStore(store)
             let record = HubRecord(state: .serving, keys: try await directory.completeKeys(), ahead: 0)
             // The first hub wins, and the loop reads the record again.
             _ = try await store.put(HubRecord.key, record.json.encoded, expecting: .absent)
@@ -43,7 +43,7 @@ public struct SharedStore: Sendable {
     }
 
     /// Rejects a store without a record, unless both the store and the hub are new.
-    private func refuseForeignStore(_ store: any ResourceStore) async throws {
+    private func requireNewStore(_ store: any ResourceStore) async throws {
         if try await directory.files.entry(at: directory.storePath)?.size ?? 0 > 0 {
             throw StatusError(
                 .conflict,
@@ -64,11 +64,11 @@ public struct SharedStore: Sendable {
         }
     }
 
-    /// Follows the record of a store that this hub has joined, until it is cancelled.
+    /// Watches the record of a store that this hub has joined, until it is cancelled.
     ///
-    /// - Throws: `conflict` as soon as this hub can no longer write: either the objects have moved, and the error
-    ///   says where, or the record has changed, and the hub has to join again.
-    public func waitUntilLeft(_ store: any ResourceStore, joinedBy joined: HubRecord.Found) async throws {
+    /// - Throws: `conflict` once this hub can no longer write: the store was migrated away, or the record has changed
+    ///   and the hub must rejoin.
+    func watchRecord(_ store: any ResourceStore, joinedBy joined: HubRecord.Stored) async throws {
         while true {
             do {
                 let start = try await store.currentRevision()
@@ -79,8 +79,7 @@ public struct SharedStore: Sendable {
                 guard found.revision == joined.servedRevision else {
                     throw StatusError(
                         .conflict,
-                        "another hub has changed the record that the hubs of \(name) share: this one stops, "
-                            + "and rejoins when it is started again")
+                        "another hub has changed the shared record in \(name): restart this hub to rejoin")
                 }
                 for try await _ in try await store.watch(HubRecord.key, after: start) { break }
             } catch let error as StatusError where error.isTransient || error.reason == .expired {

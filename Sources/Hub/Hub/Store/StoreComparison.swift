@@ -1,75 +1,73 @@
 import ResourceStore
 
-/// Finds the differences between two stores, and resolves them in the target. It reads both side by side, in the
-/// order of their keys.
+/// Makes a target store equal to a source store, by a merge join over their sorted keys.
 struct StoreComparison: Sendable {
     enum Difference: Sendable, Hashable {
         case missing(StoreEntry)
-        /// The target has another value, at this revision.
-        case other(StoreEntry, instead: StoreRevision)
-        case surplus(StoreEntry)
+        /// The target has a different value, stored at `targetRevision`.
+        case changed(StoreEntry, targetRevision: StoreRevision)
+        case extra(StoreEntry)
     }
 
     private static let pageSize = 500
     /// How many differences are resolved at a time.
-    private static let batch = 64
+    private static let batchSize = 64
 
     let source: any ResourceStore
     let target: any ResourceStore
 
-    /// The result of comparing everything.
+    /// The result of one pass.
     struct Result: Sendable, Hashable {
         var objects = 0
         var differences = 0
     }
 
-    /// Compares every key and value of both stores, and changes the target where it differs from the source. Neither
-    /// store is read at a single revision, so the two are only known to be equal if a pass finds no difference while
-    /// nothing is written.
-    func settle(_ progress: (Int) -> Void) async throws -> Result {
+    /// Compares every key and value, and changes the target where it differs. Neither store is read at a single
+    /// revision, so they are known to be equal only if a pass finds no difference while nothing else writes.
+    func synchronize(_ progress: (Int) -> Void) async throws -> Result {
         var result = Result()
-        var (left, right) = (Cursor(source), Cursor(target))
+        var (sourceCursor, targetCursor) = (Cursor(source), Cursor(target))
         var pending: [Difference] = []
         while true {
-            let (one, other) = (try await left.peek(), try await right.peek())
-            if one == nil, other == nil { break }
-            let difference = Self.difference(one, other)
-            if let one, other.map({ one.key <= $0.key }) ?? true {
-                left.advance()
+            let (sourceEntry, targetEntry) = (try await sourceCursor.peek(), try await targetCursor.peek())
+            if sourceEntry == nil, targetEntry == nil { break }
+            let difference = Self.difference(sourceEntry, targetEntry)
+            if let sourceEntry, targetEntry.map({ sourceEntry.key <= $0.key }) ?? true {
+                sourceCursor.advance()
                 result.objects += 1
                 if result.objects % 1000 == 0 { progress(result.objects) }
             }
-            if let other, one.map({ other.key <= $0.key }) ?? true { right.advance() }
+            if let targetEntry, sourceEntry.map({ targetEntry.key <= $0.key }) ?? true { targetCursor.advance() }
             guard let difference else { continue }
             result.differences += 1
             pending.append(difference)
-            if pending.count == Self.batch {
-                try await carryOut(pending)
+            if pending.count == Self.batchSize {
+                try await apply(pending)
                 pending = []
             }
         }
-        try await carryOut(pending)
+        try await apply(pending)
         return result
     }
 
     private static func difference(_ source: StoreEntry?, _ target: StoreEntry?) -> Difference? {
-        guard let source else { return target.map { .surplus($0) } }
+        guard let source else { return target.map { .extra($0) } }
         guard let target, target.key <= source.key else { return .missing(source) }
-        if target.key < source.key { return .surplus(target) }
-        return source.value == target.value ? nil : .other(source, instead: target.revision)
+        if target.key < source.key { return .extra(target) }
+        return source.value == target.value ? nil : .changed(source, targetRevision: target.revision)
     }
 
-    /// Writes all differences concurrently: a store makes many writes durable together. A write that conflicts with
-    /// another change is left to the next pass.
-    private func carryOut(_ differences: [Difference]) async throws {
+    /// Writes the differences concurrently, so that the store can batch its commits. A write that conflicts is left to
+    /// the next pass.
+    private func apply(_ differences: [Difference]) async throws {
         try await withThrowingTaskGroup(of: Void.self) { group in
             for difference in differences {
                 group.addTask {
                     switch difference {
                     case .missing(let entry): _ = try await target.put(entry.key, entry.value, expecting: .absent)
-                    case .other(let entry, let revision):
+                    case .changed(let entry, let revision):
                         _ = try await target.put(entry.key, entry.value, expecting: .revision(revision))
-                    case .surplus(let entry): _ = try await target.delete(entry.key, expecting: entry.revision)
+                    case .extra(let entry): _ = try await target.delete(entry.key, expecting: entry.revision)
                     }
                 }
             }

@@ -38,20 +38,20 @@ public struct PrunedObject: Sendable, Hashable {
 }
 
 extension ResourceDefinition {
-    private static let metadataAlone = Schema.object("", ["metadata": .objectMeta])
+    private static let metadataOnly = Schema.object("", ["metadata": .objectMeta])
 
     /// Drops the fields that the schema does not describe. In the metadata, and in built-in kinds, nulls and
     /// empty maps count as missing fields, since the programs that write those encode empty fields this way and
     /// do not distinguish them.
     public func prune(_ object: Unstructured) -> PrunedObject {
         let (pruned, unknown) = objectSchema.prune(object.json, at: "")
-        var result = pruned.withoutEmptyFields(below: isBuiltIn ? objectSchema : Self.metadataAlone)
+        var result = pruned.withoutEmptyFields(below: isBuiltIn ? objectSchema : Self.metadataOnly)
         // A null here requests a reset.
         if object.json["metadata", "managedFields"] == .null { result["metadata", "managedFields"] = .null }
         return PrunedObject(object: Unstructured(json: result), unknownFields: unknown)
     }
 
-    /// Drops unknown fields, or refuses the object because of them.
+    /// Drops unknown fields, or rejects the object because of them.
     ///
     /// - Parameter duplicates: The paths of duplicate fields.
     /// - Returns: The object, with ``PrunedObject/warnings`` for the client. There are none if
@@ -79,8 +79,9 @@ extension ResourceDefinition {
         return pruned
     }
 
-    /// Does the same for an object that is applied. No manager can own a field that the schema does not describe, so
-    /// such a field is refused whatever `validation` is, in Kubernetes' words and with the field that may be meant.
+    /// Checks the fields of an applied configuration like ``admit(_:_:duplicates:)``. No manager can own a field that
+    /// the schema does not describe, so such a field is rejected whatever `validation` is, with kube-apiserver's
+    /// message and a suggestion for a misspelled name.
     public func admitApplied(
         _ object: Unstructured, _ validation: FieldValidation, duplicates: [String] = []
     ) throws -> PrunedObject {

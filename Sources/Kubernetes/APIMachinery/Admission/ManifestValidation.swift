@@ -6,8 +6,8 @@ public enum ManifestValidation {
     private static let anyKind = ResourceDefinition(
         group: "", version: "v1", kind: "", plural: "", schema: .anyObject(""))
 
-    /// Returns what every API server would refuse in the name, the labels and the annotations, including those that a
-    /// workload gives its pods.
+    /// Returns the errors that any API server would report for the name, the labels and the annotations, including
+    /// those of a workload's pod template.
     public static func problems(of manifest: Unstructured) -> [FieldError] {
         var kind = anyKind
         (kind.group, kind.kind) = (manifest.groupKind.group, manifest.kind)

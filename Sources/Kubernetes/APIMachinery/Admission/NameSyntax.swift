@@ -1,6 +1,6 @@
 import CorbelAPI
 
-/// The syntax of names, labels and annotations. Each check returns what is allowed, or `nil` if the text is valid.
+/// The syntax of names, labels and annotations. Each check returns an error message, or `nil` if the text is valid.
 /// Source: "Object Names and IDs" and "Labels and Selectors" of Kubernetes' documentation.
 public enum NameSyntax {
     static let subdomainLimit = 253
@@ -19,8 +19,8 @@ public enum NameSyntax {
     static func pathSegmentProblem(_ text: String) -> String? {
         guard text.utf8.count <= subdomainLimit else { return "must be no more than \(subdomainLimit) characters" }
         if text == "." || text == ".." { return "may not be '\(text)'" }
-        let refused = text.unicodeScalars.first { $0 == "/" || $0 == "%" || $0.value < 0x20 || $0.value == 0x7F }
-        return refused.map {
+        let forbidden = text.unicodeScalars.first { $0 == "/" || $0 == "%" || $0.value < 0x20 || $0.value == 0x7F }
+        return forbidden.map {
             $0.value < 0x20 || $0.value == 0x7F ? "may not contain control characters" : "may not contain '\($0)'"
         }
     }
@@ -59,8 +59,8 @@ public enum NameSyntax {
     private static let labelTextRule =
         "must consist of letters, digits, '-', '_' and '.', and start and end with a letter or digit (such as my.value)"
 
-    /// Whether the text consists of DNS labels separated by dots. Every object's name is checked, so this
-    /// avoids an array of them.
+    /// Whether the text consists of DNS labels separated by dots. Every object's name is checked, so this avoids
+    /// allocating an array of labels.
     private static func isDNSLabels(_ text: Substring) -> Bool {
         guard let dot = text.utf8.firstIndex(of: UInt8(ascii: ".")) else { return isDNSLabel(text) }
         return isDNSLabel(text[..<dot]) && isDNSLabels(text[text.utf8.index(after: dot)...])

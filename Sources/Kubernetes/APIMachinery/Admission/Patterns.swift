@@ -1,13 +1,13 @@
-/// A cache of the regular expressions that one validation needs. Compiling one takes far longer than matching it, and
-/// a list may contain a hundred thousand texts with the same pattern.
+/// A cache of the regular expressions that one validation needs. Compiling one takes far longer than matching it, and a
+/// list may contain a hundred thousand strings with the same pattern.
 final class Patterns {
-    private var made: [String: Regex<AnyRegexOutput>] = [:]
+    private var compiled: [String: Regex<AnyRegexOutput>] = [:]
 
     /// Whether a text matches, or `nil` if the pattern is not a regular expression.
     func matches(_ pattern: String, _ text: String) -> Bool? {
-        if let regex = made[pattern] { return text.firstMatch(of: regex) != nil }
+        if let regex = compiled[pattern] { return text.firstMatch(of: regex) != nil }
         guard let regex = try? Regex(pattern).matchingSemantics(.unicodeScalar) else { return nil }
-        made[pattern] = regex
+        compiled[pattern] = regex
         return text.firstMatch(of: regex) != nil
     }
 }

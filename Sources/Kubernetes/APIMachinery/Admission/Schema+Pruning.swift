@@ -9,7 +9,8 @@ public struct UnknownField: Sendable, Hashable {
 }
 
 extension Schema {
-    /// Returns the value without the fields that the schema does not describe, and up to a hundred of them.
+    /// Returns the value without the fields that the schema does not describe, and lists up to a hundred of those
+    /// fields.
     public func prune(_ value: JSONValue, at path: String) -> (value: JSONValue, unknownFields: [UnknownField]) {
         // Nearly all fields are known, and checking them costs less than a copy.
         if knowsAllFields(of: value) { return (value, []) }
@@ -51,7 +52,7 @@ extension Schema {
     }
 
     private func propertyNames(near key: String) -> [String] {
-        // A key may have megabytes.
+        // A key may be megabytes long.
         key.utf8.count > 64 ? [] : properties.keys.filter(key.isNear).sorted()
     }
 
@@ -62,9 +63,9 @@ extension Schema {
         case .object(let fields) where type == .object:
             var result = fields
             for (key, property) in properties {
-                guard let standard = property.defaultValue else { continue }
+                guard let defaultValue = property.defaultValue else { continue }
                 let found = result[key]
-                if found == nil || (found == .null && !property.isNullable) { result[key] = standard }
+                if found == nil || (found == .null && !property.isNullable) { result[key] = defaultValue }
             }
             for (key, field) in result {
                 guard let complete = child(key)?.applyDefaults(to: field), complete != field else { continue }

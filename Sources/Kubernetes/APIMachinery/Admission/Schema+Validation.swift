@@ -17,8 +17,7 @@ extension Schema {
         Array(validate(value, old: old, at: .root(path), Patterns()).prefix(Self.problemLimit))
     }
 
-    /// The maximum number of errors to find. A reader starts with the first, and an object may have more
-    /// than memory can hold.
+    /// The maximum number of errors to find. A large object could otherwise have enough errors to exhaust the memory.
     static let problemLimit = 100
 
     private func validate(

@@ -22,7 +22,7 @@ extension ApplySchema {
         let wanted = Set(applied.map(\.element))
         var result: [JSONValue] = []
         var next = applied.startIndex
-        func takeApplied() {
+        func appendNextApplied() {
             let (element, value) = applied[next]
             result.append(present[element].map { child(element).merge(value, into: $0) } ?? value)
             next += 1
@@ -31,10 +31,10 @@ extension ApplySchema {
             if !wanted.contains(element) {
                 result.append(value)
             } else if next < applied.endIndex, applied[next].element == element {
-                takeApplied()
+                appendNextApplied()
             }
         }
-        while next < applied.endIndex { takeApplied() }
+        while next < applied.endIndex { appendNextApplied() }
         return result
     }
 

@@ -10,9 +10,9 @@ enum ClientSideApply {
     /// The annotation with the last applied configuration, as JSON.
     private static let annotation = "kubectl.kubernetes.io/last-applied-configuration"
 
-    /// Returns the fields that kubectl set by client-side apply and that have not changed since. It takes them over
-    /// without a conflict.
-    static func handedOver(by live: Unstructured?, to writer: FieldWriter, _ schema: ApplySchema) -> FieldSet {
+    /// Returns the fields that kubectl set by client-side apply and that have not changed since. kubectl's server-side
+    /// apply takes them over without a conflict.
+    static func migratableFields(of live: Unstructured?, to writer: FieldWriter, _ schema: ApplySchema) -> FieldSet {
         guard writer.manager == manager, let live, let text = live.annotation(annotation),
             let last = try? JSONValue(parsing: text)
         else { return FieldSet() }

@@ -57,7 +57,7 @@ public enum ManagedFields {
             entries.removeAll { $0.identity == writer.updateIdentity }
             entries.append(writer.entry(.update, own.union(changes.written), of: new))
         }
-        return setting(folded(entries), in: new)
+        return setting(capped(entries), in: new)
     }
 
     /// Returns the manager of a request: the parameter `fieldManager`, or else the part of the user
@@ -110,7 +110,7 @@ public enum ManagedFields {
     private static let unownedMetadata =
         (ServerFields.metadata + ["name", "namespace", "managedFields"]).map(PathElement.field)
 
-    /// Returns the object with these entries, without those that own nothing.
+    /// Returns the object with these entries, except for the empty ones.
     static func setting(_ entries: [ManagedFieldsEntry], in object: Unstructured) -> Unstructured {
         let list = entries.filter { !$0.fields.isEmpty }.sorted().map(\.json)
         var result = object
@@ -124,15 +124,15 @@ extension ManagedFields {
     private static func startingEntries(
         _ old: Unstructured?, _ new: Unstructured, _ writer: FieldWriter
     ) -> [ManagedFieldsEntry] {
-        let present = old.map(entries) ?? []
-        guard writer.subresource.isEmpty, let brought = new.json["metadata", "managedFields"] else { return present }
-        if brought.isNull || brought == [[:]] { return [] }
+        let existing = old.map(entries) ?? []
+        guard writer.subresource.isEmpty, let requested = new.json["metadata", "managedFields"] else { return existing }
+        if requested.isNull || requested == [[:]] { return [] }
         let read = entries(of: new)
-        return read.isEmpty || read.count != brought.arrayValue?.count ? present : read
+        return read.isEmpty || read.count != requested.arrayValue?.count ? existing : read
     }
 
     /// Merges the oldest entries for updates into one until the limit is met.
-    private static func folded(_ entries: [ManagedFieldsEntry]) -> [ManagedFieldsEntry] {
+    private static func capped(_ entries: [ManagedFieldsEntry]) -> [ManagedFieldsEntry] {
         let live = entries.filter { !$0.fields.isEmpty }
         guard live.count > updateEntryLimit else { return live }
         let updates = live.filter { $0.operation == .update }.sorted()

@@ -32,8 +32,8 @@ public enum ServerSideApply {
     private static func check(
         _ configuration: Unstructured, against live: Unstructured?, _ definition: ResourceDefinition
     ) throws {
-        let brought = configuration.json["metadata", "managedFields"] ?? .null
-        guard brought.isNull || brought == [] else {
+        let managedFields = configuration.json["metadata", "managedFields"] ?? .null
+        guard managedFields.isNull || managedFields == [] else {
             throw StatusError(.badRequest, "metadata.managedFields must be nil", name: configuration.name)
         }
         let preconditions = Preconditions(replacing: configuration)
@@ -89,8 +89,8 @@ private struct ApplyOperation {
         otherEntries = entries.filter { $0.identity != own }
     }
 
-    /// Returns the entries of the live object. An object without known entries is owned entirely by a manager of its
-    /// own, so that an apply does not change it without a conflict.
+    /// Returns the entries of the live object. An object without known entries is owned entirely by the manager
+    /// `before-first-apply`, so that an apply does not change it without a conflict.
     private static func entries(
         of live: Unstructured, _ writer: FieldWriter, _ definition: ResourceDefinition
     ) -> [ManagedFieldsEntry] {
@@ -98,17 +98,17 @@ private struct ApplyOperation {
         guard known.isEmpty else { return known }
         let schema = ApplySchema(definition.objectSchema)
         let everything = ManagedFields.owned(schema.fieldSet(of: live.json, containers: true))
-        var past = writer
-        past.manager = ServerSideApply.beforeFirstApply
-        past.subresource = ""
-        return [past.entry(.update, everything, of: live)]
+        var initialWriter = writer
+        initialWriter.manager = ServerSideApply.beforeFirstApply
+        initialWriter.subresource = ""
+        return [initialWriter.entry(.update, everything, of: live)]
     }
 
     func result(force: Bool) throws -> Unstructured {
         let merged = merged()
         let changes = ManagedFields.changes(from: live, to: merged, definition)
         var contested = changes.written
-        if !force { contested = contested.subtracting(ClientSideApply.handedOver(by: live, to: writer, schema)) }
+        if !force { contested = contested.subtracting(ClientSideApply.migratableFields(of: live, to: writer, schema)) }
         let conflicts = otherEntries.sorted().map {
             ApplyConflict(owner: $0, fields: $0.fields.intersection(contested))
         }.filter { !$0.fields.isEmpty }

@@ -1,14 +1,14 @@
 public import CorbelAPI
 
-/// The permissions from roles and bindings (Kubernetes' RBAC), prepared for lookup. A value, created
-/// again when they change.
+/// The permissions from roles and bindings (Kubernetes' RBAC), prepared for lookup. The policy is rebuilt whenever a
+/// role or binding changes.
 ///
 /// Roles only grant permissions. Another authorizer may still allow what no rule does.
 public struct AccessPolicy: Sendable {
     /// The rules that one binding grants to one subject.
     struct Grant: Sendable {
         var rules: [PolicyRule]
-        /// Why the rules apply, composed once for all requests.
+        /// Why the rules apply, formatted once for all requests.
         var reason: String
     }
 
@@ -44,15 +44,15 @@ public struct AccessPolicy: Sendable {
         guard let rules = rules(of: binding.role, in: binding.namespace) else { return }
         for subject in binding.subjects {
             let grant = Grant(rules: rules, reason: Self.reason(of: binding, giving: subject))
-            let place = binding.namespace
+            let scope = binding.namespace
             switch subject.kind {
-            case .user: byUser[.string(subject.name), default: [:]][place, default: []].append(grant)
-            case .group: byGroup[.string(subject.name), default: [:]][place, default: []].append(grant)
+            case .user: byUser[.string(subject.name), default: [:]][scope, default: []].append(grant)
+            case .group: byGroup[.string(subject.name), default: [:]][scope, default: []].append(grant)
             case .serviceAccount:
                 let namespace = subject.namespace.isEmpty ? binding.namespace : subject.namespace
                 guard !namespace.isEmpty else { continue }
                 let name = "system:serviceaccount:\(namespace):\(subject.name)"
-                byUser[.string(name), default: [:]][place, default: []].append(grant)
+                byUser[.string(name), default: [:]][scope, default: []].append(grant)
             }
         }
     }
@@ -85,18 +85,18 @@ public struct AccessPolicy: Sendable {
     /// Returns the grants that apply to a user in a namespace, including those that apply everywhere.
     private func grants(of user: String, _ groups: [String], in namespace: String) -> [Grant] {
         let subjects = [byUser[.string(user)]] + groups.map { byGroup[.string($0)] }
-        let places = namespace.isEmpty ? [""] : ["", namespace]
-        return subjects.compactMap(\.self).flatMap { grants in places.flatMap { grants[$0] ?? [] } }
+        let scopes = namespace.isEmpty ? [""] : ["", namespace]
+        return subjects.compactMap(\.self).flatMap { grants in scopes.flatMap { grants[$0] ?? [] } }
     }
 }
 
 extension AccessPolicy {
     private static func reason(of binding: RoleBinding, giving subject: RoleSubject) -> String {
-        let place = binding.namespace.isEmpty ? binding.name : "\(binding.name)/\(binding.namespace)"
+        let scope = binding.namespace.isEmpty ? binding.name : "\(binding.name)/\(binding.namespace)"
         let who =
             subject.kind == .serviceAccount
             ? "\(subject.name)/\(subject.namespace.isEmpty ? binding.namespace : subject.namespace)" : subject.name
-        return "RBAC: allowed by \(binding.kind) \"\(place)\" of \(binding.role.kind) \"\(binding.role.name)\" to "
+        return "RBAC: allowed by \(binding.kind) \"\(scope)\" of \(binding.role.kind) \"\(binding.role.name)\" to "
             + "\(subject.kind.rawValue) \"\(who)\""
     }
 }

@@ -18,8 +18,8 @@ public struct DefaultRoles: Sendable {
     }
 
     private static let authenticated = "system:authenticated"
-    private static let reading = ["get", "list", "watch"]
-    private static let writing = ["create", "delete", "deletecollection", "patch", "update"]
+    private static let readVerbs = ["get", "list", "watch"]
+    private static let writeVerbs = ["create", "delete", "deletecollection", "patch", "update"]
     private static let publicPaths = ["/healthz", "/livez", "/readyz", "/version", "/version/"]
 
     private static let fixed = [
@@ -50,22 +50,22 @@ public struct DefaultRoles: Sendable {
                     ["get"],
                     paths: ["/healthz", "/healthz/*", "/livez", "/livez/*", "/metrics", "/readyz", "/readyz/*"])
             ]),
-        // What users need for certificates of sites beside their role in a project, since the requests belong to none.
-        // With `delete`, they could replace another user's request just before it is approved.
+        // CertificateSigningRequests are cluster-scoped, so users need this role besides their role in a project to get
+        // certificates for sites. With `delete`, they could replace another user's request just before it is approved.
         role(
             "site-access",
-            [PolicyRule(["create"] + reading, of: ["certificatesigningrequests"], in: [APIGroup.certificates])]),
+            [PolicyRule(["create"] + readVerbs, of: ["certificatesigningrequests"], in: [APIGroup.certificates])]),
     ]
 
     /// `admin` aggregates `edit`, and `edit` aggregates `view`.
     private static let aggregated = [
-        gathering("admin", []), gathering("edit", ["admin"]), gathering("view", ["edit"]),
+        aggregatedRole("admin", []), aggregatedRole("edit", ["admin"]), aggregatedRole("view", ["edit"]),
     ]
 
     // MARK: Corbel's kinds
 
     /// Kinds that grant permissions or admit hosts, reserved for the administrators of a project.
-    private static let guarded: Set<GroupResource> = [
+    private static let adminOnly: Set<GroupResource> = [
         Role.definition.groupResource, RoleBinding.definition.groupResource, RegistrationToken.definition.groupResource,
     ]
 
@@ -77,18 +77,18 @@ public struct DefaultRoles: Sendable {
 
     private static func sources(_ registry: ResourceRegistry) -> [ClusterRole] {
         let kinds = registry.definitions.filter(\.isNamespaced)
-        let open = kinds.filter { !guarded.contains($0.groupResource) }
-        let namespaces = PolicyRule(reading, of: ["namespaces"], in: [APIGroup.core])
-        let visible = open.filter { $0.groupResource != Secret.definition.groupResource }
-        let writable = open.filter { !serverWritten.contains($0.groupResource) }
-        let secrets = PolicyRule(reading, of: ["secrets"], in: [APIGroup.core])
-        let mine = kinds.filter { guarded.contains($0.groupResource) }
+        let otherKinds = kinds.filter { !adminOnly.contains($0.groupResource) }
+        let namespaces = PolicyRule(readVerbs, of: ["namespaces"], in: [APIGroup.core])
+        let visible = otherKinds.filter { $0.groupResource != Secret.definition.groupResource }
+        let writable = otherKinds.filter { !serverWritten.contains($0.groupResource) }
+        let secrets = PolicyRule(readVerbs, of: ["secrets"], in: [APIGroup.core])
+        let adminKinds = kinds.filter { adminOnly.contains($0.groupResource) }
         let reviews = PolicyRule(["create"], of: ["localsubjectaccessreviews"], in: [APIGroup.authorization])
         return [
-            source("view", rules(reading, visible, withStatus: true) + [namespaces, access(to: .view)]),
+            source("view", rules(readVerbs, visible, withStatus: true) + [namespaces, access(to: .view)]),
             // A user who writes a cluster's manifests and its hosts' user data is already its administrator.
-            source("edit", [secrets, access(to: .admin)] + rules(writing, writable, withStatus: false)),
-            source("admin", rules(reading + writing, mine, withStatus: false) + [reviews]),
+            source("edit", [secrets, access(to: .admin)] + rules(writeVerbs, writable, withStatus: false)),
+            source("admin", rules(readVerbs + writeVerbs, adminKinds, withStatus: false) + [reviews]),
         ]
     }
 
@@ -130,7 +130,7 @@ public struct DefaultRoles: Sendable {
         return role
     }
 
-    private static func gathering(_ name: String, _ others: [String]) -> ClusterRole {
+    private static func aggregatedRole(_ name: String, _ others: [String]) -> ClusterRole {
         var role = role(name, [])
         role.aggregationSelectors = [["matchLabels": [aggregation(to: name): "true"]]]
         for other in others { role.labels[aggregation(to: other)] = "true" }

@@ -109,7 +109,7 @@ extension PolicyRule {
         return resources.contains("*" + resource[slash...])
     }
 
-    /// The rule as it appears in Kubernetes' refusals.
+    /// The rule as it appears in kube-apiserver's escalation errors.
     public var compactText: String {
         let fields = [
             ("APIGroups", apiGroups), ("Resources", resources), ("ResourceNames", resourceNames),

@@ -6,9 +6,8 @@ public enum RoleAggregation {
     /// matches, in the order of the selectors and then of the roles' names, without duplicates. `nil` if the role
     /// has rules of its own.
     ///
-    /// A selected role that is aggregated itself contributes the rules that it should have, not those that it
-    /// has. Roles that aggregate each other therefore converge immediately, and keep no rule that no role with
-    /// rules of its own provides.
+    /// A selected role that is aggregated itself contributes its computed rules, not its stored ones. Roles that
+    /// aggregate each other therefore converge immediately, and keep only rules that come from a non-aggregated role.
     public static func rules(of role: ClusterRole, among roles: [ClusterRole]) -> [PolicyRule]? {
         guard role.aggregationSelectors != nil else { return nil }
         let sorted = roles.sorted { $0.name < $1.name }
@@ -35,7 +34,7 @@ public enum RoleAggregation {
 
     /// Returns the roles whose rules are out of date, with the rules that they should have. The order of the
     /// rules does not matter.
-    public static func due(_ roles: [ClusterRole]) -> [ClusterRole] {
+    public static func outdated(_ roles: [ClusterRole]) -> [ClusterRole] {
         roles.compactMap { role in
             guard let rules = rules(of: role, among: roles), Set(rules) != Set(role.rules) else { return nil }
             var role = role

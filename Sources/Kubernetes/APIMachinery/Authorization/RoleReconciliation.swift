@@ -18,9 +18,11 @@ public enum RoleReconciliation {
         var role = existing
         merge(expected, into: &role)
         if let wanted = expected.aggregationSelectors {
-            let held = existing.aggregationSelectors ?? []
-            let missing = wanted.filter { !held.contains($0) }
-            if !missing.isEmpty || existing.aggregationSelectors == nil { role.aggregationSelectors = held + missing }
+            let current = existing.aggregationSelectors ?? []
+            let missing = wanted.filter { !current.contains($0) }
+            if !missing.isEmpty || existing.aggregationSelectors == nil {
+                role.aggregationSelectors = current + missing
+            }
         } else {
             let missing = expected.rules.filter { !PolicyRule.missing(from: existing.rules, of: [$0]).isEmpty }
             if !missing.isEmpty { role.rules = existing.rules + missing }

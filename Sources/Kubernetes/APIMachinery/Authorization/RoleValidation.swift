@@ -107,7 +107,7 @@ public enum RoleValidation {
     public static func problems(of binding: RoleBinding, old: RoleBinding?, isNamespaced: Bool) -> [FieldError] {
         var problems: [FieldError] = []
         let reference = binding.json["roleRef"] ?? [:]
-        if let old, let held = old.json["roleRef"], held != reference {
+        if let old, let previous = old.json["roleRef"], previous != reference {
             problems.append(.invalid("roleRef", reference, "cannot change roleRef"))
         }
         let kinds = isNamespaced ? ["Role", "ClusterRole"] : ["ClusterRole"]

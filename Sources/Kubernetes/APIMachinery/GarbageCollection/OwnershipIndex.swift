@@ -11,9 +11,9 @@ public import CorbelAPI
 ///                                   the deletion is left
 ///     deleting otherwise, present   nothing
 ///
-/// It tracks which objects a change affects: the object itself, its owners, whose finalizers may be due for
-/// removal, and its dependents, which may be due for deletion. The cost of a change therefore does not grow with
-/// the number of objects.
+/// The index tracks which objects a change affects: the object itself, its owners, whose finalizers may be due for
+/// removal, and its dependents, which may be due for deletion. The cost of a change therefore does not grow with the
+/// number of objects.
 ///
 /// Source: "Garbage Collection" of Kubernetes' documentation.
 public struct OwnershipIndex: Sendable {
@@ -25,10 +25,10 @@ public struct OwnershipIndex: Sendable {
     /// The UIDs of the objects in each namespace.
     private var content: [String: Set<String>] = [:]
     /// The UIDs of the objects that are being deleted.
-    private var leaving: Set<String> = []
-    /// The UIDs of the objects to check at the next `takeActions()`.
-    private var due: Set<String> = []
-    /// Whether anything has changed since the last `takeActions()`, since a namespace may be empty now.
+    private var terminating: Set<String> = []
+    /// The UIDs of the objects to check at the next `drainActions()`.
+    private var dirty: Set<String> = []
+    /// Whether anything has changed since the last `drainActions()`, since a namespace may be empty now.
     private var hasChanged = false
     private var unreadable: Set<ObjectKey> = []
 
@@ -39,37 +39,37 @@ public struct OwnershipIndex: Sendable {
     public var count: Int { nodes.count }
 
     /// Whether there may be anything to do.
-    public var hasWork: Bool { hasChanged || !due.isEmpty }
+    public var hasWork: Bool { hasChanged || !dirty.isEmpty }
 
     /// Adds an object or updates it to its current state.
     public mutating func update(_ node: OwnershipNode) {
         let old = nodes.updateValue(node, forKey: node.uid)
         guard old != node else { return }
         if old == nil, !node.key.namespace.isEmpty { content[node.key.namespace, default: []].insert(node.uid) }
-        if node.isDeleting { leaving.insert(node.uid) } else { leaving.remove(node.uid) }
+        if node.isDeleting { terminating.insert(node.uid) } else { terminating.remove(node.uid) }
         for reference in old?.ownerReferences ?? [] { drop(node.uid, from: reference.uid) }
         for reference in node.ownerReferences { dependents[reference.uid, default: []].insert(node.uid) }
-        touch(node)
-        for reference in old?.ownerReferences ?? [] { due.insert(reference.uid) }
+        markDirty(node)
+        for reference in old?.ownerReferences ?? [] { dirty.insert(reference.uid) }
     }
 
     /// Removes an object that is gone.
     public mutating func remove(uid: String) {
         guard let node = nodes.removeValue(forKey: uid) else { return }
-        leaving.remove(uid)
+        terminating.remove(uid)
         for reference in node.ownerReferences { drop(uid, from: reference.uid) }
         if content[node.key.namespace]?.remove(uid) != nil, content[node.key.namespace]?.isEmpty ?? false {
             content[node.key.namespace] = nil
         }
-        touch(node)
+        markDirty(node)
     }
 
-    /// Marks an object to be checked again, for example after an action that failed.
-    public mutating func reconsider(uid: String) { due.insert(uid) }
+    /// Queues an object to be checked again, for example after an action that failed.
+    public mutating func requeue(uid: String) { dirty.insert(uid) }
 
     /// Returns the objects of a kind that are being deleted, sorted by key.
-    public func leaving(_ kind: GroupKind) -> [OwnershipNode] {
-        leaving.compactMap { nodes[$0] }.filter { $0.key.kind == kind }.sorted { $0.key < $1.key }
+    public func terminating(_ kind: GroupKind) -> [OwnershipNode] {
+        terminating.compactMap { nodes[$0] }.filter { $0.key.kind == kind }.sorted { $0.key < $1.key }
     }
 
     /// Returns the objects in a namespace, sorted by key.
@@ -77,12 +77,12 @@ public struct OwnershipIndex: Sendable {
         (content[namespace] ?? []).compactMap { nodes[$0] }.sorted { $0.key < $1.key }
     }
 
-    private mutating func touch(_ node: OwnershipNode) {
+    private mutating func markDirty(_ node: OwnershipNode) {
         hasChanged = true
         // Most objects have neither owners nor a finalizer of the garbage collector, and need no check.
-        if !node.ownerReferences.isEmpty || node.orphansDependents || node.deletesForeground { due.insert(node.uid) }
-        for reference in node.ownerReferences { due.insert(reference.uid) }
-        if let dependents = dependents[node.uid] { due.formUnion(dependents) }
+        if !node.ownerReferences.isEmpty || node.orphansDependents || node.deletesForeground { dirty.insert(node.uid) }
+        for reference in node.ownerReferences { dirty.insert(reference.uid) }
+        if let dependents = dependents[node.uid] { dirty.formUnion(dependents) }
     }
 
     private mutating func drop(_ uid: String, from owner: String) {
@@ -99,24 +99,24 @@ extension OwnershipIndex {
     public mutating func markUnreadable(_ key: ObjectKey) { unreadable.insert(key) }
 
     /// Records that an unreadable object is gone or can be read now.
-    public mutating func forgetUnreadable(_ key: ObjectKey) {
+    public mutating func unmarkUnreadable(_ key: ObjectKey) {
         guard unreadable.remove(key) != nil else { return }
-        due.formUnion(nodes.values.filter { !$0.ownerReferences.isEmpty }.map(\.uid))
+        dirty.formUnion(nodes.values.filter { !$0.ownerReferences.isEmpty }.map(\.uid))
     }
 
     /// Whether a namespace contains an unreadable object, which only a user can remove.
-    public func holdsUnreadable(_ namespace: String) -> Bool { unreadable.contains { $0.namespace == namespace } }
+    public func containsUnreadable(_ namespace: String) -> Bool { unreadable.contains { $0.namespace == namespace } }
 }
 
 // MARK: Actions
 
 extension OwnershipIndex {
     /// Returns the actions that are due for the objects affected by changes since the last call, sorted by key.
-    public mutating func takeActions() -> [CollectionAction] {
+    public mutating func drainActions() -> [GarbageCollectorAction] {
         hasChanged = false
-        let concerned = due.compactMap { nodes[$0] }.sorted { ($0.key, $0.uid) < ($1.key, $1.uid) }
-        due = []
-        return concerned.flatMap { actionsForDependent($0) + actionsForOwner($0) }
+        let affected = dirty.compactMap { nodes[$0] }.sorted { ($0.key, $0.uid) < ($1.key, $1.uid) }
+        dirty = []
+        return affected.flatMap { actionsForDependent($0) + actionsForOwner($0) }
     }
 
     /// Whether an object is still due for deletion. It is not if it has other owners than the index knows, because
@@ -126,7 +126,7 @@ extension OwnershipIndex {
         return actionsForDependent(node).contains { if case .delete = $0 { true } else { false } }
     }
 
-    private enum Standing {
+    private enum OwnerState {
         case present, gone, deletingForeground, orphaning
     }
 
@@ -145,7 +145,7 @@ extension OwnershipIndex {
         }
     }
 
-    private func standing(of reference: OwnerReference, for node: OwnershipNode) -> Standing {
+    private func state(of reference: OwnerReference, for node: OwnershipNode) -> OwnerState {
         guard servedKinds.contains(reference.groupKind) else { return .present }
         guard let owner = owner(reference, of: node) else {
             return unreadable.contains { $0.kind == reference.groupKind } ? .present : .gone
@@ -155,33 +155,33 @@ extension OwnershipIndex {
     }
 
     /// Returns the actions for an object that follow from the state of its owners.
-    private func actionsForDependent(_ node: OwnershipNode) -> [CollectionAction] {
-        let owners = node.ownerReferences.map { (uid: $0.uid, standing: standing(of: $0, for: node)) }
-        func uids(_ standings: Set<Standing>) -> [String] {
-            owners.filter { standings.contains($0.standing) }.map(\.uid)
+    private func actionsForDependent(_ node: OwnershipNode) -> [GarbageCollectorAction] {
+        let owners = node.ownerReferences.map { (uid: $0.uid, state: state(of: $0, for: node)) }
+        func uids(_ states: Set<OwnerState>) -> [String] {
+            owners.filter { states.contains($0.state) }.map(\.uid)
         }
         let orphaning = uids([.orphaning])
         if !orphaning.isEmpty { return [.removeOwners(node.key, uid: node.uid, owners: orphaning)] }
-        let leaving = uids([.gone, .deletingForeground])
-        guard !leaving.isEmpty else { return [] }
-        if leaving.count < owners.count { return [.removeOwners(node.key, uid: node.uid, owners: leaving)] }
+        let deleted = uids([.gone, .deletingForeground])
+        guard !deleted.isEmpty else { return [] }
+        if deleted.count < owners.count { return [.removeOwners(node.key, uid: node.uid, owners: deleted)] }
         guard !node.isDeleting else { return [] }
-        return [.delete(node.key, uid: node.uid, policy(for: node, isForeground: owners.map(\.standing)))]
+        return [.delete(node.key, uid: node.uid, policy(for: node, ownerStates: owners.map(\.state)))]
     }
 
     /// Returns the policy for deleting a dependent. If its owner is deleted in the foreground and it has
     /// dependents itself, it is deleted in the foreground too, so that the whole tree is deleted from its leaves.
     /// If one of its dependents already waits, they may own each other in a cycle and would wait forever, so the
     /// object is deleted immediately.
-    private func policy(for node: OwnershipNode, isForeground standings: [Standing]) -> PropagationPolicy? {
+    private func policy(for node: OwnershipNode, ownerStates: [OwnerState]) -> PropagationPolicy? {
         let dependents = dependents(of: node)
-        let mayBeCircle = dependents.contains { $0.deletesForeground }
-        if standings.contains(.deletingForeground) && !dependents.isEmpty && !mayBeCircle { return .foreground }
+        let mayBeCycle = dependents.contains { $0.deletesForeground }
+        if ownerStates.contains(.deletingForeground) && !dependents.isEmpty && !mayBeCycle { return .foreground }
         return PropagationPolicy.allFinalizers.isDisjoint(with: node.finalizers) ? .background : nil
     }
 
     /// Returns the removal of the garbage collector's finalizer once its purpose is fulfilled.
-    private func actionsForOwner(_ node: OwnershipNode) -> [CollectionAction] {
+    private func actionsForOwner(_ node: OwnershipNode) -> [GarbageCollectorAction] {
         guard node.orphansDependents || node.deletesForeground else { return [] }
         let dependents = dependents(of: node)
         if node.orphansDependents && dependents.isEmpty {

@@ -32,7 +32,7 @@ public struct OwnershipNode: Sendable, Hashable {
 }
 
 /// A write that the garbage collector requests. Each applies only to the object with that UID.
-public enum CollectionAction: Sendable, Hashable {
+public enum GarbageCollectorAction: Sendable, Hashable {
     /// Deletes the object; `nil` leaves its dependents to the object's own finalizers.
     case delete(ObjectKey, uid: String, PropagationPolicy?)
     /// Removes the ownerReferences with these UIDs.

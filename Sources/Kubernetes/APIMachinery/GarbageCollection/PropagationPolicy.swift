@@ -7,9 +7,9 @@ public enum PropagationPolicy: String, Sendable, Hashable, CaseIterable {
     /// The dependents stay and lose their reference to the object.
     case orphan = "Orphan"
 
-    /// Holds the object until its dependents are deleted.
+    /// Blocks the removal of the object until its dependents are deleted.
     static let foregroundFinalizer = "foregroundDeletion"
-    /// Holds the object until its dependents no longer reference it.
+    /// Blocks the removal of the object until its dependents no longer reference it.
     static let orphanFinalizer = "orphan"
     static let allFinalizers: Set<String> = [foregroundFinalizer, orphanFinalizer]
 

@@ -18,7 +18,7 @@ struct ResourcePaths {
 
     var items: [(path: String, item: JSONValue)] {
         let root = "/\(definition.groupVersion.path)"
-        let collection = "\(home)/\(definition.plural)"
+        let collection = "\(scopePath)/\(definition.plural)"
         let object = "\(collection)/{name}"
         var items = [(collection, collectionItem), (object, objectItem)]
         if definition.isNamespaced { items.append(("\(root)/\(definition.plural)", allNamespacesItem)) }
@@ -40,10 +40,10 @@ struct ResourcePaths {
             "parameters": pathParameters(named: false),
             "post": writing(operation(.create, ["201": OpenAPI.reference(model)]), body(model)),
         ]
-        return ("\(home)/\(definition.plural)", item)
+        return ("\(scopePath)/\(definition.plural)", item)
     }
 
-    private var home: String {
+    private var scopePath: String {
         let root = "/\(definition.groupVersion.path)"
         return definition.isNamespaced ? "\(root)/namespaces/{namespace}" : root
     }
@@ -65,8 +65,8 @@ struct ResourcePaths {
         var item = partItem("")
         if definition.isReadOnly { return item }
         // An object that a finalizer holds still exists and is returned. For one that is gone, there is a Status.
-        let answer: JSONValue = ["anyOf": [OpenAPI.reference(SharedModels.status), OpenAPI.reference(model)]]
-        item["delete"] = deleting(operation(.delete, ["200": answer]), [])
+        let result: JSONValue = ["anyOf": [OpenAPI.reference(SharedModels.status), OpenAPI.reference(model)]]
+        item["delete"] = deleting(operation(.delete, ["200": result]), [])
         return item
     }
 
@@ -79,8 +79,8 @@ struct ResourcePaths {
         if definition.isReadOnly { return item }
         item["put"] = writing(operation(.replace, suffix: part, ["200": whole]), body(model))
         // An apply creates a missing object, but not through a subresource.
-        let answers = part.isEmpty ? ["200": whole, "201": whole] : ["200": whole]
-        item["patch"] = patching(operation(.patch, suffix: part, answers), definition.patchTypes)
+        let schemas = part.isEmpty ? ["200": whole, "201": whole] : ["200": whole]
+        item["patch"] = patching(operation(.patch, suffix: part, schemas), definition.patchTypes)
         return item
     }
 
@@ -122,15 +122,15 @@ extension ResourcePaths {
         }
     }
 
-    /// - Parameter answers: The schemas of successful responses by status code.
-    private func operation(_ verb: Verb, suffix: String = "", _ answers: [String: JSONValue]) -> JSONValue {
+    /// - Parameter schemas: The schemas of successful responses by status code.
+    private func operation(_ verb: Verb, suffix: String = "", _ schemas: [String: JSONValue]) -> JSONValue {
         let group =
             definition.group.isEmpty ? ["Core"] : definition.group.split { $0 == "." || $0 == "-" }.map(\.capitalized)
         let scope = definition.isNamespaced && suffix != "ForAllNamespaces" ? "Namespaced" : ""
         let name = verb.word + group.joined() + definition.version[...].capitalized + scope + definition.kind + suffix
         // Kubernetes lists 401 separately; all other failures have the same form.
         var responses: JSONValue = ["401": Self.failure("Unauthorized"), "default": Self.failure("Failure")]
-        for (code, schema) in answers { responses[code] = Self.answer(code == "201" ? "Created" : "OK", schema) }
+        for (code, schema) in schemas { responses[code] = Self.response(code == "201" ? "Created" : "OK", schema) }
         return [
             "operationId": .string(name), "tags": [.string(group.joined() + "_" + definition.version)],
             "description": .string("\(verb.word) \(definition.kind)"), "x-kubernetes-action": .string(verb.rawValue),
@@ -139,10 +139,10 @@ extension ResourcePaths {
     }
 
     private static func failure(_ description: String) -> JSONValue {
-        answer(description, OpenAPI.reference(SharedModels.status))
+        response(description, OpenAPI.reference(SharedModels.status))
     }
 
-    private static func answer(_ description: String, _ schema: JSONValue) -> JSONValue {
+    private static func response(_ description: String, _ schema: JSONValue) -> JSONValue {
         ["description": .string(description), "content": ["application/json": ["schema": schema]]]
     }
 

@@ -10,13 +10,13 @@ public enum JSONPatch {
     /// this limit together.
     public static let copyLimitBytes = 3 << 20
 
-    /// The maximum total size, in fields and elements, of the containers that operations insert into or remove
-    /// from, since that moves the elements behind. Without this limit, ten thousand insertions into a million
-    /// elements take minutes.
+    /// The maximum total size, in fields and elements, of the containers that operations insert into or remove from,
+    /// since that shifts the following elements. Without this limit, ten thousand insertions into a million elements
+    /// take minutes.
     static let workLimit = 300_000_000
 
-    /// The maximum depth of the result, which is also that of a document from outside. Without this limit, each copy
-    /// of a document into its own deepest leaf doubles the depth, and code that walks the result exhausts the stack.
+    /// The maximum depth of the result, which is also the limit of the JSON parser. Without this limit, each copy of a
+    /// document into its own deepest leaf doubles the depth, and code that walks the result exhausts the stack.
     public static let depthLimit = JSONLimits().depth
 
     /// Returns the document after all operations of `patch`, an array of operation objects.
@@ -80,13 +80,14 @@ extension JSONPatch {
             return value
         }
 
-        private static func malformed(_ index: Int, _ why: String) -> StatusError {
-            StatusError(.badRequest, "operation \(index) of the JSON patch is malformed: \(why)")
+        private static func malformed(_ index: Int, _ reason: String) -> StatusError {
+            StatusError(.badRequest, "operation \(index) of the JSON patch is malformed: \(reason)")
         }
 
         /// Returns the error for an operation that does not fit the document.
-        func failure(_ why: String) -> StatusError {
-            StatusError(.invalid, "operation \(index) of the JSON patch (\(verb.rawValue) \"\(path)\") failed: \(why)")
+        func failure(_ reason: String) -> StatusError {
+            StatusError(
+                .invalid, "operation \(index) of the JSON patch (\(verb.rawValue) \"\(path)\") failed: \(reason)")
         }
     }
 
@@ -112,11 +113,11 @@ extension JSONPatch {
         }
 
         private mutating func add(_ value: JSONValue, _ operation: Operation) throws {
-            try requireRoom(for: value, operation)
+            try checkDepth(for: value, operation)
             try insert(value, operation)
         }
 
-        private func requireRoom(for value: JSONValue, _ operation: Operation) throws {
+        private func checkDepth(for value: JSONValue, _ operation: Operation) throws {
             guard !value.isDeeper(than: depthLimit - operation.path.tokens.count) else {
                 throw StatusError(
                     .requestEntityTooLarge,
@@ -145,10 +146,10 @@ extension JSONPatch {
                 default: throw operation.failure("its parent is \(container.typeName), not an object or array")
                 }
             }
-            try charge(size)
+            try chargeWork(size)
         }
 
-        private mutating func charge(_ size: Int) throws {
+        private mutating func chargeWork(_ size: Int) throws {
             work += size
             guard work <= workLimit else {
                 throw StatusError(
@@ -173,12 +174,12 @@ extension JSONPatch {
                 default: container[token] = nil
                 }
             }
-            try charge(size)
+            try chargeWork(size)
             return removed
         }
 
         private mutating func replace(_ operation: Operation) throws {
-            try requireRoom(for: operation.value, operation)
+            try checkDepth(for: operation.value, operation)
             guard !operation.path.tokens.isEmpty else {
                 document = operation.value
                 return
@@ -202,17 +203,17 @@ extension JSONPatch {
             guard operation.path.tokens.count > operation.from.tokens.count else {
                 return try insert(value, operation)
             }
-            try spend(value)
+            try chargeCopy(value)
             try add(value, operation)
         }
 
         private mutating func copy(_ operation: Operation) throws {
             let value = try document.value(at: operation.from, operation.failure)
-            try spend(value)
+            try chargeCopy(value)
             try add(value, operation)
         }
 
-        private mutating func spend(_ value: JSONValue) throws {
+        private mutating func chargeCopy(_ value: JSONValue) throws {
             copiedBytes += value.encoded.count
             guard copiedBytes <= copyLimitBytes else {
                 throw StatusError(

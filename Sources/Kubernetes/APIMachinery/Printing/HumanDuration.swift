@@ -1,4 +1,6 @@
-/// Durations as kubectl prints them: at most two units, and the smaller one only while it matters.
+/// Ages as kubectl prints them: at most two units, and the smaller one only while it matters.
+///
+/// This approximation is for the distance between a timestamp and now. A length of time uses `Duration.goNotation`.
 public enum HumanDuration {
     private static let minute: Int64 = 60
     private static let hour: Int64 = 60 * minute

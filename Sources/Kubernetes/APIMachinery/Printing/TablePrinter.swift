@@ -132,7 +132,7 @@ public struct TablePrinter: Sendable {
     }
 
     private func trueConditions(_ object: Unstructured, _ words: [String: [String]], _ otherwise: String) -> String {
-        let conditions = object.conditions.filter { $0.status == .isTrue }.map(\.type)
+        let conditions = object.conditions.filter { $0.status == .isTrue }.map(\.type.rawValue)
         let reached = words.filter { object.json[path: $0.value].map { !$0.isNull } ?? false }.keys.sorted()
         let all = conditions + reached
         return all.isEmpty ? otherwise : all.joined(separator: ",")

@@ -17,7 +17,8 @@ extension ProtobufBody {
     public static func encode(_ json: JSONValue) throws -> [UInt8] {
         let apiVersion = json["apiVersion"]?.stringValue ?? ""
         let kind = json["kind"]?.stringValue ?? ""
-        guard let shape = MessageShape.answer(apiVersion: apiVersion, kind: kind), let fields = json.objectValue else {
+        guard let shape = MessageShape.response(apiVersion: apiVersion, kind: kind), let fields = json.objectValue
+        else {
             throw StatusError(
                 .notAcceptable, "\(kind) in version \"\(apiVersion)\" can only be returned as application/json")
         }

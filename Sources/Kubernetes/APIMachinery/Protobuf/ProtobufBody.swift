@@ -1,7 +1,7 @@
 public import CorbelAPI
 
-/// Decodes request bodies in Kubernetes' Protocol Buffers format. Kubernetes' clients use it for built-in kinds, and
-/// do not fall back to another format when a server refuses it.
+/// Decodes request bodies in Kubernetes' Protocol Buffers format. Kubernetes' clients use it for built-in kinds, and do
+/// not fall back to another format when a server rejects it.
 ///
 /// The format consists of the four bytes `k8s\0` and a `runtime.Unknown`, which contains the type and the object.
 /// Responses are JSON for every client that accepts it, as nearly every client that sends this format does. Fields
@@ -68,7 +68,7 @@ private struct UnknownObject {
         }
     }
 
-    /// Refuses an object with an encoding or a content type of its own, since it would not be Protocol Buffers.
+    /// Rejects an object with an encoding or a content type of its own, since it would not be Protocol Buffers.
     private func requirePlain(_ content: ArraySlice<UInt8>) throws {
         let text = try MessageDecoder.text(content)
         guard text.isEmpty || text == ProtobufBody.mediaType else {

@@ -16,7 +16,8 @@ public struct FieldSelector: Sendable, Hashable {
 
     public static let everything = FieldSelector([])
 
-    /// Selects the object of that name. The name is taken as it is, without escapes: a role's may contain any sign.
+    /// Selects the object of that name. The name is not unescaped, because the name of a role may contain any
+    /// character.
     public init(name: String) {
         self.init([Requirement(path: ["metadata", "name"], isEqual: true, value: name)])
     }

@@ -121,7 +121,7 @@ private struct LabelSelectorParser {
         }
     }
 
-    private func error(_ why: String) -> StatusError {
-        StatusError(.badRequest, "unable to parse label selector \"\(text)\": \(why)")
+    private func error(_ detail: String) -> StatusError {
+        StatusError(.badRequest, "unable to parse label selector \"\(text)\": \(detail)")
     }
 }

@@ -42,13 +42,13 @@ public struct DeploymentRollout: Sendable {
         deployment.spec["strategy", "type"]?.stringValue == "Recreate"
     }
 
-    /// The number of pods that the current template should have now, or `nil` while the rollout is paused or waits
-    /// for old pods to go.
+    /// The number of pods that the current template should have now, or `nil` while the rollout is paused or waits for
+    /// old pods to terminate.
     private var target: Int? {
         if isPaused || Self.recreates(deployment) && (!old.isEmpty || hasTerminatingOldPods) { return nil }
         if old.isEmpty { return deployment.replicas }
-        let room = max(0, deployment.replicas + Self.maxSurge(deployment) - current.count - old.count)
-        return min(deployment.replicas, current.count + room)
+        let headroom = max(0, deployment.replicas + Self.maxSurge(deployment) - current.count - old.count)
+        return min(deployment.replicas, current.count + headroom)
     }
 
     /// The number of pods of the current template to create now.

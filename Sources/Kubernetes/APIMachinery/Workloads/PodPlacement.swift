@@ -42,10 +42,10 @@ public struct PodPlacement: Sendable {
         Set((selector.requirements + affinities.flatMap(\.requirements)).map(\.key))
     }
 
-    /// Returns why a node cannot run the pod, in Kubernetes' words, or `nil` if it can.
+    /// Returns why a node cannot run the pod, with kube-scheduler's message, or `nil` if it can.
     ///
     /// - Parameter others: The pods that the node already has.
-    public func obstacle(on node: Node, beside others: [Pod] = []) -> String? {
+    public func unschedulableReason(on node: Node, beside others: [Pod] = []) -> String? {
         if node.isUnschedulable, !pod.toleratesCordon { return "node(s) were unschedulable" }
         if let taint = untoleratedTaint(of: node) {
             return "node(s) had untolerated taint {\(taint.key): \(taint.value)}"
@@ -55,10 +55,10 @@ public struct PodPlacement: Sendable {
         if !hostPorts.isEmpty, others.contains(where: { !$0.hostPorts.isDisjoint(with: hostPorts) }) {
             return "node(s) didn't have free ports for the requested pod ports"
         }
-        let isAverse = others.contains { other in
+        let hasAntiAffinity = others.contains { other in
             other.namespace == pod.namespace && antiAffinities.contains { $0.matches(other.labels) }
         }
-        return isAverse ? "node(s) didn't match pod anti-affinity rules" : nil
+        return hasAntiAffinity ? "node(s) didn't match pod anti-affinity rules" : nil
     }
 
     /// Returns the first taint of a node that repels the pod.
@@ -100,8 +100,8 @@ extension Pod {
         let ports = (spec["containers"]?.arrayValue ?? []).flatMap { $0["ports"]?.arrayValue ?? [] }
         return Set(
             ports.compactMap { port in
-                let taken = port["hostPort"]?.intValue ?? (isOnHostNetwork ? port["containerPort"]?.intValue : nil)
-                return taken.map { "\(port["protocol"]?.stringValue ?? "TCP") \($0)" }
+                let hostPort = port["hostPort"]?.intValue ?? (isOnHostNetwork ? port["containerPort"]?.intValue : nil)
+                return hostPort.map { "\(port["protocol"]?.stringValue ?? "TCP") \($0)" }
             })
     }
 }

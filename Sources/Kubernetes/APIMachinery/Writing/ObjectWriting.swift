@@ -3,7 +3,7 @@ public import CorbelAPI
 /// What to do with an object after a write was prepared.
 public enum WriteOutcome: Sendable, Hashable {
     case store(Unstructured)
-    /// The object is being deleted and nothing holds it any longer. The value is its last state.
+    /// The object is being deleted and it has no finalizers left. The value is its last state.
     case remove(Unstructured)
 }
 
@@ -12,7 +12,7 @@ public enum WriteOutcome: Sendable, Hashable {
 ///
 /// Source: "API Conventions", section "Metadata", and "Finalizers" of Kubernetes' documentation.
 public enum ObjectWriting {
-    /// Why a write that is based on an old version of the object is refused.
+    /// Why a write that is based on an old version of the object is rejected.
     public static let modified =
         "the object has been modified; please apply your changes to the latest version and try again"
 
@@ -132,12 +132,12 @@ public enum ObjectWriting {
 
     /// Returns whether to store a prepared object or to remove it with this write.
     public static func outcome(of object: Unstructured) -> WriteOutcome {
-        object.isDeleting && !isHeld(object) ? .remove(object) : .store(object)
+        object.isDeleting && !hasFinalizers(object) ? .remove(object) : .store(object)
     }
 
-    /// Whether anything holds the object. A namespace has further finalizers in its spec, which hold it until it is
+    /// Whether the object has finalizers. A namespace has further ones in its spec, which block its removal until it is
     /// empty.
-    private static func isHeld(_ object: Unstructured) -> Bool {
+    private static func hasFinalizers(_ object: Unstructured) -> Bool {
         let isNamespace = object.groupKind == GroupKind(APIGroup.core, "Namespace")
         let contentFinalizers = isNamespace ? object.json["spec", "finalizers"]?.arrayValue ?? [] : []
         return !object.finalizers.isEmpty || !contentFinalizers.isEmpty
@@ -158,7 +158,7 @@ public enum ObjectWriting {
             result.finalizers = PropagationPolicy.finalizers(old.finalizers, for: policy)
         }
         if old.isDeleting { return outcome(of: result) }
-        guard isHeld(result) else { return .remove(result) }
+        guard hasFinalizers(result) else { return .remove(result) }
         result.json["metadata", "deletionTimestamp"] = .string(now.rfc3339)
         result.json["metadata", "deletionGracePeriodSeconds"] = 0
         if definition.hasGeneration { result.generation = old.generation + 1 }

@@ -16,7 +16,7 @@ public protocol AdmissionPlugin: Sendable {
 
     /// Checks whether an object may be deleted, by a client or by the garbage collector.
     ///
-    /// - Throws: A `StatusError` that says what still needs the object, and what to do instead.
+    /// - Throws: A `StatusError` that says what still uses the object, and what to do instead.
     func admitDeletion(of object: Unstructured) async throws
 }
 

@@ -79,7 +79,7 @@ struct ConfigurationAdmission: AdmissionPlugin {
     /// Returns the name of the field whose entries are in base64.
     private func encodedField(of object: Unstructured) -> String { object.kind == "Secret" ? "data" : "binaryData" }
 
-    /// Returns the object with its base64 as Kubernetes returns it. Otherwise the copy of a Secret at a site would
+    /// Returns the object with its base64 normalized as in Kubernetes. Otherwise the copy of a Secret at a site would
     /// always differ from the original.
     private func withoutLineBreaks(_ object: Unstructured) -> Unstructured {
         let field = encodedField(of: object)
@@ -100,8 +100,8 @@ struct ConfigurationAdmission: AdmissionPlugin {
     }
 
     private func check(_ object: Unstructured, isUnchangedFrom old: Unstructured) throws {
-        let frozen = ["data", "binaryData", "immutable"]
-        let changed = frozen.filter { object.json[$0] != old.json[$0] }
+        let immutableFields = ["data", "binaryData", "immutable"]
+        let changed = immutableFields.filter { object.json[$0] != old.json[$0] }
         guard let field = changed.first else { return }
         throw StatusError.invalid(
             object.groupKind, object.name, [.forbidden(field, "field is immutable when `immutable` is set")])

@@ -2,8 +2,8 @@ import CorbelAPI
 
 /// Keeps a deleted namespace until it is empty, and reports in its phase that it is terminating.
 ///
-/// As in Kubernetes, the finalizers that keep it are in `spec.finalizers`, separate from those in the metadata. The
-/// creator of the namespace may add to them; afterwards they only change through `/finalize`.
+/// As in Kubernetes, its finalizers are in `spec.finalizers`, separate from those in the metadata. The creator of the
+/// namespace may add finalizers; afterwards they change only through `/finalize`.
 struct NamespaceAdmission: AdmissionPlugin {
     static let finalizer = "kubernetes"
     static let finalize = "finalize"

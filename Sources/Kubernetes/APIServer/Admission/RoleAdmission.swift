@@ -33,8 +33,10 @@ public struct RoleAdmission: AdmissionPlugin {
         let role = ClusterRole(request.object)
         try check(request, RoleValidation.problems(of: role, isNamespaced: request.definition.isNamespaced))
         if try await mayEscalate(request) || changesOwnersOnly(request) { return request.object }
-        let gathers = [request.object, request.old].contains { $0?.json["aggregationRule"].map { !$0.isNull } ?? false }
-        if gathers, try await !missing(PolicyRule.everything, request).isEmpty {
+        let isAggregated = [request.object, request.old].contains {
+            $0?.json["aggregationRule"].map { !$0.isNull } ?? false
+        }
+        if isAggregated, try await !missing(PolicyRule.everything, request).isEmpty {
             throw forbidden(request, "must have cluster-admin privileges to use the aggregationRule")
         }
         try await requireHeld(role.rules, request)
@@ -96,11 +98,11 @@ public struct RoleAdmission: AdmissionPlugin {
         let missing = try await missing(rules, request)
         guard !missing.isEmpty else { return }
         let groups = JSONValue(request.user.groups).encodedText
-        let shown = missing.prefix(100).map(\.compactText).joined(separator: "\n")
+        let listed = missing.prefix(100).map(\.compactText).joined(separator: "\n")
         throw forbidden(
             request,
             "user \"\(request.user.name)\" (groups=\(groups)) is attempting to grant RBAC permissions not currently "
-                + "held:\n\(shown)")
+                + "held:\n\(listed)")
     }
 
     /// Whether only fields used by garbage collection change. These may always change, so that an object can still be
@@ -124,7 +126,7 @@ public struct RoleAdmission: AdmissionPlugin {
         }
     }
 
-    private func forbidden(_ request: AdmissionRequest, _ why: String) -> StatusError {
-        .forbidden(request.definition.groupResource, request.object.name, why)
+    private func forbidden(_ request: AdmissionRequest, _ reason: String) -> StatusError {
+        .forbidden(request.definition.groupResource, request.object.name, reason)
     }
 }

@@ -8,12 +8,12 @@ import CorbelAPI
 ///     /approval    all conditions
 ///     /status      the certificate, once, and all conditions except Approved and Denied
 ///
-/// Approved, Denied and Failed stay true once they are.
+/// Approved, Denied and Failed conditions cannot be removed once they are true.
 struct SigningRequestAdmission: AdmissionPlugin {
     private typealias Kind = CertificateSigningRequest
 
     private static let identity = ["username", "uid", "groups", "extra"]
-    private static let approvals: Set<String> = [Kind.approved, Kind.denied]
+    private static let approvals: Set<String> = [ConditionType.approved.rawValue, ConditionType.denied.rawValue]
 
     let kinds: Set<GroupKind>? = [CertificateSigningRequest.groupKind]
     /// Decides on the verb `approve`.
@@ -32,7 +32,7 @@ struct SigningRequestAdmission: AdmissionPlugin {
         guard !request.subresource.isEmpty else { return Unstructured(object) }
         if request.subresource == "approval" { try await requireApprover(of: old, request) }
         object.status = merged(request.object.status, into: old, through: request.subresource)
-        stamp(&object, over: old, now: request.now)
+        setConditionTimes(&object, over: old, now: request.now)
         let added = request.subresource == "approval" ? [] : Self.addedApprovals(in: request.object.status, over: old)
         try check(object, added + Self.changeProblems(from: old, to: object))
         return Unstructured(object)
@@ -43,10 +43,10 @@ struct SigningRequestAdmission: AdmissionPlugin {
         let signer = object.signerName
         let domain = signer.prefix { $0 != "/" }
         for name in [signer, "\(domain)/*"] {
-            let wish = RequestAttributes(
+            let attributes = RequestAttributes(
                 user: request.user, verb: "approve", resource: GroupResource(APIGroup.certificates, "signers"),
                 name: name)
-            if await authorizer.allows(wish) { return }
+            if await authorizer.allows(attributes) { return }
         }
         throw StatusError.forbidden(
             request.definition.groupResource, object.name,
@@ -82,17 +82,17 @@ struct SigningRequestAdmission: AdmissionPlugin {
     /// Returns the new conditions in their order, but with Approved and Denied as they were.
     private static func keepingApprovals(of old: JSONValue, in new: JSONValue) -> [JSONValue] {
         var approvals = conditions(of: old).filter { isApproval($0) }
-        let said = conditions(of: new).compactMap { condition -> JSONValue? in
+        let merged = conditions(of: new).compactMap { condition -> JSONValue? in
             guard isApproval(condition) else { return condition }
             return approvals.firstIndex { $0["type"] == condition["type"] }.map { approvals.remove(at: $0) }
         }
-        return approvals + said
+        return approvals + merged
     }
 
     /// Returns a problem for each Approved or Denied condition that a write through `/status` would add.
     private static func addedApprovals(in status: JSONValue, over old: Kind) -> [FieldError] {
         let types = Set(conditions(of: status).compactMap { $0["type"]?.stringValue })
-        return types.intersection(approvals).sorted().filter { old.condition($0) == nil }.map {
+        return types.intersection(approvals).sorted().filter { old.condition(ConditionType($0)) == nil }.map {
             .forbidden("status.conditions", "a condition of type \"\($0)\" can only be added through /approval")
         }
     }
@@ -102,10 +102,10 @@ struct SigningRequestAdmission: AdmissionPlugin {
     }
 
     /// Fills in the times that the client left out.
-    private func stamp(_ object: inout Kind, over old: Kind, now: Timestamp) {
+    private func setConditionTimes(_ object: inout Kind, over old: Kind, now: Timestamp) {
         let conditions = (object.json["status", "conditions"]?.arrayValue ?? []).map { condition in
             var condition = condition
-            let before = old.condition(condition["type"]?.stringValue ?? "")
+            let before = old.condition(ConditionType(condition["type"]?.stringValue ?? ""))
             let isSame = before?.status.rawValue == condition["status"]?.stringValue
             let since = isSame ? before?.lastTransitionTime ?? now : now
             for (field, time) in [("lastUpdateTime", now), ("lastTransitionTime", since)]
@@ -119,10 +119,10 @@ struct SigningRequestAdmission: AdmissionPlugin {
 
     private static func changeProblems(from old: Kind, to new: Kind) -> [FieldError] {
         var problems: [FieldError] = []
-        for type in [Kind.approved, Kind.denied, Kind.failed] where old.isTrue(type) && !new.isTrue(type) {
+        for type in [ConditionType.approved, .denied, .failed] where old.isTrue(type) && !new.isTrue(type) {
             problems.append(.forbidden("status.conditions", "the condition \(type) may not be removed"))
         }
-        if new.isTrue(Kind.approved), new.isTrue(Kind.denied) {
+        if new.isTrue(.approved), new.isTrue(.denied) {
             problems.append(.forbidden("status.conditions", "Approved and Denied conditions are mutually exclusive"))
         }
         if let certificate = old.json["status", "certificate"], certificate != new.json["status", "certificate"] {

@@ -40,21 +40,21 @@ public enum AuthorizationDecision: Sendable, Hashable {
     /// Allowed, but reads return only the objects that ``Authorizer/maySee(_:user:)`` permits.
     case confined(reason: String)
     /// Not allowed by this authorizer.
-    case refused
+    case denied
 
-    public var isAllowed: Bool { self != .refused }
+    public var isAllowed: Bool { self != .denied }
 
     public var reason: String {
         switch self {
         case .allowed(let reason), .confined(let reason): reason
-        case .refused: ""
+        case .denied: ""
         }
     }
 }
 
 /// Decides whether a request is allowed. The server consults it for every request.
 public protocol Authorizer: Sendable {
-    /// Returns whether the request is allowed. There is no third answer: what is not allowed is forbidden.
+    /// Returns whether the request is allowed. Anything else is forbidden.
     func allows(_ attributes: RequestAttributes) async -> Bool
 
     /// Returns whether an allowed get, list or watch may return this object.
@@ -89,14 +89,14 @@ extension Authorizer {
     public func seesEverything(_ user: UserInfo) -> Bool { false }
 
     public func decide(_ attributes: RequestAttributes) async -> AuthorizationDecision {
-        guard await allows(attributes) else { return .refused }
+        guard await allows(attributes) else { return .denied }
         return seesEverything(attributes.user) ? .allowed(reason: "") : .confined(reason: "")
     }
 
     /// Lets authenticated users read every path, and anonymous users only the version.
     public func decide(_ attributes: PathAttributes) async -> AuthorizationDecision {
-        guard ["get", "head"].contains(attributes.verb) else { return .refused }
-        return attributes.user.isAnonymous && attributes.path != "/version" ? .refused : .allowed(reason: "")
+        guard ["get", "head"].contains(attributes.verb) else { return .denied }
+        return attributes.user.isAnonymous && attributes.path != "/version" ? .denied : .allowed(reason: "")
     }
 
     public func rules(of user: UserInfo, in namespace: String) -> RuleList { RuleList([], isIncomplete: true) }
@@ -113,7 +113,7 @@ public struct MastersAuthorizer: Authorizer {
     public func seesEverything(_ user: UserInfo) -> Bool { user.isMaster }
 
     public func decide(_ attributes: PathAttributes) async -> AuthorizationDecision {
-        seesEverything(attributes.user) || attributes.path == "/version" ? .allowed(reason: "") : .refused
+        seesEverything(attributes.user) || attributes.path == "/version" ? .allowed(reason: "") : .denied
     }
 
     public func rules(of user: UserInfo, in namespace: String) -> RuleList {
@@ -137,12 +137,12 @@ public struct UnionAuthorizer: Authorizer {
     public func seesEverything(_ user: UserInfo) -> Bool { authorizers.contains { $0.seesEverything(user) } }
 
     public func decide(_ attributes: RequestAttributes) async -> AuthorizationDecision {
-        var best = AuthorizationDecision.refused
+        var best = AuthorizationDecision.denied
         for authorizer in authorizers {
             switch await authorizer.decide(attributes) {
             case .allowed(let reason): return .allowed(reason: reason)
-            case .confined(let reason): if best == .refused { best = .confined(reason: reason) }
-            case .refused: continue
+            case .confined(let reason): if best == .denied { best = .confined(reason: reason) }
+            case .denied: continue
             }
         }
         return best
@@ -153,7 +153,7 @@ public struct UnionAuthorizer: Authorizer {
             let decision = await authorizer.decide(attributes)
             if decision.isAllowed { return decision }
         }
-        return .refused
+        return .denied
     }
 
     public func rules(of user: UserInfo, in namespace: String) -> RuleList {
@@ -166,8 +166,8 @@ public struct UnionAuthorizer: Authorizer {
 }
 
 extension RequestAttributes {
-    /// Creates the attributes of a request for an object or a collection. As in Kubernetes, a namespace lies within
-    /// itself: a role in it may grant access to it.
+    /// Creates the attributes of a request for an object or a collection. As in Kubernetes, a Namespace object is
+    /// authorized in its own namespace, so a Role can grant access to it.
     init(
         user: UserInfo, verb: String, definition: ResourceDefinition, subresource: String = "", namespace: String,
         name: String = ""
@@ -183,17 +183,18 @@ extension RequestAttributes {
             namespace: namespace, name: name)
     }
 
-    /// The `forbidden` error, in the words that users of kubectl know.
-    public var refusal: StatusError {
+    /// The `forbidden` error, with kube-apiserver's message.
+    public var forbiddenError: StatusError {
         let object = name.isEmpty ? "\(resource)" : "\(resource) \"\(name)\""
         return StatusError(
-            .forbidden, "\(object) is forbidden: \(denial)", group: resource.group, kind: resource.resource, name: name)
+            .forbidden, "\(object) is forbidden: \(denialMessage)", group: resource.group, kind: resource.resource,
+            name: name)
     }
 
-    private var denial: String {
+    private var denialMessage: String {
         let part = subresource.isEmpty ? resource.resource : "\(resource.resource)/\(subresource)"
-        let place = namespace.isEmpty ? " at the cluster scope" : " in the namespace \"\(namespace)\""
-        return "User \"\(user.name)\" cannot \(verb) resource \"\(part)\" in API group \"\(resource.group)\"\(place)"
+        let scope = namespace.isEmpty ? " at the cluster scope" : " in the namespace \"\(namespace)\""
+        return "User \"\(user.name)\" cannot \(verb) resource \"\(part)\" in API group \"\(resource.group)\"\(scope)"
     }
 }
 
@@ -203,8 +204,8 @@ extension PathAttributes {
         self.init(user: request.user, verb: request.method.lowercased(), path: request.path)
     }
 
-    /// The `forbidden` error, in the words of Kubernetes.
-    public var refusal: StatusError {
+    /// The `forbidden` error, with kube-apiserver's message.
+    public var forbiddenError: StatusError {
         StatusError(.forbidden, "forbidden: User \"\(user.name)\" cannot \(verb) path \"\(path)\"")
     }
 }

@@ -1,6 +1,6 @@
 import CorbelAPI
 
-/// The identity that a request asks to act as: the headers `Impersonate-User`, `-Group`, `-Uid` and `-Extra-…`.
+/// The identity to impersonate, from the headers `Impersonate-User`, `-Group`, `-Uid` and `-Extra-…`.
 public struct Impersonation: Sendable, Hashable {
     public var user: String
     public var groups: [String]
@@ -17,26 +17,26 @@ public struct Impersonation: Sendable, Hashable {
     /// Returns the permissions that the impersonator needs, one for each part of the identity.
     ///
     /// Source: "User impersonation" of Kubernetes' documentation.
-    func demands(of impersonator: UserInfo) -> [RequestAttributes] {
-        func demand(_ group: String, _ resource: String, _ name: String, part: String = "") -> RequestAttributes {
+    func requiredPermissions(of impersonator: UserInfo) -> [RequestAttributes] {
+        func permission(_ group: String, _ resource: String, _ name: String, part: String = "") -> RequestAttributes {
             RequestAttributes(
                 user: impersonator, verb: "impersonate", resource: GroupResource(group, resource), subresource: part,
                 name: name)
         }
-        var demands = [demand(APIGroup.core, "users", user)]
+        var permissions = [permission(APIGroup.core, "users", user)]
         if let account = serviceAccount {
-            demands = [
+            permissions = [
                 RequestAttributes(
                     user: impersonator, verb: "impersonate", resource: GroupResource(APIGroup.core, "serviceaccounts"),
                     namespace: account.namespace, name: account.name)
             ]
         }
-        demands += groups.map { demand(APIGroup.core, "groups", $0) }
-        if !uid.isEmpty { demands.append(demand(APIGroup.authentication, "uids", uid)) }
+        permissions += groups.map { permission(APIGroup.core, "groups", $0) }
+        if !uid.isEmpty { permissions.append(permission(APIGroup.authentication, "uids", uid)) }
         for key in extra.keys.sorted() {
-            demands += (extra[key] ?? []).map { demand(APIGroup.authentication, "userextras", $0, part: key) }
+            permissions += (extra[key] ?? []).map { permission(APIGroup.authentication, "userextras", $0, part: key) }
         }
-        return demands
+        return permissions
     }
 
     private var serviceAccount: (namespace: String, name: String)? {
@@ -47,7 +47,7 @@ public struct Impersonation: Sendable, Hashable {
         return (String(parts[2]), String(parts[3]))
     }
 
-    /// The user that the request continues as.
+    /// The user as whom the request is handled.
     var effectiveUser: UserInfo {
         var groups = groups
         if let serviceAccount, groups.isEmpty {
@@ -62,8 +62,7 @@ public struct Impersonation: Sendable, Hashable {
     }
 }
 
-/// Replaces the user of a request with the one that it asks to impersonate, if that is allowed, before the next
-/// handler sees it.
+/// Replaces the user of a request with the impersonated user, if that is allowed, and passes the request on.
 public struct ImpersonationHandler: RequestHandler {
     private let next: any RequestHandler
     private let authorizer: any Authorizer
@@ -79,8 +78,9 @@ public struct ImpersonationHandler: RequestHandler {
             return .failure(
                 StatusError(.badRequest, "groups, a UID or extra cannot be impersonated without a user"))
         }
-        for demand in impersonation.demands(of: request.user) where await !authorizer.allows(demand) {
-            return .failure(demand.refusal)
+        for permission in impersonation.requiredPermissions(of: request.user) where await !authorizer.allows(permission)
+        {
+            return .failure(permission.forbiddenError)
         }
         var request = request
         request.user = impersonation.effectiveUser

@@ -7,8 +7,8 @@ public struct RoleAuthorizer: Authorizer {
     /// Groups whose members get access to paths from roles, but never to resources.
     private let confinedGroups: Set<String>
 
-    /// - Parameter confinedGroups: Groups whose members get their permissions in another way. No role that is bound
-    ///   to everyone, or to them by mistake, gives them access to a resource.
+    /// - Parameter confinedGroups: Groups whose members get their permissions in another way. Roles never give them
+    ///   access to a resource, even if a binding names them or all users.
     public init(cache: RoleCache, confinedGroups: Set<String> = []) {
         self.cache = cache
         self.confinedGroups = confinedGroups
@@ -22,18 +22,18 @@ public struct RoleAuthorizer: Authorizer {
 
     public func decide(_ attributes: RequestAttributes) async -> AuthorizationDecision {
         let user = attributes.user
-        guard !isConfined(user) else { return .refused }
+        guard !isConfined(user) else { return .denied }
         let reason = cache.policy.reason(allowing: attributes.access, user: user.name, groups: user.groups)
-        return reason.map { .allowed(reason: $0) } ?? .refused
+        return reason.map { .allowed(reason: $0) } ?? .denied
     }
 
     public func decide(_ attributes: PathAttributes) async -> AuthorizationDecision {
         let user = attributes.user
-        // Clients use HEAD on what they may GET.
+        // Permission to GET includes HEAD.
         let verb = attributes.verb == "head" ? "get" : attributes.verb
         let reason = cache.policy.reason(
             allowingVerb: verb, path: attributes.path, user: user.name, groups: user.groups)
-        return reason.map { .allowed(reason: $0) } ?? .refused
+        return reason.map { .allowed(reason: $0) } ?? .denied
     }
 
     public func rules(of user: UserInfo, in namespace: String) -> RuleList {

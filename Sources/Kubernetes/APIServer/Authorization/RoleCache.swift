@@ -8,14 +8,14 @@ import Synchronization
 /// A cache of the roles and bindings in a store, kept up to date by a watch, so that authorization never waits
 /// for the store.
 ///
-/// As in Kubernetes, the cache may be slightly stale. Decisions that must not be, such as whether a user may grant a
-/// role, read the store with ``current()``.
+/// As in Kubernetes, the cache may be slightly stale. Decisions that need current data, such as whether a user may
+/// grant a role, read the store with ``current()``.
 public final class RoleCache: Sendable {
     private struct State {
         var objects: [StoreKey: Unstructured] = [:]
         var policy = AccessPolicy()
-        /// Whether the policy is up to date with the objects.
-        var isMade = true
+        /// Whether `policy` reflects `objects`.
+        var isPolicyCurrent = true
     }
 
     private let store: any ResourceStore
@@ -35,9 +35,9 @@ public final class RoleCache: Sendable {
     /// The policy according to the cache.
     var policy: AccessPolicy {
         state.withLock { state in
-            if !state.isMade {
+            if !state.isPolicyCurrent {
                 state.policy = AccessPolicy(state.objects.values)
-                state.isMade = true
+                state.isPolicyCurrent = true
             }
             return state.policy
         }
@@ -54,7 +54,7 @@ public final class RoleCache: Sendable {
         do {
             return try entry.decoded()
         } catch {
-            logger.error("ignoring a role or binding that cannot be read: \(error)")
+            logger.error("ignoring unreadable role or binding", metadata: ["key": "\(entry.key)", "error": "\(error)"])
             return nil
         }
     }
@@ -64,40 +64,40 @@ public final class RoleCache: Sendable {
     public func load() async throws -> StoreRevision {
         let page = try await store.list(Self.prefix)
         let objects = Dictionary(page.entries.compactMap { entry in object(entry).map { (entry.key, $0) } }) { $1 }
-        state.withLock { $0 = State(objects: objects, isMade: false) }
+        state.withLock { $0 = State(objects: objects, isPolicyCurrent: false) }
         return page.revision
     }
 
-    /// Follows the changes in the store until it is cancelled.
+    /// Watches the store until it is cancelled.
     public func run() async throws {
         while true {
             do {
                 let revision = try await load()
-                for try await event in try await store.watch(Self.prefix, after: revision) { take(event) }
+                for try await event in try await store.watch(Self.prefix, after: revision) { handle(event) }
             } catch let error as StatusError where error.reason == .expired {
                 continue
             } catch let error as StatusError {
-                logger.warning("cannot watch roles: \(error.message); retrying")
+                logger.warning("cannot watch roles; retrying", metadata: ["error": "\(error.message)"])
                 try await time.sleep(for: .seconds(1))
             }
             try Task.checkCancellation()
         }
     }
 
-    private func take(_ event: StoreEvent) {
+    private func handle(_ event: StoreEvent) {
         switch event {
         case .put(let entry, _):
             let object = object(entry)
-            change { $0[entry.key] = object }
-        case .delete(_, let last): change { $0[last.key] = nil }
+            updateObjects { $0[entry.key] = object }
+        case .delete(_, let last): updateObjects { $0[last.key] = nil }
         case .progress: return
         }
     }
 
-    private func change(_ body: (inout [StoreKey: Unstructured]) -> Void) {
+    private func updateObjects(_ body: (inout [StoreKey: Unstructured]) -> Void) {
         state.withLock { state in
             body(&state.objects)
-            state.isMade = false
+            state.isPolicyCurrent = false
         }
     }
 }

@@ -3,23 +3,23 @@ import CorbelAPI
 
 /// Which objects an allowed request may return.
 struct Visibility: Sendable {
-    private let judge: (@Sendable (Unstructured) async -> Bool)?
+    private let predicate: (@Sendable (Unstructured) async -> Bool)?
 
-    static let everything = Visibility(judge: nil)
+    static let everything = Visibility(predicate: nil)
     static let nothing = Visibility { _ in false }
 
-    private init(judge: (@Sendable (Unstructured) async -> Bool)?) { self.judge = judge }
+    private init(predicate: (@Sendable (Unstructured) async -> Bool)?) { self.predicate = predicate }
 
-    /// - Parameter judge: A closure that returns whether an object is visible.
-    init(_ judge: @escaping @Sendable (Unstructured) async -> Bool) { self.judge = judge }
+    /// - Parameter predicate: Returns whether an object is visible.
+    init(_ predicate: @escaping @Sendable (Unstructured) async -> Bool) { self.predicate = predicate }
 
-    var isEverything: Bool { judge == nil }
+    var isEverything: Bool { predicate == nil }
 
-    func shows(_ object: Unstructured) async -> Bool { await judge?(object) ?? true }
+    func shows(_ object: Unstructured) async -> Bool { await predicate?(object) ?? true }
 }
 
 extension APIServer {
-    /// Authorizes a request, and returns which of the objects it reads the user may see.
+    /// Authorizes a request, and returns which objects the user may see in the response.
     ///
     /// - Throws: `forbidden` if the request is not allowed.
     func authorize(_ attributes: RequestAttributes) async throws -> Visibility {
@@ -27,7 +27,7 @@ extension APIServer {
         switch await authorizer.decide(attributes) {
         case .allowed: return .everything
         case .confined: return Visibility { await authorizer.maySee($0, user: attributes.user) }
-        case .refused: throw attributes.refusal
+        case .denied: throw attributes.forbiddenError
         }
     }
 
@@ -47,6 +47,6 @@ extension APIServer {
 
     /// - Throws: `forbidden` if the request is not allowed.
     func authorize(_ attributes: PathAttributes) async throws {
-        guard await configuration.authorizer.decide(attributes).isAllowed else { throw attributes.refusal }
+        guard await configuration.authorizer.decide(attributes).isAllowed else { throw attributes.forbiddenError }
     }
 }

@@ -124,7 +124,7 @@ struct Discovery: Sendable {
 
     // MARK: Subresources
 
-    private struct Part {
+    private struct SubresourceEntry {
         var name: String
         var kind: String
         /// The group version of the kind; `nil` if it is the resource's own.
@@ -132,21 +132,23 @@ struct Discovery: Sendable {
         var verbs: [String]
     }
 
-    private func subresources(of definition: ResourceDefinition) -> [Part] {
-        var parts: [Part] = []
+    private func subresources(of definition: ResourceDefinition) -> [SubresourceEntry] {
+        var parts: [SubresourceEntry] = []
         if definition.hasStatus {
             let verbs = definition.isReadOnly ? ["get"] : ["get", "patch", "update"]
-            parts.append(Part(name: "status", kind: definition.kind, verbs: verbs))
+            parts.append(SubresourceEntry(name: "status", kind: definition.kind, verbs: verbs))
         }
         if definition.hasApprovalSubresource {
-            parts.append(Part(name: "approval", kind: definition.kind, verbs: ["get", "patch", "update"]))
+            parts.append(SubresourceEntry(name: "approval", kind: definition.kind, verbs: ["get", "patch", "update"]))
         }
         if definition.hasFinalizeSubresource {
-            parts.append(Part(name: "finalize", kind: definition.kind, verbs: ["update"]))
+            parts.append(SubresourceEntry(name: "finalize", kind: definition.kind, verbs: ["update"]))
         }
         if definition.scale != nil {
             let version = GroupVersion("autoscaling", "v1")
-            parts.append(Part(name: "scale", kind: "Scale", groupVersion: version, verbs: ["get", "patch", "update"]))
+            parts.append(
+                SubresourceEntry(
+                    name: "scale", kind: "Scale", groupVersion: version, verbs: ["get", "patch", "update"]))
         }
         return parts
     }

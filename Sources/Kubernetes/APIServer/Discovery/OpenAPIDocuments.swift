@@ -13,30 +13,30 @@ final class OpenAPIDocuments: Sendable {
 
     private let registry: ResourceRegistry
     private let acceptsYAML: Bool
-    private let made = Mutex<Documents?>(nil)
+    private let cache = Mutex<Documents?>(nil)
 
     init(registry: ResourceRegistry, acceptsYAML: Bool) {
         self.registry = registry
         self.acceptsYAML = acceptsYAML
     }
 
-    /// Returns the response to a request whose path begins with `openapi`; `nil` if there is no such document.
+    /// Returns the response to a request whose path starts with `openapi`; `nil` if there is no such document.
     ///
     /// - Throws: `notAcceptable` if the document is not available in the requested format.
-    func answer(_ request: APIRequest) throws -> APIResponse? {
+    func response(to request: APIRequest) throws -> APIResponse? {
         let path = request.segments.dropFirst().joined(separator: "/")
-        let documents = made.withLock { made in
-            let documents = made ?? make()
-            made = documents
+        let documents = cache.withLock { cache in
+            let documents = cache ?? build()
+            cache = documents
             return documents
         }
         let wantsProtobuf = try path == "v2" && Self.prefersProtobuf(request.accept)
         guard let document = wantsProtobuf ? documents.protobuf : documents.pages[path] else { return nil }
-        return .document(document.unless(knownAs: request.ifNoneMatch))
+        return .document(document.conditional(ifNoneMatch: request.ifNoneMatch))
     }
 
-    /// Clients ask for this format by a name with an @, which media types may not contain. The response has
-    /// a dot instead.
+    /// Clients request this format by a name with an @, which media types may not contain. The response has a dot
+    /// instead.
     private static let protobufType = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"
 
     private static func prefersProtobuf(_ accept: String) throws -> Bool {
@@ -49,7 +49,7 @@ final class OpenAPIDocuments: Sendable {
             .notAcceptable, "only the following media types are accepted: application/json, \(protobufType)")
     }
 
-    private func make() -> Documents {
+    private func build() -> Documents {
         var pages: [String: APIResponse.Document] = [:]
         var entries: [(groupVersion: GroupVersion, hash: String)] = []
         var documents: [JSONValue] = []
@@ -79,11 +79,11 @@ extension APIResponse.Document {
     /// Returns the document, or a 304 response if the client already has it.
     ///
     /// - Parameter tags: The header `If-None-Match`.
-    func unless(knownAs tags: String) -> APIResponse.Document {
+    func conditional(ifNoneMatch tags: String) -> APIResponse.Document {
         guard tags.split(separator: ",").contains(where: { $0.contains("\"\(entityTag)\"") }) else { return self }
-        var answer = self
-        answer.status = 304
-        answer.body = []
-        return answer
+        var notModified = self
+        notModified.status = 304
+        notModified.body = []
+        return notModified
     }
 }

@@ -16,35 +16,35 @@ public struct MetricsHandler: RequestHandler {
 
     public func handle(_ request: APIRequest) async -> APIResponse {
         let info = RequestInfo(request)
-        let began = time.uptime
-        return counted(await next.handle(request), info, since: began)
+        let start = time.uptime
+        return record(await next.handle(request), info, since: start)
     }
 
     public func refuse(_ request: APIRequest, because error: StatusError) async -> APIResponse {
-        let began = time.uptime
-        return counted(await next.refuse(request, because: error), RequestInfo(request), since: began)
+        let start = time.uptime
+        return record(await next.refuse(request, because: error), RequestInfo(request), since: start)
     }
 
-    private func counted(_ response: APIResponse, _ info: RequestInfo, since began: Duration) -> APIResponse {
+    private func record(_ response: APIResponse, _ info: RequestInfo, since start: Duration) -> APIResponse {
         switch response {
         case .document(let document):
-            metrics.count(info, code: document.status, took: time.uptime - began)
+            metrics.recordRequest(info, code: document.status, duration: time.uptime - start)
             return response
         case .content:
-            metrics.count(info, code: 200, took: nil)
+            metrics.recordRequest(info, code: 200, duration: nil)
             return response
         case .stream(let contentType, let produce):
-            // Any other stream of a resource is a list that is too long for one piece.
+            // Any other stream of a resource is a list that is too long for a single document.
             if info.verb != "watch", !info.resource.isEmpty {
                 return .stream(contentType: contentType) { [metrics, time] writer in
-                    defer { metrics.count(info, code: 200, took: time.uptime - began) }
+                    defer { metrics.recordRequest(info, code: 200, duration: time.uptime - start) }
                     try await produce(writer)
                 }
             }
-            metrics.count(info, code: 200, took: nil)
+            metrics.recordRequest(info, code: 200, duration: nil)
             return .stream(contentType: contentType) { [metrics] writer in
-                metrics.watch(info, by: 1)
-                defer { metrics.watch(info, by: -1) }
+                metrics.adjustWatchers(info, by: 1)
+                defer { metrics.adjustWatchers(info, by: -1) }
                 try await produce(writer)
             }
         }
@@ -71,16 +71,16 @@ public struct MetricsPage: RequestHandler {
 
     public func handle(_ request: APIRequest) async -> APIResponse {
         let attributes = PathAttributes(request)
-        guard await authorizer.decide(attributes).isAllowed else { return .failure(attributes.refusal) }
+        guard await authorizer.decide(attributes).isAllowed else { return .failure(attributes.forbiddenError) }
         guard ["GET", "HEAD"].contains(request.method), request.path == "/metrics" else {
             return .failure(APIServer.noSuchPath)
         }
-        // Metrics have to work during outages too: if the store does not answer, only its line is missing.
+        // Metrics have to work during outages too: if the store is unavailable, only its gauge is missing.
         let revision = try? await store.currentRevision()
-        let ofStore = revision.map {
+        let storeGauges = revision.map {
             [Gauge("corbel_store_revision", "The revision of the last write.", values: [([], Int($0.rawValue))])]
         }
-        let text = metrics.text((ofStore ?? []) + (await gauges()))
+        let text = metrics.text((storeGauges ?? []) + (await gauges()))
         return .document(
             .init(contentType: "text/plain; version=0.0.4; charset=utf-8", body: Array(text.utf8)))
     }

@@ -34,7 +34,7 @@ public final class RequestMetrics: Sendable {
 
     /// Upper bounds of the buckets, in seconds.
     private static let bounds = [0.001, 0.005, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60]
-    private static let noRequests = Array(repeating: 0, count: bounds.count + 1)
+    private static let emptyBuckets = Array(repeating: 0, count: bounds.count + 1)
     private static let verbs: Set<String> = [
         "get", "list", "watch", "create", "update", "patch", "delete", "deletecollection", "post", "put", "head",
         "options",
@@ -59,18 +59,18 @@ public final class RequestMetrics: Sendable {
             subresource: info.subresource, scope: scope)
     }
 
-    func count(_ info: RequestInfo, code: Int, took duration: Duration?) {
+    func recordRequest(_ info: RequestInfo, code: Int, duration: Duration?) {
         let label = label(info)
         state.withLock { state in
             state.counts[label, default: [:]][code, default: 0] += 1
             guard let duration else { return }
             let seconds = duration / .seconds(1)
             let bucket = Self.bounds.firstIndex { seconds <= $0 } ?? Self.bounds.count
-            state.latencies[label, default: Latency(buckets: Self.noRequests)].add(seconds, to: bucket)
+            state.latencies[label, default: Latency(buckets: Self.emptyBuckets)].add(seconds, to: bucket)
         }
     }
 
-    func watch(_ info: RequestInfo, by change: Int) {
+    func adjustWatchers(_ info: RequestInfo, by change: Int) {
         let label = label(info)
         state.withLock { $0.watchers[label, default: 0] += change }
     }

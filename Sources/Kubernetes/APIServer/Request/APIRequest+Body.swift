@@ -73,12 +73,12 @@ extension APIResponse {
         guard case .document(var document) = self, document.contentType.hasPrefix("application/json"),
             (1...Self.indentationLimit).contains(document.body.count)
         else { return self }
-        document.body = Array((try JSONValue(parsing: document.body, limits: .ownAnswers).prettyText + "\n").utf8)
+        document.body = Array((try JSONValue(parsing: document.body, limits: .ownResponses).prettyText + "\n").utf8)
         return .document(document)
     }
 }
 
 extension JSONLimits {
     /// Limits for the server's own responses: a list may be longer than any object.
-    static let ownAnswers = JSONLimits(depth: 512, bytes: .max)
+    static let ownResponses = JSONLimits(depth: 512, bytes: .max)
 }

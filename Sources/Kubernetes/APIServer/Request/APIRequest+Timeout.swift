@@ -1,7 +1,7 @@
 import CorbelAPI
 
 extension APIRequest {
-    /// Rejects an invalid parameter `timeout`. A valid one has no effect: everything but a watch is answered as
+    /// Rejects an invalid parameter `timeout`. A valid one has no effect: every request but a watch is completed as
     /// soon as possible.
     ///
     /// - Throws: `badRequest` with the message of Kubernetes, which clients look for.

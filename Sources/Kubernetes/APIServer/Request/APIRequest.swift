@@ -15,7 +15,7 @@ public struct APIRequest: Sendable {
     public var userAgent: String
     public var body: [UInt8]
     public var user: UserInfo
-    /// The identity that the user asks to act as (`Impersonate-…`); ``ImpersonationHandler`` applies or refuses it.
+    /// The identity to impersonate, from the `Impersonate-*` headers. ``ImpersonationHandler`` applies or rejects it.
     public var impersonation: Impersonation?
     /// The address that the request came from; empty if there is none.
     public var source: String
@@ -25,7 +25,7 @@ public struct APIRequest: Sendable {
     public var ifNoneMatch = ""
     /// Whether a browser sent the request on behalf of a page of another site.
     public var isCrossOrigin = false
-    /// The content of ``SignInCookie``; empty if the browser has not begun to sign in.
+    /// The content of ``SignInCookie``; empty if the browser has not started to sign in.
     public var signInCookie = ""
 
     public init(
@@ -85,7 +85,7 @@ public struct UserInfo: Sendable, Hashable {
     public var name: String
     public var groups: [String]
     public var uid: String
-    /// Further attributes of the user; for an impersonated user, those that the impersonator gives.
+    /// Further attributes of the user; for an impersonated user, those of the `Impersonate-Extra-*` headers.
     public var extra: [String: [String]]
 
     public init(name: String, groups: [String], uid: String = "", extra: [String: [String]] = [:]) {
@@ -120,13 +120,13 @@ public protocol LineWriter {
     func whenDisconnected(_ body: @escaping @Sendable () -> Void)
 }
 
-/// The answer to a request.
+/// The response to a request.
 public enum APIResponse: Sendable {
     /// A whole document.
     case document(Document)
-    /// A document that is produced while it is sent: a watch, or a long list. The transport runs `produce` in the
-    /// task of the request. A `CancellationError` ends the document as if it were complete, because whatever
-    /// cancelled it already knows.
+    /// A document that is produced while it is sent: a watch, or a long list. The transport runs `produce` in the task
+    /// of the request. A `CancellationError` ends the document as if it were complete, because cancellation is how a
+    /// watch normally ends.
     case stream(contentType: String, produce: @Sendable (any LineWriter) async throws -> Void)
     /// Content that is too large to hold in memory. It is read as the transport sends it.
     case content(Content)
@@ -158,7 +158,7 @@ public enum APIResponse: Sendable {
         public var reason = ""
         /// The name of the object that was written, if it is known.
         public var objectName = ""
-        /// The methods that the path supports, if it does not support that of the request.
+        /// The methods that the path supports, for the `Allow` header of a 405 response.
         public var allowedMethods: [String] = []
         /// Identifies this version of the content at its address, without quotes; empty if there is no entity tag.
         public var entityTag = ""

@@ -2,18 +2,17 @@ public import CorbelAPI
 import Effects
 import Synchronization
 
-/// Limits how many requests are answered at a time, in total and for each user; the others wait.
+/// Limits how many requests are handled at a time, in total and for each user; the others wait.
 ///
-/// Thousands arrive at once when a network recovers or a hub restarts. Answering a request takes more memory
-/// than keeping a watch open, and answering more of them at a time would not finish any sooner. Streams that have
-/// begun do not count.
+/// Thousands arrive at once when a network recovers or a hub restarts. Handling a request needs more memory than an
+/// open watch, and more concurrency would not increase throughput. Streams that have started do not count.
 public struct ConcurrencyLimitHandler: RequestHandler {
     private let next: any RequestHandler
     private let semaphore: AsyncSemaphore
     private let users: UserSemaphores
 
-    /// - Parameter userWidth: How many requests of one user are answered at a time. No HTTP/2 connection gets more than
-    ///   the default anyway, so that it only affects users with several connections.
+    /// - Parameter userWidth: How many requests of one user are handled at a time. The default equals the limit of one
+    ///   HTTP/2 connection, so it only affects users with several connections.
     public init(_ next: any RequestHandler, width: Int = 200, userWidth: Int = 50) {
         self.next = next
         semaphore = AsyncSemaphore(width: width)
@@ -24,7 +23,7 @@ public struct ConcurrencyLimitHandler: RequestHandler {
     var waitingCount: Int { semaphore.waitingCount + users.waitingCount }
 
     public func handle(_ request: APIRequest) async -> APIResponse {
-        // First the user's own, so that no place is taken by a request that still has to wait.
+        // Acquire the user's semaphore first, so that a request that waits for it holds no global permit.
         await users.enter(request.user.name)
         defer { users.leave(request.user.name) }
         await semaphore.enter()
@@ -41,7 +40,7 @@ public struct ConcurrencyLimitHandler: RequestHandler {
 private final class UserSemaphores: Sendable {
     private struct Entry {
         let semaphore: AsyncSemaphore
-        /// The number of requests that wait or are being answered.
+        /// The number of requests that wait or are being handled.
         var requests = 0
     }
 

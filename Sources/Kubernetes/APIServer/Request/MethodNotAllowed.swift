@@ -1,6 +1,6 @@
 import CorbelAPI
 
-/// A method that a path does not support, and the ones that it does (RFC 9110, section 15.5.6).
+/// The error for a method that a path does not support. It lists the supported methods (RFC 9110, section 15.5.6).
 struct MethodNotAllowed: Error {
     var allowed: [String]
     var message = "the server does not allow this method on the requested resource"

@@ -1,12 +1,12 @@
 public import CorbelAPI
 import Synchronization
 
-/// Limits how many requests each user has open at a time, and refuses further ones. A watch or a download is open until
+/// Limits how many requests each user has open at a time, and rejects further ones. A watch or a download is open until
 /// it ends.
 ///
-/// Each of them takes up memory, and one stolen certificate could open any number.
+/// Each open request uses memory, and one stolen certificate could open any number.
 public struct OpenRequestLimitHandler: RequestHandler {
-    /// How many long lists a user can receive at a time. Until its client has read it, each takes up to 32 MiB of
+    /// How many long lists a user can receive at a time. Until its client has read it, each uses up to 32 MiB of
     /// memory, far more than a watch or a download.
     static let longListLimit = 8
 
@@ -23,36 +23,36 @@ public struct OpenRequestLimitHandler: RequestHandler {
 
     public func handle(_ request: APIRequest) async -> APIResponse {
         let (user, limit) = (request.user.name, limit(request.user))
-        guard let place = openRequests.enter(user, limit: limit) else {
+        guard let permit = openRequests.acquire(user, limit: limit) else {
             return .failure(
                 StatusError(
                     .tooManyRequests,
-                    "\(user) has \(limit) requests open, which is the limit: end some watches or downloads first",
+                    "\(user) has reached the limit of \(limit) open requests: close some watches or downloads",
                     retryAfter: .seconds(1)))
         }
-        defer { withExtendedLifetime(place) {} }
+        defer { withExtendedLifetime(permit) {} }
         let response = await next.handle(request)
         switch response {
         case .document: return response
         case .stream(let contentType, let produce):
-            // A list that is short enough for one piece is a document.
+            // A short list is a document, so a streamed list is a long one.
             let isList = RequestInfo(request).verb == "list"
-            guard let listPlace = isList ? longLists.enter(user, limit: Self.longListLimit) : place else {
+            guard let listPermit = isList ? longLists.acquire(user, limit: Self.longListLimit) : permit else {
                 return .failure(
                     StatusError(
                         .tooManyRequests,
-                        "\(user) is receiving \(Self.longListLimit) long lists, which is the limit: read those first, "
-                            + "or request pages with the parameter limit",
+                        "\(user) has reached the limit of \(Self.longListLimit) concurrent long lists: "
+                            + "finish reading them, or paginate with the parameter limit",
                         retryAfter: .seconds(1)))
             }
             return .stream(contentType: contentType) { writer in
-                defer { withExtendedLifetime((place, listPlace)) {} }
+                defer { withExtendedLifetime((permit, listPermit)) {} }
                 try await produce(writer)
             }
         case .content(let content):
             return .content(
                 .init(contentType: content.contentType, length: content.length) { offset in
-                    defer { withExtendedLifetime(place) {} }
+                    defer { withExtendedLifetime(permit) {} }
                     return try await content.read(offset)
                 })
         }
@@ -65,8 +65,8 @@ public struct OpenRequestLimitHandler: RequestHandler {
 
 /// The number of requests that each user has open.
 private final class OpenRequests: Sendable {
-    /// The place of a request, which is free again once the last reference to it is gone, however the request ended.
-    final class Place: Sendable {
+    /// One open request. The permit is released when it is deallocated, however the request ended.
+    final class Permit: Sendable {
         private let requests: OpenRequests
         private let user: String
 
@@ -75,22 +75,22 @@ private final class OpenRequests: Sendable {
             self.requests = requests
         }
 
-        deinit { requests.leave(user) }
+        deinit { requests.release(user) }
     }
 
     private let counts = Mutex<[String: Int]>([:])
 
     /// Returns `nil` if the user has reached the limit.
-    func enter(_ user: String, limit: Int) -> Place? {
+    func acquire(_ user: String, limit: Int) -> Permit? {
         let isFree = counts.withLock { counts in
             guard counts[user, default: 0] < limit else { return false }
             counts[user, default: 0] += 1
             return true
         }
-        return isFree ? Place(of: user, in: self) : nil
+        return isFree ? Permit(of: user, in: self) : nil
     }
 
-    private func leave(_ user: String) {
+    private func release(_ user: String) {
         counts.withLock { counts in
             let count = counts[user, default: 0] - 1
             counts[user] = count > 0 ? count : nil

@@ -4,51 +4,51 @@ import Synchronization
 /// A rate limit for each of many users: a token bucket with a fixed capacity that refills at a constant rate.
 public final class RateLimiter: Sendable {
     private struct Bucket {
-        var left: Double
+        var tokens: Double
         var time: Duration
     }
 
     private struct Buckets {
         /// Shared by all users who have no bucket of their own.
-        var others: Bucket
+        var shared: Bucket
         var users: [String: Bucket] = [:]
-        /// When the next search for full buckets may take place.
-        var nextSearch = Duration.zero
+        /// The earliest time at which full buckets are evicted again.
+        var nextEviction = Duration.zero
     }
 
-    private let amount: Double
+    private let capacity: Double
     private let perSecond: Double
     private let userLimit: Int
     private let time: any TimeSource
     private let state: Mutex<Buckets>
 
     /// - Parameter userLimit: The maximum number of users who have their own bucket at the same time.
-    public init(_ amount: Double, perSecond: Double, userLimit: Int = 1000, time: any TimeSource) {
-        precondition(amount > 0 && perSecond > 0, "a rate limit must be greater than zero")
-        self.amount = amount
+    public init(_ capacity: Double, perSecond: Double, userLimit: Int = 1000, time: any TimeSource) {
+        precondition(capacity > 0 && perSecond > 0, "a rate limit must be greater than zero")
+        self.capacity = capacity
         self.perSecond = perSecond
         self.userLimit = userLimit
         self.time = time
-        state = Mutex(Buckets(others: Bucket(left: amount, time: time.uptime)))
+        state = Mutex(Buckets(shared: Bucket(tokens: capacity, time: time.uptime)))
     }
 
-    /// Takes an amount from the bucket of a user. An amount above the capacity takes a full bucket.
+    /// Removes tokens from a user's bucket. A `count` above the capacity needs a full bucket.
     ///
-    /// - Returns: `nil` if the amount was available. Otherwise nothing is taken, and the result is the time until
-    ///   it will be.
-    public func take(_ wanted: Double = 1, of user: String) -> Duration? {
-        withBucket(of: user) { take(wanted, from: &$0) }
+    /// - Returns: `nil` if the tokens were available. Otherwise none is removed, and the result is the time until they
+    ///   will be.
+    public func tryAcquire(_ count: Double = 1, of user: String) -> Duration? {
+        withBucket(of: user) { tryAcquire(count, from: &$0) }
     }
 
-    /// Takes an amount from the bucket of a user in any case, so that those who wait are served in the order in which
-    /// they came.
+    /// Removes tokens from a user's bucket even if its balance becomes negative, so that waiting callers proceed in
+    /// order.
     ///
-    /// - Parameter limit: The longest result. A bucket owes no more than it refills in that time.
-    /// - Returns: `nil` if the amount was available. Otherwise the time until the bucket has refilled what it owes.
-    public func reserve(_ wanted: Double, of user: String, limit: Duration) -> Duration? {
+    /// - Parameter limit: The maximum delay. It bounds the negative balance.
+    /// - Returns: `nil` if the tokens were available. Otherwise the time until the balance is zero again.
+    public func reserve(_ count: Double, of user: String, limit: Duration) -> Duration? {
         withBucket(of: user) { bucket in
-            bucket.left = max(bucket.left - wanted, -perSecond * (limit / .seconds(1)))
-            return bucket.left < 0 ? .seconds(-bucket.left / perSecond) : nil
+            bucket.tokens = max(bucket.tokens - count, -perSecond * (limit / .seconds(1)))
+            return bucket.tokens < 0 ? .seconds(-bucket.tokens / perSecond) : nil
         }
     }
 
@@ -60,36 +60,36 @@ public final class RateLimiter: Sendable {
             return body(&bucket)
         }
         return state.withLock { state in
-            if state.users[user] == nil, state.users.count >= userLimit, now >= state.nextSearch {
-                forget(&state.users, at: now)
-                // Otherwise, a flood of new users would cause a search for each request.
-                state.nextSearch = now + .seconds(1)
+            if state.users[user] == nil, state.users.count >= userLimit, now >= state.nextEviction {
+                evictFullBuckets(&state.users, at: now)
+                // Otherwise, a flood of new users would cause a scan for each request.
+                state.nextEviction = now + .seconds(1)
             }
             guard state.users[user] != nil || state.users.count < userLimit else {
-                return use(&state.others)
+                return use(&state.shared)
             }
-            return use(&state.users[user, default: Bucket(left: amount, time: now)])
+            return use(&state.users[user, default: Bucket(tokens: capacity, time: now)])
         }
     }
 
-    private func take(_ wanted: Double, from bucket: inout Bucket) -> Duration? {
-        let missing = min(wanted, amount) - bucket.left
+    private func tryAcquire(_ count: Double, from bucket: inout Bucket) -> Duration? {
+        let missing = min(count, capacity) - bucket.tokens
         guard missing <= 0 else { return .seconds(missing / perSecond) }
-        bucket.left -= min(wanted, amount)
+        bucket.tokens -= min(count, capacity)
         return nil
     }
 
     private func refill(_ bucket: inout Bucket, at now: Duration) {
-        bucket.left = min(amount, bucket.left + (now - bucket.time) / .seconds(1) * perSecond)
+        bucket.tokens = min(capacity, bucket.tokens + (now - bucket.time) / .seconds(1) * perSecond)
         bucket.time = now
     }
 
     /// Removes the buckets that are full, since new ones would be the same.
-    private func forget(_ users: inout [String: Bucket], at now: Duration) {
+    private func evictFullBuckets(_ users: inout [String: Bucket], at now: Duration) {
         for name in Array(users.keys) {
             guard var bucket = users[name] else { continue }
             refill(&bucket, at: now)
-            users[name] = bucket.left >= amount ? nil : bucket
+            users[name] = bucket.tokens >= capacity ? nil : bucket
         }
     }
 }

@@ -1,10 +1,10 @@
 public import CorbelAPI
 
-/// A type that answers requests, such as the API server, registration, the image registry or health checks.
+/// A type that handles requests, such as the API server, registration, the image registry or health checks.
 public protocol RequestHandler: Sendable {
     func handle(_ request: APIRequest) async -> APIResponse
 
-    /// Answers a request whose credentials were rejected. Its user is anonymous.
+    /// Responds to a request whose credentials were rejected. Its user is anonymous.
     func refuse(_ request: APIRequest, because error: StatusError) async -> APIResponse
 }
 

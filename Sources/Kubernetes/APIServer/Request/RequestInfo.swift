@@ -45,10 +45,9 @@ public struct RequestInfo: Sendable, Hashable {
         }
     }
 
-    /// Whether the request may change something. Reviews, which ask who a user is or what they may
-    /// do, change nothing.
+    /// Whether the request may change something. Reviews, such as TokenReview and SubjectAccessReview, change nothing.
     public var isMutating: Bool {
-        let asks = [APIGroup.authorization, APIGroup.authentication].contains(group)
-        return !["get", "head", "options", "list", "watch"].contains(verb) && !asks
+        let isReview = [APIGroup.authorization, APIGroup.authentication].contains(group)
+        return !["get", "head", "options", "list", "watch"].contains(verb) && !isReview
     }
 }

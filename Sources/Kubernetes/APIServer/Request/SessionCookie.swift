@@ -1,5 +1,5 @@
-/// A cookie in which a browser keeps a bearer token for the pages of a server. Scripts cannot read it, and the API does
-/// not accept it, so no page can use it there.
+/// A cookie in which a browser keeps a bearer token for the pages of a server. Scripts cannot read the cookie, and the
+/// API does not accept it, so pages cannot use it for API requests.
 public enum SessionCookie {
     /// The prefix of the paths of all pages.
     public static let path = "/console"
@@ -35,8 +35,8 @@ public enum SignInCookie {
     public static func field(holding content: String) -> String { cookie.field(holding: content, lifetime: lifetime) }
 }
 
-/// A cookie whose name begins with `__Host-`. Browsers accept it only from the server itself: another host of the same
-/// domain could otherwise sign them in as someone else.
+/// A cookie whose name starts with `__Host-`. Browsers accept it only from the server itself: another host of the same
+/// domain could otherwise sign the user in as someone else.
 private struct HostCookie {
     let name: String
 

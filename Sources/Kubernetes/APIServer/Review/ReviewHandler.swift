@@ -1,7 +1,7 @@
 import APIMachinery
 import CorbelAPI
 
-/// Answers the kinds that ask what a user may do, or who a user is. Reviews are not stored.
+/// Handles the review kinds, such as SubjectAccessReview and TokenReview. Reviews are not stored.
 struct ReviewHandler: Sendable {
     let server: APIServer
     let request: APIRequest
@@ -70,7 +70,7 @@ struct ReviewHandler: Sendable {
         switch (spec["resourceAttributes"], spec["nonResourceAttributes"]) {
         case (let resource?, nil): decision = await authorizer.decide(try attributes(resource, of: user))
         case (nil, let path?):
-            guard reachesPaths else {
+            guard allowsNonResourceAttributes else {
                 throw invalid(.invalid("spec.nonResourceAttributes", path, "disallowed on this kind of request"))
             }
             decision = await authorizer.decide(
@@ -105,8 +105,8 @@ struct ReviewHandler: Sendable {
             subresource: text("subresource"), namespace: namespace, name: text("name"))
     }
 
-    /// Whether the review may ask about paths. A review within a namespace may not ask about anything outside it.
-    private var reachesPaths: Bool { !definition.isNamespaced }
+    /// A namespaced review may not check anything outside its namespace.
+    private var allowsNonResourceAttributes: Bool { !definition.isNamespaced }
 
     private func invalid(_ problem: FieldError) -> StatusError {
         StatusError.invalid(definition.groupKind, "", [problem])

@@ -43,7 +43,7 @@ struct ListQuery: Sendable {
     func selects(_ object: Unstructured) -> Bool { labels.matches(object.labels) && fields.matches(object) }
 }
 
-/// The position at which the next page of a list begins, and the revision of the list.
+/// The position at which the next page of a list starts, and the revision of the list.
 struct Continuation: Sendable, Hashable {
     /// `nil` to continue with the current state.
     var revision: StoreRevision?
@@ -55,8 +55,8 @@ struct Continuation: Sendable, Hashable {
         return Base64.encode(json.encoded)
     }
 
-    /// The error for a page whose revision is compacted, in the words of kube-apiserver. Its token lets the
-    /// client continue nevertheless.
+    /// The error for a page whose revision is compacted, with kube-apiserver's message. Its token lets the client
+    /// continue nevertheless.
     var expired: StatusError {
         var error = StatusError(
             .expired,

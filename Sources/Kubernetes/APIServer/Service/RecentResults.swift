@@ -18,9 +18,9 @@ final class RecentResults<Key: Hashable & Sendable, Value: Sendable>: Sendable {
     init(limit: Int) { self.limit = limit }
 
     /// Returns the result for a key. Two concurrent callers may both compute it.
-    func value(for key: Key, weight: Int, _ make: () throws -> Value) rethrows -> Value {
-        if let known = state.withLock({ $0.young[key] ?? $0.old[key] }) { return known }
-        let value = try make()
+    func value(for key: Key, weight: Int, _ compute: () throws -> Value) rethrows -> Value {
+        if let cached = state.withLock({ $0.young[key] ?? $0.old[key] }) { return cached }
+        let value = try compute()
         state.withLock { state in
             if state.weight + weight > limit / 2 {
                 state.old = state.young

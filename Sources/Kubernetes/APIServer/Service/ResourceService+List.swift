@@ -8,7 +8,7 @@ struct ListPage<Item: Sendable>: Sendable {
     var items: [Item]
     var revision: StoreRevision
     var continuation: Continuation?
-    /// How many objects follow this page; `nil` if a selector leaves that open.
+    /// How many objects follow this page; `nil` if a selector makes that unknown.
     var remaining: Int?
 
     /// The `metadata` of the list.
@@ -42,7 +42,7 @@ extension ResourceService {
         var surplus = 0
         repeat {
             for element in try await entries.next(atMost: (limit ?? .max) - items.count) {
-                guard budget.takes(element.entry) else {
+                guard budget.admit(element.entry) else {
                     surplus += 1
                     continue
                 }
@@ -51,10 +51,10 @@ extension ResourceService {
             }
         } while surplus == 0 && !entries.isAtEnd && !(entries.showsEverything && budget.isSpent)
         let revision = entries.revision ?? .initial
-        let isWhole = surplus == 0 && entries.isAtEnd
+        let isComplete = surplus == 0 && entries.isAtEnd
         return ListPage(
             items: items, revision: revision,
-            continuation: isWhole ? nil : last.map { Continuation(revision: revision, after: $0.text) },
+            continuation: isComplete ? nil : last.map { Continuation(revision: revision, after: $0.text) },
             remaining: entries.showsEverything ? entries.remaining.map { $0 + surplus } : nil)
     }
 
@@ -71,19 +71,19 @@ extension ResourceService {
         switch change {
         case .progress(let revision): return .bookmark(revision)
         case .put(let entry, let previous):
-            let wasShown = try await isShown(previous, query, visibility)
-            if try await isShown(entry, query, visibility) {
-                return .event(wasShown ? .modified : .added, StoredState(entry: entry, revision: entry.revision))
+            let wasVisible = try await isVisible(previous, query, visibility)
+            if try await isVisible(entry, query, visibility) {
+                return .event(wasVisible ? .modified : .added, StoredState(entry: entry, revision: entry.revision))
             }
-            guard wasShown, let previous else { return nil }
+            guard wasVisible, let previous else { return nil }
             return .event(.deleted, StoredState(entry: previous, revision: entry.revision))
         case .delete(let revision, let last):
-            guard try await isShown(last, query, visibility) else { return nil }
+            guard try await isVisible(last, query, visibility) else { return nil }
             return .event(.deleted, StoredState(entry: last, revision: revision))
         }
     }
 
-    private func isShown(_ entry: StoreEntry?, _ query: ListQuery, _ visibility: Visibility) async throws -> Bool {
+    private func isVisible(_ entry: StoreEntry?, _ query: ListQuery, _ visibility: Visibility) async throws -> Bool {
         guard let entry else { return false }
         if query.selectsEverything && visibility.isEverything { return true }
         let object = try shared.object(entry)

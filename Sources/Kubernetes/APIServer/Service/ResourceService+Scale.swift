@@ -15,7 +15,7 @@ extension ResourceService {
     }
 
     func setScale(_ scale: JSONValue, of target: Target, _ context: WriteContext) async throws -> JSONValue {
-        try await changeScale(of: target, context, insistsOn: scale) { _ in scale }
+        try await changeScale(of: target, context, body: scale) { _ in scale }
     }
 
     func patchScale(
@@ -25,17 +25,17 @@ extension ResourceService {
             let configuration = try ScaleSubresource.configuration(patch, definition: target.definition)
             return try scale(of: try await apply(configuration, at: target, context).object, target)
         }
-        return try await changeScale(of: target, context, insistsOn: patch) { current in
+        return try await changeScale(of: target, context, body: patch) { current in
             type == .json ? try JSONPatch.apply(patch, to: current) : MergePatch.apply(patch, to: current)
         }
     }
 
     /// Changes the replica count of the current object, and nothing else.
     private func changeScale(
-        of target: Target, _ context: WriteContext, insistsOn body: JSONValue, _ wanted: (JSONValue) throws -> JSONValue
+        of target: Target, _ context: WriteContext, body: JSONValue, _ wanted: (JSONValue) throws -> JSONValue
     ) async throws -> JSONValue {
-        let insists = body["metadata", "resourceVersion"]?.stringValue != nil
-        let result = try await change(target, context, insistsOnRevision: insists) { old in
+        let hasResourceVersion = body["metadata", "resourceVersion"]?.stringValue != nil
+        let result = try await change(target, context, hasResourceVersion: hasResourceVersion) { old in
             let scale = try wanted(try self.scale(of: old, target))
             return Change(object: try ScaleSubresource.setting(scale, in: old, definition: target.definition))
         }

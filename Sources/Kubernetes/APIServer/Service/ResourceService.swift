@@ -38,7 +38,7 @@ final class ResourceService: Sendable {
             namespaces: namespaces)
     }
 
-    /// How many times the server computes a write that does not insist on a revision before it gives up.
+    /// The maximum number of attempts for a write that names no resourceVersion.
     static let attempts = 32
 
     // MARK: Reading
@@ -64,7 +64,7 @@ final class ResourceService: Sendable {
                 admitted.object, namespace: target.namespace, uid: random.uuid(), nameSuffix: random.nameSuffix(),
                 now: clock.now, definition: definition)
             _ = try await requireNamespace(of: prepared, definition)
-            let (complete, warnings) = try await finish(prepared, over: nil, definition, context)
+            let (complete, warnings) = try await admit(prepared, over: nil, definition, context)
             let tracked = ManagedFields.trackUpdate(
                 from: nil, to: complete, by: writer(context), definition: definition)
             let result = WriteResult(object: tracked, isCreated: true, warnings: admitted.warnings + warnings)
@@ -77,11 +77,11 @@ final class ResourceService: Sendable {
         throw StatusError(.alreadyExists, "no free name was found for generateName", retryAfter: .seconds(1))
     }
 
-    /// Returns the error for a name that is taken. It says if the object of that name is being deleted.
+    /// Returns the error for a name that is in use. The message mentions if the existing object is being deleted.
     private func alreadyExists(_ object: Unstructured, _ definition: ResourceDefinition) async -> StatusError {
         let target = Target(definition: definition, namespace: object.namespace, name: object.name)
         var error = target.alreadyExists
-        if let present = try? await get(target), present.isDeleting {
+        if let existing = try? await get(target), existing.isDeleting {
             error.message = "object is being deleted: \(error.message)"
         }
         return error
@@ -94,8 +94,8 @@ final class ResourceService: Sendable {
         try target.definition.requireType(object)
         try target.requireName(of: object)
         let admitted = try target.definition.admit(object, context.validation, duplicates: context.duplicateFields)
-        let insists = !object.resourceVersion.isEmpty
-        return try await change(target, context, insistsOnRevision: insists) { old in
+        let hasResourceVersion = !object.resourceVersion.isEmpty
+        return try await change(target, context, hasResourceVersion: hasResourceVersion) { old in
             Change(object: admitted.object, warnings: admitted.warnings)
         }
     }
@@ -104,8 +104,8 @@ final class ResourceService: Sendable {
         _ body: JSONValue, _ type: PatchType, at target: Target, _ context: WriteContext
     ) async throws -> WriteResult {
         if type == .apply { return try await apply(Unstructured(json: body), at: target, context) }
-        let insists = body["metadata", "resourceVersion"]?.stringValue != nil
-        return try await change(target, context, insistsOnRevision: insists) { old in
+        let hasResourceVersion = body["metadata", "resourceVersion"]?.stringValue != nil
+        return try await change(target, context, hasResourceVersion: hasResourceVersion) { old in
             let patched = try type.patch(old, with: body, definition: target.definition)
             try target.requireName(of: patched)
             let admitted = try target.definition.admit(patched, context.validation, duplicates: context.duplicateFields)
@@ -121,7 +121,7 @@ final class ResourceService: Sendable {
         if configuration.object.name.isEmpty { configuration.object.name = target.name }
         try target.requireName(of: configuration.object)
         let writer = writer(context)
-        // What happens if another client creates or deletes the object in the meantime.
+        // The errors that occur if another client creates or deletes the object in the meantime.
         let races = context.subresource.isEmpty ? [target.alreadyExists, target.notFound] : []
         for _ in 0..<Self.attempts {
             do {
@@ -130,7 +130,7 @@ final class ResourceService: Sendable {
                         configuration.object, to: nil, by: writer, force: context.force, definition: definition)
                     return try await createApplied(applied, at: target, context, warnings: configuration.warnings)
                 }
-                return try await change(target, context, insistsOnRevision: !body.resourceVersion.isEmpty) { old in
+                return try await change(target, context, hasResourceVersion: !body.resourceVersion.isEmpty) { old in
                     let applied = try ServerSideApply.apply(
                         configuration.object, to: old, by: writer, force: context.force, definition: definition)
                     return Change(object: applied, warnings: configuration.warnings, isTracked: true)
@@ -145,18 +145,18 @@ final class ResourceService: Sendable {
     private func createApplied(
         _ applied: Unstructured, at target: Target, _ context: WriteContext, warnings: [String]
     ) async throws -> WriteResult {
-        if let refusal = context.createRefusal { throw refusal }
+        if let error = context.createError { throw error }
         let definition = target.definition
         let prepared = try ObjectWriting.prepareCreate(
             applied, namespace: target.namespace, uid: random.uuid(), nameSuffix: random.nameSuffix(), now: clock.now,
             definition: definition)
         _ = try await requireNamespace(of: prepared, definition)
-        var (complete, further) = try await finish(prepared, over: nil, definition, context)
+        var (complete, admissionWarnings) = try await admit(prepared, over: nil, definition, context)
         complete.json["metadata", "managedFields"] = applied.json["metadata", "managedFields"]
         guard case .stored(let stored, let entry) = try await putNew(complete, definition, context) else {
             throw target.alreadyExists
         }
-        return WriteResult(object: stored, entry: entry, isCreated: true, warnings: warnings + further)
+        return WriteResult(object: stored, entry: entry, isCreated: true, warnings: warnings + admissionWarnings)
     }
 
     /// The result of computing a change to an object.
@@ -167,10 +167,10 @@ final class ResourceService: Sendable {
         var isTracked = false
     }
 
-    /// Computes a change to the current object and stores it. Computes it again if another client was faster, unless
-    /// the client insists on a revision.
+    /// Computes a change to the current object and stores it. Retries after a concurrent write, unless the client has
+    /// named a resourceVersion.
     func change(
-        _ target: Target, _ context: WriteContext, insistsOnRevision: Bool, _ body: (Unstructured) throws -> Change
+        _ target: Target, _ context: WriteContext, hasResourceVersion: Bool, _ body: (Unstructured) throws -> Change
     ) async throws -> WriteResult {
         for _ in 0..<Self.attempts {
             let old = try await get(target)
@@ -186,7 +186,7 @@ final class ResourceService: Sendable {
                 let outcome = try await put(object, over: old, target.definition, context)
                 if case .stored(let stored, let entry) = outcome { return result.with(stored, entry) }
             }
-            if insistsOnRevision { throw target.modified }
+            if hasResourceVersion { throw target.modified }
         }
         throw target.modified
     }
@@ -202,7 +202,7 @@ final class ResourceService: Sendable {
             context.subresource == "status" || (context.subresource == "approval" && definition.hasApprovalSubresource)
             ? try ObjectWriting.prepareStatusUpdate(from: old, to: wanted, definition: definition)
             : try ObjectWriting.prepareUpdate(from: old, to: wanted, definition: definition)
-        var (finished, warnings) = try await finish(prepared, over: old, definition, context)
+        var (finished, warnings) = try await admit(prepared, over: old, definition, context)
         if change.isTracked {
             // A status update has kept the old metadata.
             finished.json["metadata", "managedFields"] = change.object.json["metadata", "managedFields"]
@@ -214,7 +214,7 @@ final class ResourceService: Sendable {
     }
 
     /// Applies defaults, admission and validation.
-    private func finish(
+    private func admit(
         _ object: Unstructured, over old: Unstructured?, _ definition: ResourceDefinition, _ context: WriteContext
     ) async throws -> (Unstructured, [String]) {
         // A default that was added to the schema after the object was stored does not count as a change.
@@ -240,17 +240,17 @@ final class ResourceService: Sendable {
 
     /// Deletes an object, or marks it for deletion.
     ///
-    /// - Parameter isDue: Returns whether to delete the object in its current state. If not, it stays as it is.
+    /// - Parameter shouldDelete: Returns whether to delete the object in its current state. If not, it stays as it is.
     func delete(
         _ target: Target, _ options: DeleteOptions, _ context: WriteContext,
-        if isDue: (Unstructured) -> Bool = { _ in true }
+        if shouldDelete: (Unstructured) -> Bool = { _ in true }
     ) async throws -> WriteResult {
         try NamespaceAdmission.requireDeletable(target)
         var context = context
         context.isDryRun = context.isDryRun || options.isDryRun
         for _ in 0..<Self.attempts {
             let old = try await get(target)
-            guard isDue(old) else { return WriteResult(object: old) }
+            guard shouldDelete(old) else { return WriteResult(object: old) }
             let outcome = try ObjectWriting.prepareDelete(
                 old, options: options, now: clock.now, definition: target.definition)
             for plugin in plugins where plugin.kinds?.contains(target.definition.groupKind) ?? true {
@@ -261,7 +261,7 @@ final class ResourceService: Sendable {
                 if try await remove(last, target, context) { return WriteResult(object: last, isRemoved: true) }
             case .store(let marked):
                 if marked == old { return WriteResult(object: old) }
-                let (finished, _) = try await finish(marked, over: old, target.definition, context)
+                let (finished, _) = try await admit(marked, over: old, target.definition, context)
                 let outcome = try await put(finished, over: old, target.definition, context)
                 if case .stored(let stored, let entry) = outcome {
                     return WriteResult(object: stored, entry: entry)
@@ -294,7 +294,7 @@ final class ResourceService: Sendable {
     enum PutResult {
         /// The entry is `nil` for a dry run.
         case stored(Unstructured, StoreEntry?)
-        case mismatch(isThere: Bool)
+        case mismatch(exists: Bool)
     }
 
     /// Stores the object if `old` is still the current one.
@@ -312,16 +312,16 @@ final class ResourceService: Sendable {
         let key = StoreKeys.key(of: Target(definition: definition, namespace: object.namespace, name: object.name))
         let bytes = try StoredObject.encode(object, definition)
         if context.isDryRun {
-            let isThere = try await store.get(key) != nil
+            let exists = try await store.get(key) != nil
             let isUpdate = if case .revision = expectation { true } else { false }
-            return isThere == isUpdate ? .stored(object, nil) : .mismatch(isThere: isThere)
+            return exists == isUpdate ? .stored(object, nil) : .mismatch(exists: exists)
         }
         switch try await store.put(key, bytes, expecting: expectation) {
         case .committed(let revision):
             var stored = object
             stored.resourceVersion = revision.resourceVersion
             return .stored(stored, StoreEntry(key, bytes, revision))
-        case .mismatch(let current): return .mismatch(isThere: current != nil)
+        case .mismatch(let current): return .mismatch(exists: current != nil)
         }
     }
 

@@ -2,8 +2,8 @@ import APIMachinery
 import CorbelAPI
 import ResourceStore
 
-/// Reads the objects that a query selects and the user may see, step by step and all at one revision, so that only
-/// one step is in memory at a time.
+/// Reads the objects that a query selects and the user may see, in batches at one revision, so that only one batch is
+/// in memory at a time.
 struct SelectedEntries: Sendable {
     /// An entry, with its object if it had to be decoded.
     struct Element: Sendable {
@@ -13,9 +13,9 @@ struct SelectedEntries: Sendable {
         func object() throws -> Unstructured { try decodedObject ?? entry.decoded() }
     }
 
-    /// How many entries are read at a time if all are shown, and if each has to be decoded and filtered.
-    private static let step = 2000
-    private static let filteredStep = 500
+    /// How many entries are read at a time without a filter, and with one.
+    private static let batchSize = 2000
+    private static let filteredBatchSize = 500
 
     private let store: any ResourceStore
     private let prefix: StoreKey
@@ -24,9 +24,9 @@ struct SelectedEntries: Sendable {
     /// The last key that was read.
     private var position: StoreKey?
 
-    /// The revision at which everything is read; `nil` before the first step, unless the query names it.
+    /// The revision at which everything is read; `nil` before the first batch, unless the query names it.
     private(set) var revision: StoreRevision?
-    /// How many entries follow, selected or not; `nil` before the first step.
+    /// How many entries follow, selected or not; `nil` before the first batch.
     private(set) var remaining: Int?
 
     init(_ query: ListQuery, _ visibility: Visibility, in service: ResourceService) async throws {
@@ -46,21 +46,22 @@ struct SelectedEntries: Sendable {
 
     var isAtEnd: Bool { remaining == 0 }
 
-    /// Whether all entries are shown, so that none has to be decoded.
+    /// Whether all entries are returned, so that none has to be decoded.
     var showsEverything: Bool { query.selectsEverything && visibility.isEverything }
 
-    /// Returns the next elements and the rest after them, so that one task can read while another sends.
-    func step() async throws -> ([Element], rest: SelectedEntries) {
+    /// Returns the next elements and the reader that continues after them, so that one task can read while another
+    /// sends.
+    func nextBatch() async throws -> ([Element], rest: SelectedEntries) {
         var rest = self
         return (try await rest.next(), rest)
     }
 
     /// Returns the next elements. There may be none, although more follow.
     mutating func next(atMost limit: Int = .max) async throws -> [Element] {
-        let step = showsEverything ? min(limit, Self.step) : Self.filteredStep
+        let size = showsEverything ? min(limit, Self.batchSize) : Self.filteredBatchSize
         let page: StorePage
         do {
-            page = try await store.list(prefix, at: revision, limit: step, after: position)
+            page = try await store.list(prefix, at: revision, limit: size, after: position)
         } catch let error as StatusError where error.reason == .expired {
             throw query.continuation?.expired ?? error
         }
@@ -68,14 +69,14 @@ struct SelectedEntries: Sendable {
         remaining = page.remaining
         position = page.entries.last?.key ?? position
         if showsEverything { return page.entries.map { Element(entry: $0) } }
-        var shown: [Element] = []
+        var selected: [Element] = []
         for entry in page.entries where try hasSelectedLabels(entry) {
             let object = try entry.decoded()
             if query.fields.matches(object), await visibility.shows(object) {
-                shown.append(Element(entry: entry, decodedObject: object))
+                selected.append(Element(entry: entry, decodedObject: object))
             }
         }
-        return shown
+        return selected
     }
 
     /// Whether the label selector selects an entry. Most selectors leave out nearly all objects, and the labels can be

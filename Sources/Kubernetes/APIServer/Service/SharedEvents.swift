@@ -19,7 +19,7 @@ enum WatchEventType: String, Sendable {
 /// An object as a watcher sees it: its stored entry, and the revision to report for it.
 struct StoredState: Sendable {
     var entry: StoreEntry
-    /// The revision of the entry, or the one at which the object ceased to be shown.
+    /// The revision of the entry, or the one at which the object was deleted or stopped matching.
     var revision: StoreRevision
 }
 

@@ -23,7 +23,7 @@ enum StoredObject {
     /// them have the limits of `JSONLimits`.
     static let depthLimit = JSONLimits().depth - 16
 
-    fileprivate static let opening = Array(#"{"metadata":{"#.utf8)
+    fileprivate static let prefix = Array(#"{"metadata":{"#.utf8)
 
     /// Returns the bytes to store.
     ///
@@ -70,8 +70,8 @@ enum StoredObject {
 extension StoreEntry {
     /// Returns the object in the entry.
     ///
-    /// - Throws: `internalError`, naming the key, if the bytes are not an object. That takes a damaged store, or
-    ///   another program that writes to it.
+    /// - Throws: `internalError`, naming the key, if the bytes are not an object. This happens only if the store is
+    ///   corrupt or another program writes to it.
     func decoded() throws -> Unstructured {
         do {
             var object = Unstructured(json: try JSONValue(parsing: value))
@@ -87,18 +87,18 @@ extension StoreEntry {
     ///
     /// - Throws: The errors of ``decoded()``.
     func decodedMetadata(_ names: Set<String>) throws -> Unstructured {
-        guard hasOpening else { return try decoded() }
+        guard hasMetadataPrefix else { return try decoded() }
         do {
-            let metadata = try JSONObject(beginning: value[(StoredObject.opening.count - 1)...], only: names)
+            let metadata = try JSONObject(beginning: value[(StoredObject.prefix.count - 1)...], only: names)
             return Unstructured(json: ["metadata": .object(metadata)])
         } catch {
             return try decoded()
         }
     }
 
-    private var hasOpening: Bool {
-        let opening = StoredObject.opening
-        return value.count > opening.count && value[opening.count] == UInt8(ascii: "\"") && value.starts(with: opening)
+    private var hasMetadataPrefix: Bool {
+        let prefix = StoredObject.prefix
+        return value.count > prefix.count && value[prefix.count] == UInt8(ascii: "\"") && value.starts(with: prefix)
     }
 
     /// The name of the object: the last part of the key.
@@ -121,18 +121,18 @@ extension StoreEntry {
 
     /// Appends the object, as clients receive it, to `bytes`.
     func serve(into bytes: inout [UInt8], at revision: StoreRevision? = nil) throws {
-        guard hasOpening else {
-            // Another program has written it, or an older version.
+        guard hasMetadataPrefix else {
+            // Another program or an older version has written the entry.
             var object = try decoded()
             if let revision { object.resourceVersion = revision.resourceVersion }
             bytes += object.json.encoded
             return
         }
-        let opening = StoredObject.opening
-        bytes += opening
+        let prefix = StoredObject.prefix
+        bytes += prefix
         bytes += #""resourceVersion":""#.utf8
         bytes += (revision ?? self.revision).resourceVersion.utf8
         bytes += #"","#.utf8
-        bytes += value[opening.count...]
+        bytes += value[prefix.count...]
     }
 }

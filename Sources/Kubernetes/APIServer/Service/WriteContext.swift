@@ -16,7 +16,7 @@ struct WriteContext: Sendable {
     /// `status`, `scale`, `approval`, `finalize` or empty.
     var subresource = ""
     /// Why an apply may not create the object; `nil` if it may.
-    var createRefusal: StatusError?
+    var createError: StatusError?
 }
 
 /// The result of a write.

@@ -7,19 +7,19 @@ import Synchronization
 /// represents its API.
 ///
 /// They have a store of their own, so that they are listed, watched, selected and printed like all other objects. Its
-/// revisions are those of the main store. The objects stay the same for as long as the server runs; a client that has
-/// seen those of an earlier server is told to list again.
+/// revisions are those of the main store. The objects stay the same for as long as the server runs; a client with a
+/// revision from an earlier server gets a 410 and lists again.
 final class BuiltInObjectStore: ResourceStore {
     private struct State {
         var entries: [StoreEntry]
         /// The revision of the main store at the first access.
-        var began: StoreRevision
+        var initialRevision: StoreRevision
     }
 
     private let store: any ResourceStore
     private let registry: ResourceRegistry
     private let since: Timestamp
-    private let made = Mutex<State?>(nil)
+    private let cache = Mutex<State?>(nil)
 
     init(registry: ResourceRegistry, beside store: any ResourceStore, since: Timestamp) {
         self.registry = registry
@@ -28,11 +28,11 @@ final class BuiltInObjectStore: ResourceStore {
     }
 
     private func state() async throws -> State {
-        if let known = made.withLock({ $0 }) { return known }
+        if let cached = cache.withLock({ $0 }) { return cached }
         let revision = try await store.currentRevision()
-        return made.withLock { made in
-            let state = made ?? State(entries: entries(at: revision), began: revision)
-            made = state
+        return cache.withLock { cache in
+            let state = cache ?? State(entries: entries(at: revision), initialRevision: revision)
+            cache = state
             return state
         }
     }
@@ -40,7 +40,8 @@ final class BuiltInObjectStore: ResourceStore {
     private func entries(at revision: StoreRevision) -> [StoreEntry] {
         let kinds = registry.definitions.filter { !$0.isBuiltIn }.map { $0.servedDefinition(since: since) }
         let services =
-            registry[ClusterService.groupKind] == nil ? [] : [Unstructured(ClusterService.ofAPI).stamped(since)]
+            registry[ClusterService.groupKind] == nil
+            ? [] : [Unstructured(ClusterService.ofAPI).withServerMetadata(since)]
         return (kinds + services).compactMap { object in
             registry[object.groupKind].map { definition in
                 let target = Target(definition: definition, namespace: object.namespace, name: object.name)
@@ -58,7 +59,7 @@ final class BuiltInObjectStore: ResourceStore {
     ) async throws -> StorePage {
         let state = try await state()
         let current = try await store.currentRevision()
-        try revision?.check(compacted: state.began, current: current)
+        try revision?.check(compacted: state.initialRevision, current: current)
         let found = state.entries.filter { entry in
             entry.key.hasPrefix(prefix) && key.map { entry.key > $0 } ?? true
         }
@@ -72,7 +73,7 @@ final class BuiltInObjectStore: ResourceStore {
 
     /// Watches the main store instead: these objects never change, so the watch only has to report progress.
     func watch(_ prefix: StoreKey, after revision: StoreRevision?) async throws -> StoreWatch {
-        if let revision, revision < (try await state().began) { throw StatusError.revisionTooOld() }
+        if let revision, revision < (try await state().initialRevision) { throw StatusError.revisionTooOld() }
         return try await store.watch(prefix, after: revision)
     }
 
@@ -93,14 +94,14 @@ final class BuiltInObjectStore: ResourceStore {
 
 extension ResourceDefinition {
     /// Returns the CustomResourceDefinition as a server that serves the kind reports it.
-    fileprivate func servedDefinition(since began: Timestamp) -> Unstructured {
-        var object = customResourceDefinition.stamped(began)
+    fileprivate func servedDefinition(since start: Timestamp) -> Unstructured {
+        var object = customResourceDefinition.withServerMetadata(start)
         object.generation = 1
         object.status = [
             "acceptedNames": object.spec["names"] ?? [:], "storedVersions": [.string(version)],
             "conditions": [
-                Self.condition("NamesAccepted", "NoConflicts", "no conflicts found", began),
-                Self.condition("Established", "InitialNamesAccepted", "the initial names have been accepted", began),
+                Self.condition("NamesAccepted", "NoConflicts", "no conflicts found", start),
+                Self.condition("Established", "InitialNamesAccepted", "the initial names have been accepted", start),
             ],
         ]
         return object
@@ -118,7 +119,7 @@ extension ResourceDefinition {
 
 extension Unstructured {
     /// Returns the object with the metadata that a store would have added when it was created.
-    fileprivate func stamped(_ moment: Timestamp) -> Unstructured {
+    fileprivate func withServerMetadata(_ moment: Timestamp) -> Unstructured {
         var object = self
         object.uid = Self.uid(for: name)
         object.json["metadata", "creationTimestamp"] = .string(moment.rfc3339)

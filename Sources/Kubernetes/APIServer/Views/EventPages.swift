@@ -1,7 +1,7 @@
 import CorbelAPI
 
-/// A complete list of events under their newer names. It is read, renamed and sent page by page, so that only one
-/// page is in memory at a time.
+/// A complete list of events with the field names of `events.k8s.io/v1`. It is read, converted and sent page by page,
+/// so that only one page is in memory at a time.
 struct EventPages: Sendable {
     private static let size = 500
 
@@ -54,10 +54,10 @@ struct EventPages: Sendable {
             request.setParameter("resourceVersionMatch", "NotOlderThan")
         }
         request.setParameter("limit", String(Self.size))
-        guard case .document(let document) = try await view.answer(to: request) else {
-            throw StatusError(.internalError, "a page of events was answered with a stream")
+        guard case .document(let document) = try await view.response(to: request) else {
+            throw StatusError(.internalError, "a page of events was unexpectedly streamed")
         }
-        var json = try JSONValue(parsing: document.body, limits: .ownAnswers)
+        var json = try JSONValue(parsing: document.body, limits: .ownResponses)
         let next = json["metadata", "continue"]?.stringValue
         json["metadata", "continue"] = nil
         json["metadata", "remainingItemCount"] = nil

@@ -4,7 +4,7 @@ import CorbelAPI
 /// `events.k8s.io/v1`, through which newer clients read and write the events of the core group. The view renames
 /// fields in both directions; everything in between works on the core group's events.
 struct EventView: Sendable {
-    /// The verbs, as roles name them, of the methods that write.
+    /// The RBAC verb of each method that writes.
     private static let writingVerbs = ["POST": "create", "PUT": "update", "PATCH": "patch"]
     private static let coreNames = Dictionary(Event.newerNames.map { ($0.value, $0.key) }) { first, _ in first }
 
@@ -16,9 +16,9 @@ struct EventView: Sendable {
         try await authorizeWriting()
         let isList = request.method == "GET" && path.name.isEmpty && !request.flag("watch")
         // As in Kubernetes, a limit of 0 means no limit.
-        let isWhole = Int(request.parameter("limit") ?? "0") == 0
-        if isList, isWhole { return try await EventPages(view: self).respond() }
-        return try await answer(to: request)
+        let isUnpaginated = Int(request.parameter("limit") ?? "0") == 0
+        if isList, isUnpaginated { return try await EventPages(view: self).respond() }
+        return try await response(to: request)
     }
 
     /// Authorizes a write, so that the body is only read if the user may write it.
@@ -30,21 +30,21 @@ struct EventView: Sendable {
                 namespace: path.namespace, name: path.name))
     }
 
-    func answer(to request: APIRequest) async throws -> APIResponse {
+    func response(to request: APIRequest) async throws -> APIResponse {
         let handler = ResourceHandler(
             server: server, request: try Self.translated(request), path: path, definition: Event.definition)
         switch try await handler.respond() {
-        case .document(let document): return try Self.shown(document)
+        case .document(let document): return try Self.toEventsGroup(document)
         case .stream(let contentType, let produce):
             return .stream(contentType: contentType) { try await produce(RenamingWriter(next: $0)) }
         case let other: return other
         }
     }
 
-    private static func shown(_ document: APIResponse.Document) throws -> APIResponse {
+    private static func toEventsGroup(_ document: APIResponse.Document) throws -> APIResponse {
         guard document.contentType.hasPrefix("application/json") else { return .document(document) }
         var result = document
-        result.body = shown(try JSONValue(parsing: document.body, limits: .ownAnswers)).encoded
+        result.body = toEventsGroup(try JSONValue(parsing: document.body, limits: .ownResponses)).encoded
         return .document(result)
     }
 
@@ -65,7 +65,7 @@ struct EventView: Sendable {
             body = event.json
             result.contentType = "application/json"
         }
-        result.body = stored(body).encoded
+        result.body = toCoreGroup(body).encoded
         return result
     }
 
@@ -77,14 +77,14 @@ struct EventView: Sendable {
     }
 
     /// Returns an object, or a patch of any type, with the names of the core group.
-    private static func stored(_ body: JSONValue) -> JSONValue {
+    private static func toCoreGroup(_ body: JSONValue) -> JSONValue {
         if let operations = body.arrayValue { return .array(operations.map(coreOperation)) }
         var result = renamed(body, by: coreNames)
         if body["apiVersion"] != nil { result["apiVersion"] = .string(Event.definition.version) }
         return result
     }
 
-    /// Translates an operation of a JSON patch, whose path begins with a field of the event.
+    /// Translates an operation of a JSON patch, whose path starts with a field of the event.
     private static func coreOperation(_ operation: JSONValue) -> JSONValue {
         var result = operation
         for key in ["path", "from"] {
@@ -95,22 +95,22 @@ struct EventView: Sendable {
         return result
     }
 
-    // MARK: Answers
+    // MARK: Responses
 
-    /// Returns a response with the newer names: an event, or a list or table of events.
-    fileprivate static func shown(_ answer: JSONValue) -> JSONValue {
-        var result = answer
-        switch answer["kind"]?.stringValue {
+    /// Returns a response with the field names of `events.k8s.io/v1`: an event, or a list or table of events.
+    fileprivate static func toEventsGroup(_ json: JSONValue) -> JSONValue {
+        var result = json
+        switch json["kind"]?.stringValue {
         case Event.definition.kind:
-            result = renamed(answer, by: Event.newerNames)
+            result = renamed(json, by: Event.newerNames)
             result["apiVersion"] = .string(Event.newerDefinition.groupVersion.description)
         case Event.definition.listKind:
-            result["items"] = .array((answer["items"]?.arrayValue ?? []).map(shown))
+            result["items"] = .array((json["items"]?.arrayValue ?? []).map(toEventsGroup))
             result["apiVersion"] = .string(Event.newerDefinition.groupVersion.description)
         case "Table":
-            let rows = (answer["rows"]?.arrayValue ?? []).map { row in
+            let rows = (json["rows"]?.arrayValue ?? []).map { row in
                 var row = row
-                row["object"] = row["object"].map(shown)
+                row["object"] = row["object"].map(toEventsGroup)
                 return row
             }
             result["rows"] = .array(rows)
@@ -131,8 +131,8 @@ private struct RenamingWriter: LineWriter {
 
     func write(_ lines: [[UInt8]]) async throws {
         let renamed = try lines.map { line in
-            var event = try JSONValue(parsing: line, limits: .ownAnswers)
-            event["object"] = event["object"].map(EventView.shown)
+            var event = try JSONValue(parsing: line, limits: .ownResponses)
+            event["object"] = event["object"].map(EventView.toEventsGroup)
             return event.encoded + [0x0A]
         }
         try await next.write(renamed)

@@ -23,17 +23,17 @@ struct ProtobufView: Sendable {
     /// Returns the response in protobuf.
     ///
     /// - Throws: `notAcceptable` if it has no representation in protobuf.
-    func shown(_ answer: APIResponse) throws -> APIResponse {
-        switch answer {
+    func encode(_ response: APIResponse) throws -> APIResponse {
+        switch response {
         case .document(let document):
             var result = document
             result.contentType = ProtobufBody.mediaType
-            result.body = try ProtobufBody.encode(try JSONValue(parsing: document.body, limits: .ownAnswers))
+            result.body = try ProtobufBody.encode(try JSONValue(parsing: document.body, limits: .ownResponses))
             return .document(result)
         case .stream(_, let produce) where request.flag("watch"):
             return .stream(contentType: ProtobufBody.watchMediaType) { try await produce(ProtobufWriter(next: $0)) }
         default:
-            // The format begins with the total length, so the whole list would have to be held in memory.
+            // The format starts with the total length, so the whole list would have to be held in memory.
             throw StatusError(
                 .notAcceptable,
                 "the list is too long for protobuf: request application/json, or set a limit to request it in pages"
@@ -48,7 +48,7 @@ private struct ProtobufWriter: LineWriter {
 
     func write(_ lines: [[UInt8]]) async throws {
         try await next.write(
-            try lines.map { try ProtobufBody.encodeEvent(try JSONValue(parsing: $0, limits: .ownAnswers)) })
+            try lines.map { try ProtobufBody.encodeEvent(try JSONValue(parsing: $0, limits: .ownResponses)) })
     }
 
     func whenDisconnected(_ body: @escaping @Sendable () -> Void) { next.whenDisconnected(body) }

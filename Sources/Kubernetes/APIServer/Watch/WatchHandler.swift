@@ -11,7 +11,7 @@ import ResourceStore
 /// child task that ends. This is a class because closures refer to it.
 final class WatchHandler: Sendable {
     /// The longest time that a watch stays open before the client has to start a new one.
-    private static let longest = Duration.seconds(3600)
+    private static let maximumTimeout = Duration.seconds(3600)
 
     let server: APIServer
     private let visibility: Visibility
@@ -36,7 +36,7 @@ final class WatchHandler: Sendable {
         let isStreamedList = sendsInitialEvents == true && wantsBookmarks
         representation = try Representation.negotiate(request.accept, offersTables: !isStreamedList)
         let seconds = try request.number("timeoutSeconds")
-        limit = seconds == 0 ? Self.longest : min(Self.longest, .seconds(seconds))
+        limit = seconds == 0 ? Self.maximumTimeout : min(Self.maximumTimeout, .seconds(seconds))
         try validate()
     }
 
@@ -62,19 +62,19 @@ final class WatchHandler: Sendable {
         }
     }
 
-    /// Responds with a stream even if the revision is compacted, as Kubernetes does: some clients start again after
-    /// an event that says so, but retry forever after an error response (client-go's `RetryWatcher`).
+    /// Responds with a stream even if the revision is compacted, as Kubernetes does: some clients list again after an
+    /// `ERROR` event, but retry forever after an error response (client-go's `RetryWatcher`).
     func respond() async throws -> APIResponse {
         do {
-            return try await begin()
+            return try await start()
         } catch let error as StatusError where error.reason == .expired {
             return stream { _, _ in throw error }
         }
     }
 
-    private func begin() async throws -> APIResponse {
+    private func start() async throws -> APIResponse {
         let service = server.service
-        // Without a revision, or with 0, a watch begins with the current state, as in Kubernetes.
+        // Without a revision, or with 0, a watch starts with the current state, as in Kubernetes.
         guard sendsInitialEvents ?? (query.resourceVersion == nil) else {
             // Most watches resume, and thousands do at once when a network recovers.
             let revision =
@@ -128,39 +128,39 @@ final class WatchHandler: Sendable {
     private func send(
         _ state: SelectedEntries, with lines: inout WatchLines, to writer: any LineWriter
     ) async throws -> StoreRevision {
-        var rest = state
+        var remaining = state
         repeat {
-            let state = rest
-            async let step = state.step()
-            let (elements, following) = try await step
+            let state = remaining
+            async let nextBatch = state.nextBatch()
+            let (elements, following) = try await nextBatch
             var batch = LineBatch()
             for element in elements {
                 batch.append(try lines.initial(element))
-                if batch.isFull { try await writer.write(batch.take()) }
+                if batch.isFull { try await writer.write(batch.drain()) }
             }
-            if !batch.isEmpty { try await writer.write(batch.take()) }
-            rest = following
-        } while !rest.isAtEnd
-        return rest.revision ?? .initial
+            if !batch.isEmpty { try await writer.write(batch.drain()) }
+            remaining = following
+        } while !remaining.isAtEnd
+        return remaining.revision ?? .initial
     }
 
     /// Writes events until the store ends the watch, its time limit is reached or its client disconnects.
     private func follow(_ changes: StoreWatch, with lines: WatchLines, to writer: any LineWriter) async throws {
         writer.whenDisconnected(changes.ending)
-        let id = server.watchTimers.enter(changes, for: limit, wantsBookmarks: wantsBookmarks)
-        defer { server.watchTimers.leave(id) }
+        let id = server.watchTimers.register(changes, for: limit, wantsBookmarks: wantsBookmarks)
+        defer { server.watchTimers.unregister(id) }
         var lines = lines
         let events = changes.makeAsyncIterator()
         while let change = try await events.next() {
             var (batch, failure) = await batch(change, and: events, with: &lines)
-            if !batch.isEmpty { try await writer.write(batch.take()) }
+            if !batch.isEmpty { try await writer.write(batch.drain()) }
             if let failure { throw failure }
         }
     }
 
-    /// Returns the lines of a change and of those waiting behind it, up to the first that fails.
+    /// Returns the lines for `first` and for the changes queued behind it, up to the first error.
     private func batch(
-        _ first: StoreEvent, and further: StoreWatch.AsyncIterator, with lines: inout WatchLines
+        _ first: StoreEvent, and queued: StoreWatch.AsyncIterator, with lines: inout WatchLines
     ) async -> (LineBatch, failure: (any Error)?) {
         var batch = LineBatch()
         var change: StoreEvent? = first
@@ -171,7 +171,7 @@ final class WatchHandler: Sendable {
             } catch {
                 return (batch, error)
             }
-            change = batch.isFull ? nil : further.nextIfAvailable()
+            change = batch.isFull ? nil : queued.nextIfAvailable()
         }
         return (batch, nil)
     }

@@ -12,7 +12,7 @@ struct WatchLines: Sendable {
 
     private var definition: ResourceDefinition { watch.definition }
 
-    /// Returns the line for a change; `nil` for a bookmark that the client did not ask for.
+    /// Returns the line for a change; `nil` for a bookmark that the client did not request.
     mutating func line(of observation: Observation) throws -> [UInt8]? {
         switch observation {
         case .bookmark(let revision): return watch.wantsBookmarks ? bookmark(revision.resourceVersion) : nil
@@ -23,7 +23,7 @@ struct WatchLines: Sendable {
         }
     }
 
-    /// Returns the line for an object that existed when the watch began.
+    /// Returns the line for an object that existed when the watch started.
     mutating func initial(_ element: SelectedEntries.Element) throws -> [UInt8] {
         if watch.representation != .object { return line(.added, try element.object()) }
         return try SharedEvents.line(.added, StoredState(entry: element.entry, revision: element.entry.revision))
@@ -68,8 +68,8 @@ struct WatchLines: Sendable {
     }
 }
 
-/// Lines that are sent together: 64 KiB, plus the rest of the line that exceeds them. No client takes up more of the
-/// server's memory, however much there is to send.
+/// Lines that are sent together: 64 KiB, plus the rest of the line that exceeds them. This bounds the memory of each
+/// watch.
 struct LineBatch {
     private static let limit = 64 << 10
 
@@ -85,7 +85,7 @@ struct LineBatch {
     }
 
     /// Returns the lines and empties the batch.
-    mutating func take() -> [[UInt8]] {
+    mutating func drain() -> [[UInt8]] {
         defer { self = LineBatch() }
         return lines
     }

@@ -2,18 +2,18 @@ import Effects
 import ResourceStore
 import Synchronization
 
-/// Ends watches at their time limit, and sends a bookmark every minute to clients that want them, so that quiet ones
-/// know they have missed nothing.
+/// Ends watches at their time limit, and sends a bookmark every minute to clients that want them, so that idle watchers
+/// can resume from a recent revision.
 ///
 /// Thousands of watches are open at a time. One task checks all of them once a second; a timer task for each would
 /// account for a quarter of an idle watch's memory.
 final class WatchTimers: Sendable {
-    private static let step = Duration.seconds(1)
+    private static let checkInterval = Duration.seconds(1)
     private static let bookmarkInterval = Duration.seconds(60)
 
     private struct Entry {
         let changes: StoreWatch
-        let end: Duration
+        let deadline: Duration
         /// When the next bookmark is due; `nil` if the client does not want any.
         var bookmark: Duration?
     }
@@ -28,20 +28,20 @@ final class WatchTimers: Sendable {
 
     init(time: any TimeSource) { self.time = time }
 
-    /// Keeps the time of a watch until it leaves.
+    /// Starts the timeout and the bookmarks of a watch.
     ///
-    /// - Returns: The ID to pass to ``leave(_:)``.
-    func enter(_ changes: StoreWatch, for limit: Duration, wantsBookmarks: Bool) -> Int {
+    /// - Returns: The ID to pass to ``unregister(_:)``.
+    func register(_ changes: StoreWatch, for limit: Duration, wantsBookmarks: Bool) -> Int {
         let now = time.uptime
         let bookmark = wantsBookmarks ? now + Self.bookmarkInterval : nil
         return state.withLock { state in
             state.lastID += 1
-            state.entries[state.lastID] = Entry(changes: changes, end: now + limit, bookmark: bookmark)
+            state.entries[state.lastID] = Entry(changes: changes, deadline: now + limit, bookmark: bookmark)
             return state.lastID
         }
     }
 
-    func leave(_ id: Int) {
+    func unregister(_ id: Int) {
         // Release what the watch holds outside the lock.
         _ = state.withLock { $0.entries.removeValue(forKey: id) }
     }
@@ -50,25 +50,25 @@ final class WatchTimers: Sendable {
     func run() async throws {
         while true {
             check()
-            try await time.sleep(for: Self.step)
+            try await time.sleep(for: Self.checkInterval)
         }
     }
 
     private func check() {
         let now = time.uptime
-        var over: [StoreWatch] = []
-        var quiet: [StoreWatch] = []
+        var expired: [StoreWatch] = []
+        var needingBookmark: [StoreWatch] = []
         state.withLock { state in
             for (id, entry) in state.entries {
-                if entry.end <= now {
-                    over.append(entry.changes)
+                if entry.deadline <= now {
+                    expired.append(entry.changes)
                 } else if let bookmark = entry.bookmark, bookmark <= now {
                     state.entries[id]?.bookmark = now + Self.bookmarkInterval
-                    quiet.append(entry.changes)
+                    needingBookmark.append(entry.changes)
                 }
             }
         }
-        for changes in over { changes.ending() }
-        for changes in quiet { changes.requestProgress() }
+        for changes in expired { changes.ending() }
+        for changes in needingBookmark { changes.requestProgress() }
     }
 }

@@ -1,48 +1,67 @@
 import APIServer
 import CorbelAPI
 import HTTPTypes
-import Hummingbird
+import HummingbirdCore
+import Logging
 import NIOCore
 import NIOHPACK
+import NIOHTTP1
 
-/// The context of an HTTP/1.1 request: its connection.
-struct HTTP1Context: InitializableFromSource, Sendable {
-    typealias Source = ApplicationRequestContextSource
+/// Handles the HTTP/1.1 requests that Hummingbird has parsed.
+struct HTTP1Responder: Sendable {
+    /// Replaces an `HTTPParserError` once a response has started. Hummingbird would send a second response for it.
+    private struct ResponseAborted: Error {}
 
-    let channel: any Channel
-
-    init(source: ApplicationRequestContextSource) { channel = source.channel }
-}
-
-/// Answers HTTP/1.1 requests, which Hummingbird parses.
-struct HTTP1Responder: HTTPResponder {
-    let responder: FrontResponder
+    let responder: AuthenticatingResponder
     let bodyLimit: Int
-    let budget: RequestBudget
-    let responses: RequestBudget
+    let requestBudget: MemoryBudget
+    let responseBudget: MemoryBudget
     let isPlaintext: Bool
+    let logger: Logger
 
     /// The time within which a body must arrive, as over HTTP/2.
-    private static let arrival = TimeAmount.minutes(10)
+    private static let bodyTimeout = TimeAmount.minutes(10)
 
-    func respond(to request: Request, context: HTTP1Context) async throws -> Response {
-        let peer = try await peer(of: context.channel)
-        let head = FrontRequest(
+    /// Writes the response to a request.
+    ///
+    /// - Throws: `HTTPParserError` for a malformed body, which Hummingbird turns into a 400 response.
+    func respond(to request: Request, with writer: consuming ResponseWriter, on channel: any Channel) async throws {
+        var response: Response
+        do {
+            response = try await makeResponse(to: request, on: channel)
+        } catch let error as HTTPParserError {
+            throw error
+        } catch {
+            logger.debug("cannot handle request", metadata: ["error": "\(error)"])
+            response = Response(status: .internalServerError)
+        }
+        response.headers[.date] = HTTPDate.now
+        response.headers[.server] = HTTPServer.name
+        do {
+            try await writer.write(response: response.head, body: response.body)
+        } catch is HTTPParserError {
+            throw ResponseAborted()
+        }
+    }
+
+    private func makeResponse(to request: Request, on channel: any Channel) async throws -> Response {
+        let peer = try await peer(of: channel)
+        let head = RequestHead(
             method: request.method.rawValue, target: request.head.path ?? "/",
             fields: HPACKHeaders(request.headers.map { ($0.name.canonicalName, $0.value) }), source: peer.source,
             certificate: peer.certificate)
-        let share = budget.share(for: peer.client)
+        let reservation = requestBudget.reservation(for: peer.client)
         // The request stays in memory until its response has been created.
-        defer { withExtendedLifetime(share) {} }
-        var answer = try await responder.answer(to: head) { try await body(of: request, head, share) }
-        let room = responses.share(for: peer.client)
-        // A connection has one response at a time, so only long ones need room.
-        if request.method != .head, case .document(let document) = answer, !document.isOnePiece,
-            !room.takeResponse(document.body.count)
+        defer { withExtendedLifetime(reservation) {} }
+        var apiResponse = try await responder.respond(to: head) { try await body(of: request, head, reservation) }
+        let responseReservation = responseBudget.reservation(for: peer.client)
+        // A connection has one response at a time, so only long ones need a reservation.
+        if request.method != .head, case .document(let document) = apiResponse, !document.isSingleChunk,
+            !responseReservation.reserveResponse(document.body.count)
         {
-            answer = .failure(.noRoomForResponse(isRead: request.method == .get))
+            apiResponse = .failure(.responseBudgetExhausted(isRead: request.method == .get))
         }
-        let response = response(to: answer, in: room, over: context.channel)
+        let response = httpResponse(for: apiResponse, holding: responseReservation, over: channel)
         return request.method == .head ? response.createHeadResponse() : response
     }
 
@@ -52,32 +71,34 @@ struct HTTP1Responder: HTTPResponder {
     }
 
     private func body(
-        of request: Request, _ head: FrontRequest, _ share: RequestBudget.Share
+        of request: Request, _ head: RequestHead, _ reservation: MemoryBudget.Reservation
     ) async throws -> [UInt8] {
         // A request without a body reserves nothing, as over HTTP/2, so that health checks always get through.
-        if request.announcesBody, !share.take(head.fields.size) { throw StatusError.noRoomForBody }
-        let began = NIODeadline.now()
+        if request.hasBody, !reservation.reserve(head.fields.size) { throw StatusError.requestBudgetExhausted }
+        let start = NIODeadline.now()
         var body: [UInt8] = []
         // The connection's own timeout covers a client that sends nothing at all.
-        for try await piece in request.body {
-            guard NIODeadline.now() - began < Self.arrival else {
-                throw StatusError(.timeout, "the body of the request took too long to arrive")
+        for try await chunk in request.body {
+            guard NIODeadline.now() - start < Self.bodyTimeout else {
+                throw StatusError(.timeout, "timed out reading the request body")
             }
-            guard body.count + piece.readableBytes <= bodyLimit else { throw StatusError.tooLongBody(limit: bodyLimit) }
-            guard share.take(piece.readableBytes) else { throw StatusError.noRoomForBody }
-            body += piece.readableBytesView
+            guard body.count + chunk.readableBytes <= bodyLimit else {
+                throw StatusError.bodyTooLarge(limit: bodyLimit)
+            }
+            guard reservation.reserve(chunk.readableBytes) else { throw StatusError.requestBudgetExhausted }
+            body += chunk.readableBytesView
         }
         return body
     }
 
-    /// - Parameter room: The response's share of the budget, taken until the response is sent.
-    private func response(
-        to answer: APIResponse, in room: RequestBudget.Share, over channel: any Channel
+    /// - Parameter reservation: Held until the response is sent.
+    private func httpResponse(
+        for apiResponse: APIResponse, holding reservation: MemoryBudget.Reservation, over channel: any Channel
     ) -> Response {
-        let head = ResponseHead(answer)
+        let head = ResponseHead(apiResponse)
         var response = Response(
             status: HTTPResponse.Status(code: head.status),
-            body: body(of: answer, length: head.length, in: room, over: channel))
+            body: body(of: apiResponse, length: head.length, holding: reservation, over: channel))
         for field in head.fields {
             guard let name = HTTPField.Name(field.name) else { continue }
             response.headers.append(HTTPField(name: name, value: field.value))
@@ -86,16 +107,17 @@ struct HTTP1Responder: HTTPResponder {
     }
 
     private func body(
-        of answer: APIResponse, length: Int?, in room: RequestBudget.Share, over channel: any Channel
+        of apiResponse: APIResponse, length: Int?, holding reservation: MemoryBudget.Reservation,
+        over channel: any Channel
     ) -> ResponseBody {
-        // The connection of a client that takes a minute for one piece is closed.
-        if case .document(let document) = answer, document.isOnePiece {
+        // `StalledClientHandler` times each write, so a long document has to be written in chunks.
+        if case .document(let document) = apiResponse, document.isSingleChunk {
             return ResponseBody(byteBuffer: ByteBuffer(bytes: document.body))
         }
         return ResponseBody(contentLength: length) { writer in
-            defer { withExtendedLifetime(room) {} }
-            // If this throws, the response is cut off, so that the client does not take it for complete.
-            try await answer.sendBody(to: BodyWriter(writer, over: channel))
+            defer { withExtendedLifetime(reservation) {} }
+            // If this throws, the response is cut off, so that the client does not mistake it for a complete one.
+            try await apiResponse.sendBody(to: BodyWriter(writer, over: channel))
             try await writer.finish(nil)
         }
     }
@@ -110,7 +132,7 @@ private final class BodyWriter: ResponseChunkWriter {
         self.channel = channel
     }
 
-    func write(_ piece: ByteBuffer) async throws { try await writer.write(piece) }
+    func write(_ chunk: ByteBuffer) async throws { try await writer.write(chunk) }
 
     func whenDisconnected(_ body: @escaping @Sendable () -> Void) {
         channel.closeFuture.whenComplete { _ in body() }
@@ -119,7 +141,7 @@ private final class BodyWriter: ResponseChunkWriter {
 
 extension Request {
     /// Whether there is a body to wait for (RFC 9112, section 6.3).
-    fileprivate var announcesBody: Bool {
+    fileprivate var hasBody: Bool {
         headers[.transferEncoding] != nil || headers[.contentLength] ?? "0" != "0"
     }
 }

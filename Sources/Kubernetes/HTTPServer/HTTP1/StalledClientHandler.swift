@@ -2,22 +2,22 @@ import NIOCore
 
 /// Closes the HTTP/1.1 connection of a client that has gone or no longer accepts data.
 ///
-/// Data written to a client waits until the client reads it. A client that reads nothing would hold its watch, and
-/// the data queued for it, until the watch ends. Instead, its connection is closed once `patience` has passed.
+/// Data written to a client waits until the client reads it. A client that reads nothing would hold its watch, and the
+/// data queued for it, until the watch ends. Instead, its connection is closed after `timeout`.
 final class StalledClientHandler: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = Never
 
-    private let patience: TimeAmount
-    private var end: Scheduled<Void>?
+    private let timeout: TimeAmount
+    private var scheduledClose: Scheduled<Void>?
 
-    init(patience: TimeAmount) { self.patience = patience }
+    init(timeout: TimeAmount) { self.timeout = timeout }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {
         if context.channel.isWritable {
-            stopWaiting()
-        } else if end == nil {
+            cancelClose()
+        } else if scheduledClose == nil {
             let channel = context.channel
-            end = context.eventLoop.scheduleTask(in: patience) { channel.close(promise: nil) }
+            scheduledClose = context.eventLoop.scheduleTask(in: timeout) { channel.close(promise: nil) }
         }
         context.fireChannelWritabilityChanged()
     }
@@ -29,14 +29,14 @@ final class StalledClientHandler: ChannelInboundHandler, RemovableChannelHandler
     }
 
     func channelInactive(context: ChannelHandlerContext) {
-        stopWaiting()
+        cancelClose()
         context.fireChannelInactive()
     }
 
-    func handlerRemoved(context: ChannelHandlerContext) { stopWaiting() }
+    func handlerRemoved(context: ChannelHandlerContext) { cancelClose() }
 
-    private func stopWaiting() {
-        end?.cancel()
-        end = nil
+    private func cancelClose() {
+        scheduledClose?.cancel()
+        scheduledClose = nil
     }
 }

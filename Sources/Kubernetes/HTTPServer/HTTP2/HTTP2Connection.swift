@@ -12,12 +12,12 @@ import Synchronization
 final class HTTP2Connection: Sendable {
     /// A response whose body is generated while it is sent.
     private struct Stream {
-        var answer: APIResponse
+        var response: APIResponse
         var id: HTTP2StreamID
     }
 
-    /// The most requests and watches that one connection may have open. Programs with an informer for each of
-    /// thousands of objects share one connection.
+    /// The maximum number of concurrent streams on one connection. Programs with an informer for each of thousands of
+    /// objects share one connection.
     private static let streamLimit = 10_000
 
     private let channel: any Channel
@@ -31,25 +31,28 @@ final class HTTP2Connection: Sendable {
     /// Starts HTTP/2 on a channel whose handshake is complete. Must be called on the channel's event loop.
     ///
     /// - Parameters:
-    ///   - budget: The budget for the requests of all connections.
-    ///   - responses: The budget for the responses of all connections.
+    ///   - requestBudget: The budget for the requests of all connections.
+    ///   - responseBudget: The budget for the responses of all connections.
     ///   - idleTimeout: How long the connection stays open without requests.
     init(
-        on channel: any Channel, bodyLimit: Int, budget: RequestBudget, responses: RequestBudget, patience: TimeAmount,
+        on channel: any Channel, bodyLimit: Int, requestBudget: MemoryBudget, responseBudget: MemoryBudget,
+        stallTimeout: TimeAmount,
         idleTimeout: TimeAmount
     ) throws {
         let (requests, requestQueue) = AsyncStream.makeStream(of: HTTP2Streams.Request.self)
         let (bodies, bodyQueue) = AsyncStream.makeStream(of: Stream.self)
         let pipeline = channel.pipeline.syncOperations
         let streams = HTTP2Streams(
-            on: channel.eventLoop, HTTP2Streams.Limits(body: bodyLimit, patience: patience, idleTimeout: idleTimeout),
-            budget: budget, responses: responses, peer: try pipeline.handler(type: PeerHandler.self).peer,
-            dispatch: { requestQueue.yield($0) }, end: { requestQueue.finish() })
+            on: channel.eventLoop,
+            HTTP2Streams.Limits(body: bodyLimit, stallTimeout: stallTimeout, idleTimeout: idleTimeout),
+            requestBudget: requestBudget, responseBudget: responseBudget,
+            peer: try pipeline.handler(type: PeerHandler.self).peer,
+            dispatch: { requestQueue.yield($0) }, onFinish: { requestQueue.finish() })
         try pipeline.addHandlers([
             Self.protocolHandler(),
             NIOHTTP2ServerConnectionManagementHandler(
                 eventLoop: channel.eventLoop,
-                configuration: .init(maxIdleTime: idleTimeout, maxAge: nil, maxGraceTime: patience, keepalive: nil)),
+                configuration: .init(maxIdleTime: idleTimeout, maxAge: nil, maxGraceTime: stallTimeout, keepalive: nil)),
             streams,
         ])
         self.channel = channel
@@ -72,10 +75,10 @@ final class HTTP2Connection: Sendable {
         return NIOHTTP2Handler(mode: .server, connectionConfiguration: connection, streamConfiguration: stream)
     }
 
-    /// Answers requests until the connection ends, or the task is cancelled.
-    func run(_ responder: FrontResponder) async {
+    /// Handles requests until the connection ends, or the task is cancelled.
+    func run(_ responder: AuthenticatingResponder) async {
         await withTaskCancellationHandler {
-            await answerRequests(responder)
+            await handleRequests(responder)
         } onCancel: {
             // A write that waits for a slow client ends with the connection, not on cancellation.
             channel.eventLoop.scheduleTask(in: TimeAmount(HTTPServer.shutdownGracePeriod)) { [channel] in
@@ -84,14 +87,14 @@ final class HTTP2Connection: Sendable {
         }
     }
 
-    private func answerRequests(_ responder: FrontResponder) async {
+    private func handleRequests(_ responder: AuthenticatingResponder) async {
         async let sent: Void = sendBodies()
         await withDiscardingTaskGroup { group in
             for await request in requests {
                 group.addTask { [self] in
                     let length = request.bodyLength
-                    await answer(request, responder)
-                    onLoop { $0.finishAnswer(toBodyOf: length) }
+                    await handle(request, responder)
+                    onLoop { $0.finishRequest(bodyLength: length) }
                 }
             }
         }
@@ -103,40 +106,40 @@ final class HTTP2Connection: Sendable {
     private func sendBodies() async {
         await withDiscardingTaskGroup { group in
             for await stream in bodies {
-                group.addTask { [self] in await sendBody(of: stream.answer, on: stream.id) }
+                group.addTask { [self] in await sendBody(of: stream.response, on: stream.id) }
             }
         }
     }
 
-    private func answer(_ request: HTTP2Streams.Request, _ responder: FrontResponder) async {
+    private func handle(_ request: HTTP2Streams.Request, _ responder: AuthenticatingResponder) async {
         let stream = request.stream
         do {
-            let answer = try await responder.answer(to: request.head) {
+            let response = try await responder.respond(to: request.head) {
                 Array(try request.body.get().readableBytesView)
             }
-            let head = HPACKHeaders(ResponseHead(answer))
+            let head = HPACKHeaders(ResponseHead(response))
             if request.head.method == "HEAD" {
-                onLoop { $0.begin(stream, head, hasBody: false) }
-            } else if case .document(let document) = answer {
+                onLoop { $0.writeHead(stream, head, hasBody: false) }
+            } else if case .document(let document) = response {
                 let body = ByteBuffer(bytes: document.body)
-                // A refused stream tells the client that it may retry, which is only true of a read.
-                let refusal: HTTP2ErrorCode = request.head.method == "GET" ? .refusedStream : .enhanceYourCalm
-                onLoop { $0.respond(to: stream, head, body, orReset: refusal) }
+                // `REFUSED_STREAM` tells the client that it may retry, which is only true of a read.
+                let errorCode: HTTP2ErrorCode = request.head.method == "GET" ? .refusedStream : .enhanceYourCalm
+                onLoop { $0.respond(to: stream, head, body, orReset: errorCode) }
             } else {
-                onLoop { $0.begin(stream, head, hasBody: true) }
-                bodyQueue.yield(Stream(answer: answer, id: stream))
+                onLoop { $0.writeHead(stream, head, hasBody: true) }
+                bodyQueue.yield(Stream(response: response, id: stream))
             }
         } catch {
             onLoop { $0.reset(stream, .internalError) }
         }
     }
 
-    private func sendBody(of answer: APIResponse, on stream: HTTP2StreamID) async {
+    private func sendBody(of response: APIResponse, on stream: HTTP2StreamID) async {
         do {
-            try await answer.sendBody(to: Body(of: stream, on: self))
+            try await response.sendBody(to: Body(of: stream, on: self))
             onLoop { $0.write(ByteBuffer(), of: stream, isLast: true) }
         } catch {
-            // Cut off the response, so that the client does not take it for complete.
+            // Reset the stream, so that the client does not mistake the response for a complete one.
             onLoop { $0.reset(stream, .internalError) }
         }
     }
@@ -150,11 +153,11 @@ final class HTTP2Connection: Sendable {
         }
         guard isFirst else { return }
         channel.eventLoop.execute { [self] in
-            let due = pendingOperations.withLock { pendingOperations in
+            let operations = pendingOperations.withLock { pendingOperations in
                 defer { pendingOperations = [] }
                 return pendingOperations
             }
-            for operation in due { operation(streams.value) }
+            for operation in operations { operation(streams.value) }
             streams.value.flush()
         }
     }
@@ -166,7 +169,7 @@ final class HTTP2Connection: Sendable {
         }
 
         /// The number of unsent bytes above which the next write waits for the client.
-        private static let lead = 8 << 10
+        private static let backlogLimit = 8 << 10
 
         private let connection: HTTP2Connection
         private let stream: HTTP2StreamID
@@ -178,13 +181,13 @@ final class HTTP2Connection: Sendable {
             self.connection = connection
         }
 
-        func write(_ piece: ByteBuffer) async throws {
-            if let last, backlog.bytes.load(ordering: .relaxed) > Self.lead { try await last.get() }
-            let length = piece.readableBytes
+        func write(_ chunk: ByteBuffer) async throws {
+            if let last, backlog.bytes.load(ordering: .relaxed) > Self.backlogLimit { try await last.get() }
+            let length = chunk.readableBytes
             backlog.bytes.add(length, ordering: .relaxed)
             let sent = connection.channel.eventLoop.makePromise(of: Void.self)
             sent.futureResult.whenComplete { [backlog] _ in backlog.bytes.subtract(length, ordering: .relaxed) }
-            connection.onLoop { [stream] in $0.write(piece, of: stream, isLast: false, sent) }
+            connection.onLoop { [stream] in $0.write(chunk, of: stream, isLast: false, sent) }
             last = sent.futureResult
         }
 

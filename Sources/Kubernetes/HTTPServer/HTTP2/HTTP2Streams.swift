@@ -14,22 +14,21 @@ final class HTTP2Streams: ChannelInboundHandler {
     struct Limits {
         /// The maximum length of a body.
         var body: Int
-        /// The number of bytes of request bodies, complete or not, at which clients have to finish one body after the
-        /// other. Above twice that number, bodies whose turn it is not are refused. Twice that number is also what
-        /// one client may take up of the budget, so that a single connection is told to wait before any of its
-        /// requests is refused.
-        var arriving = 8 << 20
-        /// The time within which a body must arrive, so that a client that sends next to nothing does not hold
-        /// memory forever.
-        var arrival = TimeAmount.minutes(10)
-        /// The number of requests answered at a time. Waiting requests have no task yet, which saves most of their
+        /// The number of buffered bytes of request bodies at which flow control admits only the oldest body. Above
+        /// twice that number, the other streams are refused. Twice that number is also one client's limit in
+        /// ``MemoryBudget``, so flow control slows a single connection down before any of its requests is rejected.
+        var bufferedBytes = 8 << 20
+        /// The time within which a body must arrive, so that a client that sends very slowly does not hold memory
+        /// forever.
+        var bodyTimeout = TimeAmount.minutes(10)
+        /// The number of requests handled concurrently. Queued requests have no task yet, which saves most of their
         /// memory. Other servers do not even accept more requests at a time on a connection.
-        var answers = 50
-        /// The number of unsent response bytes at which no further request of the connection is answered: half of what
-        /// one client may take up of the budget, so that a single connection waits before any response is refused.
-        var unsent = 8 << 20
-        /// How long a client may send nothing of a request that it has begun, or accept nothing of its response.
-        var patience: TimeAmount
+        var concurrentRequests = 50
+        /// The number of unsent response bytes at which no further request is dispatched. It is half of one client's
+        /// limit in ``MemoryBudget``, so a single connection waits before any of its responses is dropped.
+        var unsentBytes = 8 << 20
+        /// How long a client may stall while it sends a request or reads a response.
+        var stallTimeout: TimeAmount
         /// How long a connection may stay open without ever receiving a request.
         var idleTimeout: TimeAmount
     }
@@ -37,10 +36,10 @@ final class HTTP2Streams: ChannelInboundHandler {
     /// A request whose body has arrived, or is not read.
     struct Request {
         var stream: HTTP2StreamID
-        var head: FrontRequest
+        var head: RequestHead
         var body: Result<ByteBuffer, StatusError>
-        /// The request's share of the budget, taken until the last reference to it is gone.
-        var share: RequestBudget.Share?
+        /// Reserves memory for the request for as long as this value exists.
+        var reservation: MemoryBudget.Reservation?
 
         /// The number of bytes in the body; 0 if the body is not read.
         var bodyLength: Int {
@@ -51,15 +50,15 @@ final class HTTP2Streams: ChannelInboundHandler {
     private struct Stream {
         /// The parts of the request that have arrived, until it is dispatched.
         var head: HPACKHeaders?
-        var share: RequestBudget.Share?
+        var reservation: MemoryBudget.Reservation?
         var body = ByteBuffer()
         /// Why the body is not read.
-        var refusal: StatusError?
-        /// The time since which more of the request has been expected; `nil` once it is complete or refused.
+        var bodyError: StatusError?
+        /// When the request started to arrive; `nil` once it is complete or its body is rejected.
         var receivingSince: NIODeadline?
         /// Whether the client has sent everything that it has to send.
         var isRequestComplete = false
-        /// The time since which the client has been expected to continue its request or to accept data.
+        /// When the client last made progress; `nil` while the server is not waiting for the client.
         var waitingSince: NIODeadline?
         /// The number of response bytes that the client has yet to accept.
         var unsent = 0
@@ -67,36 +66,36 @@ final class HTTP2Streams: ChannelInboundHandler {
     }
 
     /// How much a client may send on a stream before it needs a window update. HTTP/2's default is one byte less than
-    /// the pieces in which users and hosts exchange data through the hub, so each would take two round trips.
+    /// the chunks in which users and hosts exchange data through the hub, so each would take two round trips.
     static let streamWindow = 64 << 10
-    /// How much a client may send on all streams together before it needs a window update. Half of it has room for a
-    /// piece on each of the sixteen connections that a host offers to users. It reserves no memory: data takes up the
+    /// How much a client may send on all streams together before it needs a window update. Half of it fits a chunk on
+    /// each of the sixteen connections that a host offers to users. It reserves no memory: data counts towards the
     /// budget only when it arrives.
     private static let connectionWindow = 32 * streamWindow
-    /// The window with which every connection begins. Settings do not change it (RFC 9113, section 6.9.2).
+    /// The window with which every connection starts. Settings do not change it (RFC 9113, section 6.9.2).
     private static let initialConnectionWindow = 65_535
-    /// The length up to which the only unsent response of a connection needs no room, so that health checks always get
-    /// through.
+    /// A response up to this length needs no reservation if the connection has no other unsent data, so that health
+    /// checks always get through.
     private static let shortResponse = 4 << 10
 
     private let eventLoop: any EventLoop
     private let limits: Limits
-    private let budget: RequestBudget
-    private let responses: RequestBudget
+    private let requestBudget: MemoryBudget
+    private let responseBudget: MemoryBudget
     private let peer: Peer
     private let dispatch: (Request) -> Void
-    private let end: () -> Void
+    private let onFinish: () -> Void
     private var date = HTTPDate()
     private var streams: [HTTP2StreamID: Stream] = [:]
     /// The number of bytes in the bodies of requests that have not been dispatched yet.
-    private var arriving = 0
-    /// The windows of the streams that have to wait for others, and that of the connection.
-    private var held: [HTTP2StreamID: Int] = [:]
-    /// The requests that have arrived and wait for their turn. Some of their streams may have been closed meanwhile.
+    private var bufferedBytes = 0
+    /// The current windows of the streams whose window updates are deferred. `.rootStream` stands for the connection.
+    private var deferredWindows: [HTTP2StreamID: Int] = [:]
+    /// The complete requests that wait to be dispatched. Some of their streams may have been closed meanwhile.
     private var queue = CircularBuffer<HTTP2StreamID>()
-    /// The number of requests that are being answered, and the number of bytes in their bodies.
-    private var answering = 0
-    private var answeringBytes = 0
+    /// The number of requests that are being handled, and the number of bytes in their bodies.
+    private var activeRequests = 0
+    private var activeBodyBytes = 0
     /// The number of response bytes that the client has yet to accept.
     private var unsent = 0
     private var hasReceivedRequest = false
@@ -104,21 +103,22 @@ final class HTTP2Streams: ChannelInboundHandler {
     private var context: ChannelHandlerContext?
 
     /// - Parameters:
-    ///   - budget: The budget for the requests of all connections.
-    ///   - responses: The budget for the responses of all connections.
+    ///   - requestBudget: The budget for the requests of all connections.
+    ///   - responseBudget: The budget for the responses of all connections.
     ///   - dispatch: Called with each request.
-    ///   - end: Called when there will be no more requests.
+    ///   - onFinish: Called when there will be no more requests.
     init(
-        on eventLoop: any EventLoop, _ limits: Limits, budget: RequestBudget, responses: RequestBudget, peer: Peer,
-        dispatch: @escaping (Request) -> Void, end: @escaping () -> Void
+        on eventLoop: any EventLoop, _ limits: Limits, requestBudget: MemoryBudget, responseBudget: MemoryBudget,
+        peer: Peer,
+        dispatch: @escaping (Request) -> Void, onFinish: @escaping () -> Void
     ) {
         self.eventLoop = eventLoop
         self.limits = limits
-        self.budget = budget
-        self.responses = responses
+        self.requestBudget = requestBudget
+        self.responseBudget = responseBudget
         self.peer = peer
         self.dispatch = dispatch
-        self.end = end
+        self.onFinish = onFinish
     }
 
     private var now: NIODeadline { eventLoop.now }
@@ -126,12 +126,12 @@ final class HTTP2Streams: ChannelInboundHandler {
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
         let this = NIOLoopBound(self, eventLoop: eventLoop)
-        let began = now
-        let interval = TimeAmount.nanoseconds(max(1, limits.patience.nanoseconds / 4))
+        let start = now
+        let interval = TimeAmount.nanoseconds(max(1, limits.stallTimeout.nanoseconds / 4))
         sweep = eventLoop.scheduleRepeatedTask(initialDelay: interval, delay: interval) { _ in
-            this.value.resetStalledStreams(since: began)
+            this.value.resetStalledStreams(since: start)
         }
-        open(Self.initialConnectionWindow, of: .rootStream)
+        sendWindowUpdate(from: Self.initialConnectionWindow, on: .rootStream)
         flush()
     }
 
@@ -146,10 +146,10 @@ final class HTTP2Streams: ChannelInboundHandler {
         sweep?.cancel()
         sweep = nil
         context = nil
-        let left = streams
+        let remaining = streams
         streams = [:]
-        for body in left.values.flatMap(\.whenEnded) { body() }
-        end()
+        for body in remaining.values.flatMap(\.whenEnded) { body() }
+        onFinish()
     }
 
     // MARK: Requests
@@ -157,22 +157,23 @@ final class HTTP2Streams: ChannelInboundHandler {
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         let frame = unwrapInboundIn(data)
         switch frame.payload {
-        case .headers(let headers): take(headers, of: frame.streamID)
-        case .data(let data): take(data, of: frame.streamID)
+        case .headers(let headers): receive(headers, of: frame.streamID)
+        case .data(let data): receive(data, of: frame.streamID)
         default: break
         }
     }
 
-    private func take(_ headers: HTTP2Frame.FramePayload.Headers, of id: HTTP2StreamID) {
+    private func receive(_ headers: HTTP2Frame.FramePayload.Headers, of id: HTTP2StreamID) {
         // Trailer fields may follow the body. They are ignored.
         if streams[id] == nil {
             hasReceivedRequest = true
             let now = now
-            let share = budget.share(for: peer.client)
-            streams[id] = Stream(head: headers.headers, share: share, receivingSince: now, waitingSince: now)
-            // A request that can be answered at once reserves nothing, so that health checks always get through.
+            let reservation = requestBudget.reservation(for: peer.client)
+            streams[id] = Stream(
+                head: headers.headers, reservation: reservation, receivingSince: now, waitingSince: now)
+            // A request that can be dispatched at once reserves nothing, so that health checks always get through.
             let isNext = headers.endStream && queue.isEmpty && canDispatch
-            if !isNext, !share.take(headers.headers.size) {
+            if !isNext, !reservation.reserve(headers.headers.size) {
                 // The client may retry: nothing has been done.
                 reset(id, .refusedStream)
                 return
@@ -181,25 +182,25 @@ final class HTTP2Streams: ChannelInboundHandler {
         if headers.endStream { completeRequest(id) }
     }
 
-    private func take(_ data: HTTP2Frame.FramePayload.Data, of id: HTTP2StreamID) {
-        if case .byteBuffer(let bytes) = data.data { take(bytes, of: id, isLast: data.endStream) }
+    private func receive(_ data: HTTP2Frame.FramePayload.Data, of id: HTTP2StreamID) {
+        if case .byteBuffer(let bytes) = data.data { receive(bytes, of: id, isLast: data.endStream) }
         if data.endStream { completeRequest(id) }
     }
 
-    private func take(_ bytes: ByteBuffer, of id: HTTP2StreamID, isLast: Bool) {
+    private func receive(_ bytes: ByteBuffer, of id: HTTP2StreamID, isLast: Bool) {
         guard var stream = streams[id], stream.receivingSince != nil else { return }
-        guard stream.share?.take(bytes.readableBytes) ?? true else {
-            refuseBody(of: id, because: .noRoomForBody)
+        guard stream.reservation?.reserve(bytes.readableBytes) ?? true else {
+            rejectBody(of: id, because: .requestBudgetExhausted)
             return
         }
-        arriving += bytes.readableBytes
+        bufferedBytes += bytes.readableBytes
         streams[id] = nil
         stream.body.writeImmutableBuffer(bytes)
         stream.waitingSince = now
         streams[id] = stream
         if stream.body.readableBytes > limits.body {
-            refuseBody(of: id, because: .tooLongBody(limit: limits.body))
-        } else if !isLast, arriving > 2 * limits.arriving, mustWait(id) {
+            rejectBody(of: id, because: .bodyTooLarge(limit: limits.body))
+        } else if !isLast, bufferedBytes > 2 * limits.bufferedBytes, mustWait(id) {
             // The client may retry: nothing has been done.
             reset(id, .refusedStream)
         }
@@ -210,11 +211,11 @@ final class HTTP2Streams: ChannelInboundHandler {
         enqueueRequest(of: id)
     }
 
-    /// Queues a request to be answered without its body. The client need not send the rest.
-    private func refuseBody(of id: HTTP2StreamID, because error: StatusError) {
-        arriving -= streams[id]?.body.readableBytes ?? 0
+    /// Queues a request to be handled without its body. The client need not send the rest.
+    private func rejectBody(of id: HTTP2StreamID, because error: StatusError) {
+        bufferedBytes -= streams[id]?.body.readableBytes ?? 0
         streams[id]?.body = ByteBuffer()
-        streams[id]?.refusal = error
+        streams[id]?.bodyError = error
         enqueueRequest(of: id)
     }
 
@@ -228,9 +229,10 @@ final class HTTP2Streams: ChannelInboundHandler {
         dispatchQueued()
     }
 
-    /// Whether the client accepts its responses and few enough requests are being answered.
+    /// Whether the client accepts its responses and few enough requests are being handled.
     private var canDispatch: Bool {
-        answering < limits.answers && unsent < limits.unsent && context?.channel.isWritable ?? false
+        activeRequests < limits.concurrentRequests && unsent < limits.unsentBytes
+            && context?.channel.isWritable ?? false
     }
 
     /// Dispatches queued requests for as long as the client accepts its responses.
@@ -242,40 +244,41 @@ final class HTTP2Streams: ChannelInboundHandler {
 
     private func dispatchRequest(of id: HTTP2StreamID) {
         guard var stream = streams[id], let head = stream.head else { return }
-        let (body, share) = (stream.body, stream.share)
+        let (body, reservation) = (stream.body, stream.reservation)
         stream.head = nil
-        stream.share = nil
+        stream.reservation = nil
         stream.body = ByteBuffer()
         streams[id] = stream
-        arriving -= body.readableBytes
-        if stream.refusal == nil { answeringBytes += body.readableBytes }
-        answering += 1
-        let request = FrontRequest(
+        bufferedBytes -= body.readableBytes
+        if stream.bodyError == nil { activeBodyBytes += body.readableBytes }
+        activeRequests += 1
+        let request = RequestHead(
             method: head.first(name: ":method") ?? "", target: head.first(name: ":path") ?? "/", fields: head,
             source: peer.source, certificate: peer.certificate)
         dispatch(
             Request(
-                stream: id, head: request, body: stream.refusal.map { .failure($0) } ?? .success(body), share: share))
+                stream: id, head: request, body: stream.bodyError.map { .failure($0) } ?? .success(body),
+                reservation: reservation))
     }
 
-    /// Opens the windows that no longer need to be held back.
+    /// Sends the deferred window updates that no longer have to wait.
     private func reopenWindows() {
-        let free = held.filter { !mustWait($0.key) }
-        if free.isEmpty { return }
-        for (id, window) in free {
-            held[id] = nil
-            open(window, of: id)
+        let ready = deferredWindows.filter { !mustWait($0.key) }
+        if ready.isEmpty { return }
+        for (id, window) in ready {
+            deferredWindows[id] = nil
+            sendWindowUpdate(from: window, on: id)
         }
         flush()
     }
 
-    /// Whether a body has to wait because too much data has arrived already. The oldest one continues once nothing is
-    /// being answered, which guarantees progress. The whole connection waits only while complete requests are queued,
-    /// since dispatching those is enough to free it.
+    /// Whether a body has to wait because too much data has arrived already. The oldest body continues once no other
+    /// body is being handled, which guarantees progress. The whole connection waits only while complete requests are
+    /// queued, since dispatching those is enough to free it.
     private func mustWait(_ id: HTTP2StreamID) -> Bool {
-        if id == .rootStream { return arriving >= limits.arriving && !queue.isEmpty }
-        guard arriving + answeringBytes >= limits.arriving, streams[id]?.head != nil else { return false }
-        return answeringBytes > 0 || streams.contains { $0.key < id && $0.value.head != nil }
+        if id == .rootStream { return bufferedBytes >= limits.bufferedBytes && !queue.isEmpty }
+        guard bufferedBytes + activeBodyBytes >= limits.bufferedBytes, streams[id]?.head != nil else { return false }
+        return activeBodyBytes > 0 || streams.contains { $0.key < id && $0.value.head != nil }
     }
 
     // MARK: Other events of the connection
@@ -283,7 +286,7 @@ final class HTTP2Streams: ChannelInboundHandler {
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         switch event {
         case let event as StreamClosedEvent: close(event.streamID)
-        case let event as NIOHTTP2WindowUpdatedEvent: take(event)
+        case let event as NIOHTTP2WindowUpdatedEvent: windowUpdated(event)
         case ChannelEvent.inputClosed: context.close(promise: nil)
         default: break
         }
@@ -297,30 +300,30 @@ final class HTTP2Streams: ChannelInboundHandler {
 
     private func close(_ id: HTTP2StreamID) {
         guard let stream = streams.removeValue(forKey: id) else { return }
-        held[id] = nil
-        arriving -= stream.body.readableBytes
+        deferredWindows[id] = nil
+        bufferedBytes -= stream.body.readableBytes
         unsent -= stream.unsent
         reopenWindows()
         dispatchQueued()
         for body in stream.whenEnded { body() }
     }
 
-    private func take(_ event: NIOHTTP2WindowUpdatedEvent) {
+    private func windowUpdated(_ event: NIOHTTP2WindowUpdatedEvent) {
         // The client has accepted data and wants more.
         if event.outboundWindowSize != nil, streams[event.streamID]?.waitingSince != nil {
             streams[event.streamID]?.waitingSince = now
         }
         guard let window = event.inboundWindowSize, window <= Self.fullWindow(of: event.streamID) / 2 else { return }
         if mustWait(event.streamID) {
-            held[event.streamID] = window
+            deferredWindows[event.streamID] = window
         } else {
-            open(window, of: event.streamID)
+            sendWindowUpdate(from: window, on: event.streamID)
             flush()
         }
     }
 
     /// Sends a window update, so that the client continues.
-    private func open(_ window: Int, of id: HTTP2StreamID) {
+    private func sendWindowUpdate(from window: Int, on id: HTTP2StreamID) {
         send(.windowUpdate(windowSizeIncrement: Self.fullWindow(of: id) - window), on: id)
     }
 
@@ -334,32 +337,33 @@ final class HTTP2Streams: ChannelInboundHandler {
         context.close(promise: nil)
     }
 
-    private func resetStalledStreams(since began: NIODeadline) {
-        if !hasReceivedRequest, now - began > limits.idleTimeout {
+    private func resetStalledStreams(since start: NIODeadline) {
+        if !hasReceivedRequest, now - start > limits.idleTimeout {
             context?.close(promise: nil)
             return
         }
-        // A client that has been told to wait does not time out.
-        let isHeld = held[.rootStream] != nil
-        for (id, stream) in streams where stream.receivingSince != nil && (isHeld || held[id] != nil) {
+        // A client that waits for a window update does not time out.
+        let isConnectionDeferred = deferredWindows[.rootStream] != nil
+        for (id, stream) in streams
+        where stream.receivingSince != nil && (isConnectionDeferred || deferredWindows[id] != nil) {
             streams[id]?.waitingSince = now
         }
         let stalled = streams.filter { _, stream in
-            stream.waitingSince.map { now - $0 > limits.patience } ?? false
-                || stream.receivingSince.map { now - $0 > limits.arrival } ?? false
+            stream.waitingSince.map { now - $0 > limits.stallTimeout } ?? false
+                || stream.receivingSince.map { now - $0 > limits.bodyTimeout } ?? false
         }
         for id in stalled.keys { reset(id, .cancel) }
     }
 
-    // MARK: Answers
+    // MARK: Responses
 
     /// Records that the response to a request has been created, whether or not it was sent. Called once for each
     /// request that was dispatched.
     ///
     /// - Parameter length: The length of the request's body.
-    func finishAnswer(toBodyOf length: Int) {
-        answering -= 1
-        answeringBytes -= length
+    func finishRequest(bodyLength length: Int) {
+        activeRequests -= 1
+        activeBodyBytes -= length
         dispatchQueued()
         reopenWindows()
     }
@@ -367,30 +371,30 @@ final class HTTP2Streams: ChannelInboundHandler {
     /// Sends everything written since the last flush.
     func flush() { context?.flush() }
 
-    /// Sends a whole response. If there is no room for it, its stream is reset with the given reason.
+    /// Sends a whole response. If it exceeds the budget, its stream is reset with `reason`.
     func respond(to id: HTTP2StreamID, _ head: HPACKHeaders, _ body: ByteBuffer, orReset reason: HTTP2ErrorCode) {
         var sent: EventLoopPromise<Void>?
         if unsent > 0 || body.readableBytes > Self.shortResponse {
-            let share = responses.share(for: peer.client)
-            guard share.takeResponse(body.readableBytes) else { return reset(id, reason) }
+            let reservation = responseBudget.reservation(for: peer.client)
+            guard reservation.reserveResponse(body.readableBytes) else { return reset(id, reason) }
             let promise = eventLoop.makePromise(of: Void.self)
-            promise.futureResult.whenComplete { _ in withExtendedLifetime(share) {} }
+            promise.futureResult.whenComplete { _ in withExtendedLifetime(reservation) {} }
             sent = promise
         }
-        begin(id, head, hasBody: true)
+        writeHead(id, head, hasBody: true)
         write(body, of: id, isLast: true, sent)
     }
 
-    /// Begins a response. A response without a body is then complete.
-    func begin(_ id: HTTP2StreamID, _ head: HPACKHeaders, hasBody: Bool) {
+    /// Starts a response. A response without a body is then complete.
+    func writeHead(_ id: HTTP2StreamID, _ head: HPACKHeaders, hasBody: Bool) {
         guard streams[id] != nil else { return }
         var head = head
         head.add(name: "date", value: date.text)
-        head.add(name: "server", value: "corbel")
+        head.add(name: "server", value: HTTPServer.name)
         send(.headers(.init(headers: head, endStream: !hasBody)), on: id)
     }
 
-    /// Writes a piece of a body, and fulfils the promise once the client has room for it.
+    /// Writes a chunk of a body, and fulfils the promise once flow control has let it through.
     func write(_ body: ByteBuffer, of id: HTTP2StreamID, isLast: Bool, _ promise: EventLoopPromise<Void>? = nil) {
         guard var stream = streams[id] else {
             promise?.fail(ChannelError.ioOnClosedChannel)
@@ -402,16 +406,16 @@ final class HTTP2Streams: ChannelInboundHandler {
         streams[id] = stream
         unsent += length
         var promise = promise
-        // The last piece of a response to a complete request closes the stream, and `close` updates the counts.
+        // The last chunk of a response to a complete request closes the stream, and `close` updates the counts.
         if !isLast || !stream.isRequestComplete {
             let sent = promise ?? eventLoop.makePromise()
             promise = sent
-            sent.futureResult.assumeIsolated().whenSuccess { self.hasSent(length, to: id, isLast) }
+            sent.futureResult.assumeIsolated().whenSuccess { self.didSend(length, to: id, isLast) }
         }
         send(.data(.init(data: .byteBuffer(body), endStream: isLast)), on: id, promise)
     }
 
-    private func hasSent(_ length: Int, to id: HTTP2StreamID, _ isLast: Bool) {
+    private func didSend(_ length: Int, to id: HTTP2StreamID, _ isLast: Bool) {
         guard var stream = streams[id] else { return }
         stream.unsent -= length
         stream.waitingSince = stream.unsent > 0 ? now : nil

@@ -1,17 +1,19 @@
 import ArgumentParser
 import CorbelAPI
 import Effects
-import KubeClient
+import Planning
+import Reports
+import ResourceClient
 
 /// `corbel apply`.
 struct Apply: TerminalCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Apply objects, and wait until the clusters among them are healthy.",
+        abstract: "Apply objects, and wait until the applied clusters are healthy.",
         discussion: """
-            Each file contains YAML documents or JSON. A directory stands for the files in it, and - for standard \
-            input. Nothing is applied unless every object can be read. If the server refuses an object, the command \
-            applies the others, but no clusters, which may depend on it. A change to a running cluster, including one \
-            through its profiles, requires approval. In that case, the command tells you how to approve it.
+            Reads YAML or JSON from files, directories or standard input (-). Nothing is applied unless all input can \
+            be parsed. If the server rejects an object, the remaining objects are still applied, except for clusters, \
+            which may depend on it. A change to a running cluster or to its profiles creates an update that requires \
+            approval.
 
               corbel apply -f profiles/ -f site.yaml
               kubectl kustomize . | corbel apply -f - --no-wait
@@ -31,7 +33,7 @@ struct Apply: TerminalCommand {
     var files: [String] = []
 
     @Option(
-        help: "A plan saved by `corbel plan --out`. Refused if anything that it is based on has changed.",
+        help: "A plan saved by `corbel plan --out`. Rejected if an object that it depends on has changed.",
         completion: .file())
     var plan: String?
 
@@ -42,82 +44,53 @@ struct Apply: TerminalCommand {
     var forcesConflicts = false
 
     func validate() throws {
-        guard files.isEmpty != (plan == nil) else { throw ValidationError("give either -f or --plan") }
+        guard files.isEmpty != (plan == nil) else { throw ValidationError("pass either -f or --plan") }
     }
 
     func run(in context: CommandContext) async throws -> Int32 {
         let saved = try await context.savedPlan(plan)
         let manifests = if let saved { saved.manifests } else { try await context.manifests(files) }
         return try await context.connected(options) { connection in
-            let (client, kinds) = try await connection.discovering()
-            let applier = ObjectApplier(
-                client: client, kinds: kinds, namespace: connection.namespace, force: forcesConflicts,
-                isDryRun: isDryRun)
+            let applier = try await connection.applier(force: forcesConflicts, isDryRun: isDryRun)
+            let client = applier.client
             let prepared = try applier.prepare(manifests)
             let waits = !isDryRun && !waiting.doesNotWait
-            let others = waits ? try await ChangedClusters(before: prepared, client) : nil
+            let affected = waits ? try await ChangedClusters(before: prepared, client) : nil
             try await saved?.verify(with: client)
             var report = ApplyReport()
-            // What was applied stays, even if the server fails before the end.
+            // Print the partial result even if the server fails midway.
             defer { context.terminal.writeResult(options.output.render(report.json, text: report.text)) }
-            try await apply(prepared, applier, saved, context, &report)
+            try await applier.apply(prepared, of: saved, into: &report) { show($0, context) }
             if waits { try await wait(client, context, &report) }
-            if let others {
-                report.changed = try await context.waitForUpdates(of: others, client, timeout: waiting.limit)
+            if let affected {
+                report.changed = try await context.waitForUpdates(of: affected, client, timeout: waiting.limit)
             }
             return report.hasFailed ? 1 : 0
         }
     }
 
-    private func apply(
-        _ manifests: [Manifest], _ applier: ObjectApplier, _ saved: SavedPlan?, _ context: CommandContext,
-        _ report: inout ApplyReport
-    ) async throws {
-        for manifest in manifests {
-            // Clusters come last, and a new one would be built from what the refused object was before. A saved plan
-            // belongs together.
-            let isCluster = manifest.object.hasKind(EdgeCluster.groupKind)
-            if let first = report.refused.first?.object,
-                saved != nil || isCluster && !first.hasKind(EdgeCluster.groupKind)
-            {
-                context.progress.event("stopped before \(manifest.place), which may depend on what was refused")
-                break
+    private func show(_ outcome: ObjectApplier.Outcome, _ context: CommandContext) {
+        switch outcome {
+        case .applied(let object):
+            let line = object.line + (isDryRun ? " (dry run)" : "")
+            // Structured output has all objects in one document at the end.
+            if options.output.isStructured {
+                context.progress.event(line)
+            } else {
+                context.terminal.writeResult(line + "\n")
             }
-            do {
-                let object =
-                    if let saved {
-                        try await saved.apply(manifest, with: applier)
-                    } else {
-                        try await applier.apply(manifest)
-                    }
-                report.applied.append(object)
-                say(object.line + (isDryRun ? " (dry run)" : ""), context)
-            } catch let failure as CommandFailure {
-                report.refused.append(RefusedObject(object: manifest.object, failure: failure))
-                context.terminal.writeProgress(failure.text)
-            } catch let error as StatusError {
-                // The server itself has failed, so the command ends here.
-                let failure = CommandFailure(diagnosing: error)
-                report.refused.append(RefusedObject(object: manifest.object, failure: failure))
-                throw error
-            }
+        case .failed(let failure): context.terminal.writeProgress(failure.text)
+        case .stopped(let manifest):
+            context.progress.event("stopped before \(manifest.location), which may depend on a rejected object")
         }
     }
 
-    /// Reports each object as soon as it is applied. Structured output has all of them in one document at the end.
-    private func say(_ line: String, _ context: CommandContext) {
-        if options.output.isStructured {
-            context.progress.event(line)
-        } else {
-            context.terminal.writeResult(line + "\n")
-        }
-    }
-
-    private func wait(_ client: KubeClient, _ context: CommandContext, _ report: inout ApplyReport) async throws {
-        // One cluster that does not become healthy must neither hold up nor hide the others.
-        let end = context.time.uptime + waiting.limit
+    private func wait(_ client: any ResourceClient, _ context: CommandContext, _ report: inout ApplyReport) async throws
+    {
+        // All clusters share one deadline, so that an unhealthy cluster does not extend the wait for the others.
+        let deadline = context.time.uptime + waiting.limit
         for object in report.applied.map(\.object) where object.groupKind == EdgeCluster.groupKind {
-            report.clusters.append(try await context.waitForCluster(object.key, client, until: end))
+            report.clusters.append(try await context.waitForCluster(object.key, client, until: deadline))
         }
     }
 }

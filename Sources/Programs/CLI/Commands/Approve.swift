@@ -2,32 +2,32 @@ import ArgumentParser
 import CorbelAPI
 import Effects
 import KubeClient
+import Planning
 import Reports
+import ResourceClient
 
 /// `corbel approve`.
 struct Approve: TerminalCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Approve an update, or those of many clusters in waves, and follow them until they are complete.",
+        abstract: "Approve an update, or the updates of many clusters in waves, and wait for completion.",
         discussion: """
-            On a terminal, the command shows what the update does and asks for confirmation. Elsewhere, and with \
-            --yes, it approves at once. To see an update without approving it, run `corbel rollout status site \
-            --no-wait`.
+            On a terminal, the command shows the plan and asks for confirmation. With --yes, or without a terminal, \
+            it approves immediately. To see an update without approving it, run `corbel rollout status site --no-wait`.
 
-            An approval is for exactly one revision: if the intent changes again, the new update requires its own \
-            approval. If a cluster cannot lose a host without an interruption, the update names its downtime, which \
-            requires approval too.
+            An approval covers exactly one revision: if the spec changes again, the new update requires its own \
+            approval. If the plan includes downtime, you must also pass --downtime.
 
-            Updates take hosts down only in the cluster's maintenance windows, if it has any. The command then returns \
-            as soon as the update waits for the next one. An urgent update begins at once with --outside-windows.
+            If the cluster has maintenance windows, updates take hosts down only during them, and the command returns \
+            when the update waits for the next window. To start an urgent update now, pass --outside-windows.
 
             An update waits while a system pod, such as kube-proxy, CoreDNS or the pod network, is not ready. If only \
-            the update can repair that pod, approve it again with --ignore-system-pods.
+            the update can fix that pod, approve it again with --ignore-system-pods.
 
-            With --waves, the command approves the updates of all clusters that you name or select, unless a forecast \
-            speaks against one. The next wave begins when every cluster so far has completed its update and has been \
-            healthy for the soak time. After a failure, no further wave begins. --timeout applies to each wave, \
-            including its wait for maintenance windows, but not the soak time. Repeat the command to continue a \
-            rollout that was interrupted.
+            With --waves, the command approves the updates of all clusters that you name or select, and skips those \
+            with an unsafe forecast. The next wave starts when all earlier clusters have completed their updates and \
+            have been healthy for the soak time. A failure stops the rollout. --timeout applies to each wave, \
+            including its wait for maintenance windows, but not the soak time. To continue an interrupted rollout, \
+            repeat the command.
 
               corbel approve site
               corbel approve site --yes
@@ -46,7 +46,7 @@ struct Approve: TerminalCommand {
         transform: { try ObjectArgument.clusterOrUpdate($0) })
     var names: [String] = []
 
-    @Flag(help: "Also approve the downtime that the update names.")
+    @Flag(help: "Also approve the downtime in the plan.")
     var downtime = false
 
     @Flag(help: "Also let the update take hosts down outside the cluster's maintenance windows.")
@@ -60,11 +60,11 @@ struct Approve: TerminalCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Approve in waves: how many clusters are updated by the end of each, such as 1,10,100%.",
+            "Approve in waves: the cumulative number of clusters after each wave, such as 1,10,100%.",
             valueName: "counts"),
         transform: { text in
             guard let waves = RolloutWaves(text) else {
-                throw ValidationError("must be rising numbers or percentages of clusters, such as 1,10,100%")
+                throw ValidationError("must be increasing numbers or percentages of clusters, such as 1,10,100%")
             }
             return waves
         })
@@ -107,7 +107,7 @@ struct Approve: TerminalCommand {
         guard names.isEmpty || !selects else {
             throw ValidationError("--selector, --all and --all-namespaces: cannot be combined with names")
         }
-        // Otherwise, the unset variable of a script would stand for all clusters.
+        // Otherwise an unset shell variable would select all clusters.
         guard !names.isEmpty || selects else {
             throw ValidationError("name the clusters, or select them with --selector, --all or --all-namespaces")
         }
@@ -128,39 +128,22 @@ struct Approve: TerminalCommand {
         let selection = UpdateSelection(client: connection.client, namespace: connection.namespace)
         let update = try await selection.find(name) { $0.phase == .pendingApproval }
         try Approval.check(update)
-        var preflight = UpdatePreflight(connection, cluster: update.clusterName)
+        var preflight = UpdatePreflight(
+            client: connection.client, images: connection.images, cluster: update.clusterName)
         let findings = try await preflight.check(update, now: context.time.now)
         let preview = ApprovalPreview(update: update, preflight: findings, ignoresWindows: outsideWindows)
         for line in preview.lines { context.progress.event(line) }
         var approval = Approval(
             by: connection.user, time: context.time.now, allowsDowntime: downtime, ignoresWindows: outsideWindows,
             ignoresSystemPods: ignoreSystemPods)
-        if !yes, context.terminal.canAsk, try approval.patch(update) != nil {
-            guard try await context.agrees(to: "Approve this update of \(update.clusterName)?") else {
-                throw CommandFailure("the update \(update.name) was not approved; nothing was changed")
+        if !yes, context.terminal.isInteractive, try approval.patch(update) != nil {
+            guard try await context.confirm("Approve this update of \(update.clusterName)?") else {
+                throw UserFacingError("\(update.name) was not approved; nothing was changed")
             }
             approval.time = context.time.now
         }
         _ = try await connection.client.approve(update, approval)
         context.progress.event("approved \(update.toRevision)")
         return try await context.follow(update, to: .completion, connection.client, options, waiting)
-    }
-}
-
-extension KubeClient {
-    /// Approves an update as it was shown to the user.
-    ///
-    /// - Throws: ``CommandFailure`` if it has changed since.
-    func approve(_ shown: ClusterUpdate, _ approval: Approval) async throws -> ClusterUpdate {
-        let approved = try await amend(shown.key) { object in
-            let present = ClusterUpdate(json: object.json)
-            guard present.plan == shown.plan, present.toRevision == shown.toRevision else {
-                throw CommandFailure(
-                    "the update \(shown.name) has changed in the meantime",
-                    hint: "review it again with `corbel approve \(shown.name) -n \(shown.namespace)`")
-            }
-            return try approval.patch(present)
-        }
-        return ClusterUpdate(json: approved.json)
     }
 }

@@ -8,8 +8,8 @@ struct AuditCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "audit", abstract: "Verify the audit log of a hub.",
         discussion: """
-            A hub logs every request that changes something to DIR/audit, with its user, its origin and its \
-            result, and every request that it refuses. Each line is a JSON object, and the files are named \
+            A hub logs every write and every denied request to DIR/audit, with the user, the source address \
+            and the result. Each line is a JSON object, and the files are named \
             audit-<number of the first line>.log. They never contain request bodies or credentials. Each line \
             contains the SHA-256 digest of the previous line (`previous`) and its own (`digest`), so that a change \
             can be detected:
@@ -34,11 +34,9 @@ struct AuditCommand: ParsableCommand {
                 server was killed is reported, but is not damage.
 
                 The digests have no key, so anyone who can write to all of DIR/audit can replace the log with one \
-                whose digests match, or truncate it together with head.json. To detect this, keep a copy of the last \
-                line that the command prints elsewhere, and pass it with --known the next time: the command reports \
-                if that line is missing or has another digest. Lines from the last second before a power failure may \
-                not have reached the disk. An end that was truncated within the second before head.json was written \
-                looks the same.
+                whose digests match, or truncate it together with head.json. To detect this, store the NUMBER:DIGEST \
+                that the command prints on another machine, and pass it with --known next time. A power failure can \
+                lose the lines of the last second, so a truncation of only those lines cannot be told from one.
                 """)
 
         @Option(name: .customLong("data-dir"), help: "The data directory of the hub.", completion: .directory)
@@ -52,9 +50,9 @@ struct AuditCommand: ParsableCommand {
         @Option(name: [.short, .long], help: "The output format.")
         var output = OutputFormat.table
 
-        func validate() throws { _ = try noted() }
+        func validate() throws { _ = try knownLines() }
 
-        private func noted() throws -> [AuditVerifier.KnownLine] {
+        private func knownLines() throws -> [AuditVerifier.KnownLine] {
             try known.map { text in
                 let parts = text.split(separator: ":", omittingEmptySubsequences: false)
                 guard parts.count == 2, let sequence = Int(parts[0]), sequence > 0, parts[1].utf8.count == 64 else {
@@ -70,7 +68,7 @@ struct AuditCommand: ParsableCommand {
                 throw StatusError(
                     .notFound, "\(directory.path) does not exist: no hub has served from this directory")
             }
-            let report = try await AuditVerifier.verify(directory, files: context.files, known: try noted())
+            let report = try await AuditVerifier.verify(directory, files: context.files, known: try knownLines())
             context.terminal.writeResult(output.render(report.json, text: report.text))
             return report.isIntact ? 0 : 1
         }
@@ -90,8 +88,8 @@ extension AuditVerifier.Report {
 
     fileprivate var text: String {
         var lines = findings.map { finding in
-            let place = finding.line > 0 ? "\(finding.file):\(finding.line)" : finding.file
-            return "\(finding.kind.rawValue)  \(place)  \(finding.message)"
+            let location = finding.line > 0 ? "\(finding.file):\(finding.line)" : finding.file
+            return "\(finding.kind.rawValue)  \(location)  \(finding.message)"
         }
         let range = first.flatMap { first in last.map { "lines \(first) to \($0)" } } ?? "no lines"
         lines.append(isIntact ? "the audit log is intact: \(range)" : "the audit log is NOT intact: \(range)")

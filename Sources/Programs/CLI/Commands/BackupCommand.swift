@@ -1,7 +1,7 @@
 import ArgumentParser
-import Hub
 import CorbelAPI
 import Effects
+import Hub
 import Revisions
 
 /// `corbel backup`: creates and verifies backups of a hub.
@@ -14,20 +14,20 @@ struct BackupCommand: ParsableCommand {
               corbel backup verify /backup/2026-03-01
               corbel restore --from /backup/2026-03-01 --data-dir /var/lib/corbel
             """,
-        subcommands: [Make.self, Verify.self], defaultSubcommand: Make.self)
+        subcommands: [Create.self, Verify.self], defaultSubcommand: Create.self)
 
-    struct Make: TerminalCommand {
+    struct Create: TerminalCommand {
         static let configuration = CommandConfiguration(
-            commandName: "make", abstract: "Back up a hub while it is serving.",
+            abstract: "Back up a hub while it is serving.",
             discussion: """
-                The backup contains the store as it was at one point in time, the certificate authority and all keys, \
-                and the operating system images. backup.json is written last: without it, the backup is incomplete \
+                The backup contains a consistent snapshot of the store, the CA, all keys, and the \
+                operating system images. backup.json is written last: without it, the backup is incomplete \
                 and cannot be restored. The audit log is not included; copy DIR/audit separately.
 
-                Anyone who can read a backup can act as the hub, so only its owner has access to it.
+                Anyone who can read a backup can impersonate the hub, so only the files' owner has access.
 
                 With --keep, each backup gets a directory of its own, named after the time. Once the new backup has \
-                been verified, the oldest ones of this hub are removed. Backups that you have renamed stay.
+                been verified, this hub's oldest backups are removed. Renamed backups are kept.
 
                   corbel backup --data-dir /var/lib/corbel --to /backup/2026-03-01
                   corbel backup --data-dir /var/lib/corbel --to /backup/new --without-images
@@ -47,8 +47,8 @@ struct BackupCommand: ParsableCommand {
         @Option(help: ArgumentHelp("How many backups to keep, including the new one.", valueName: "number"))
         var keep: Int?
 
-        @Flag(name: .customLong("without-images"), help: "Leave out the operating system images.")
-        var leavesImagesOut = false
+        @Flag(name: .customLong("without-images"), help: "Exclude the operating system images.")
+        var excludesImages = false
 
         @Option(name: [.short, .long], help: "The output format.")
         var output = OutputFormat.table
@@ -60,8 +60,8 @@ struct BackupCommand: ParsableCommand {
         func run(in context: CommandContext) async throws -> Int32 {
             let (directory, now) = (context.absolute(target), context.time.now)
             let path = keep == nil ? directory : "\(directory)/\(HubBackup.name(at: now))"
-            let manifest = try await context.backup.make(
-                of: context.absolute(dataDirectory), to: path, withImages: !leavesImagesOut,
+            let manifest = try await context.backup.create(
+                of: context.absolute(dataDirectory), to: path, withImages: !excludesImages,
                 version: CorbelVersion.current, at: now)
             context.terminal.writeResult(
                 output.render(manifest.json, text: "\(path) contains \(manifest.summary)\n"))
@@ -96,7 +96,7 @@ struct BackupCommand: ParsableCommand {
 
 extension CommandContext {
     fileprivate var backup: HubBackup {
-        HubBackup(files: files, store: SQLiteStoreArchive()) { [progress] in progress.event($0) }
+        HubBackup(files: files) { [progress] in progress.event($0) }
     }
 }
 

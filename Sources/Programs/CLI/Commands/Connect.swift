@@ -1,9 +1,11 @@
 import ArgumentParser
-import Networking
 import CorbelAPI
 import Effects
 import EffectsLinux
 import KubeClient
+import Networking
+import Planning
+import Reports
 import YAML
 
 /// `corbel connect`.
@@ -11,9 +13,9 @@ struct Connect: TerminalCommand {
     static let configuration = CommandConfiguration(
         abstract: "Connect to the API server of a site through the hub.",
         discussion: """
-            Use this if your machine cannot reach the site. The connection begins at a port on 127.0.0.1, and the \
-            site's hosts dial out to the hub for it. TLS runs between your client and the site's API server, so the \
-            hub cannot read it. The kubeconfig is issued as by `corbel kubeconfig`.
+            Use this if your machine cannot reach the site. The command listens on 127.0.0.1 and forwards connections \
+            through a tunnel that the site's hosts open to the hub. TLS runs between your client and the site's API \
+            server, so the hub cannot read it. The kubeconfig is issued as by `corbel kubeconfig`.
 
             With a command after `--`, the connection lasts as long as the command, which finds the kubeconfig in \
             $KUBECONFIG. Without one, the kubeconfig is printed, and Ctrl-C ends the connection.
@@ -23,8 +25,8 @@ struct Connect: TerminalCommand {
               corbel connect site --out site.kubeconfig
             """)
 
-    /// How often the hub learns that connections are still wanted. It forgets after ten minutes.
-    private static let interval = Duration.seconds(300)
+    /// Shorter than the ten minutes after which the hub stops requesting tunnel connections from the site.
+    private static let keepAliveInterval = Duration.seconds(300)
 
     @OptionGroup var options: GlobalOptions
     @OptionGroup var access: SiteAccessOptions
@@ -36,7 +38,7 @@ struct Connect: TerminalCommand {
 
     func validate() throws {
         guard command.isEmpty || access.out == nil else {
-            throw ValidationError("--out: cannot be combined with a command, which finds the kubeconfig by itself")
+            throw ValidationError("--out: cannot be combined with a command, which gets the kubeconfig in $KUBECONFIG")
         }
     }
 
@@ -46,7 +48,7 @@ struct Connect: TerminalCommand {
             let open: @Sendable () async throws -> ByteConnection = {
                 try await connection.client.connect(.user, to: cluster.key, id: context.random.uuid())
             }
-            context.progress.status("… asking the hosts of \(cluster.name) for a connection, for up to a minute")
+            context.progress.status("… waiting up to 1m for a tunnel from \(cluster.name)")
             _ = try await open()
             let issued = try await access.kubeconfig(for: cluster, connection, context)
             return try await SocketRelay.accept {
@@ -54,31 +56,31 @@ struct Connect: TerminalCommand {
                     return try await open()
                 } catch let error where !Task.isCancelled {
                     // The client only sees that it is disconnected.
-                    context.progress.event("cannot connect: \(CommandFailure(diagnosing: error).message)")
+                    context.progress.event("cannot connect: \(UserFacingError(diagnosing: error).message)")
                     throw error
                 }
             } during: { port in
                 var local = issued
                 local.file.server = "https://127.0.0.1:\(port)"
-                return try await use(local, context, keepingReady: open)
+                return try await use(local, context, keepingAlive: open)
             }
         }
     }
 
     private func use(
         _ issued: IssuedKubeconfig, _ context: CommandContext,
-        keepingReady open: @escaping @Sendable () async throws -> ByteConnection
+        keepingAlive open: @escaping @Sendable () async throws -> ByteConnection
     ) async throws -> Int32 {
         try await firstResult(of: [
             { try await command.isEmpty ? show(issued, context) : runCommand(with: issued.file, context) },
-            { try await keepReady(open, context.time) },
+            { try await keepAlive(open, context.time) },
         ])
     }
 
-    /// Opens and closes a connection from time to time, so that the hosts hold others ready. Ends only by cancellation.
-    private func keepReady(_ open: () async throws -> ByteConnection, _ time: any TimeSource) async throws -> Int32 {
+    /// Opens a connection periodically, so that the hosts keep idle connections ready. Runs until it is cancelled.
+    private func keepAlive(_ open: () async throws -> ByteConnection, _ time: any TimeSource) async throws -> Int32 {
         while true {
-            try await time.sleep(for: Self.interval)
+            try await time.sleep(for: Self.keepAliveInterval)
             _ = try? await open()
         }
     }

@@ -5,12 +5,11 @@ import Effects
 /// `corbel console`.
 struct ConsoleAddress: TerminalCommand {
     static let configuration = CommandConfiguration(
-        commandName: "console", abstract: "Print an address that opens the console in a browser, signed in.",
+        commandName: "console", abstract: "Print a sign-in URL for the console.",
         discussion: """
-            Run this on the hub's machine, for the administrator or another user. The part after the # signs the \
-            user in; browsers do not send it with the request. The hub's certificate was issued by its own \
-            authority, which browsers do not know: import DIR/pki/ca.pem, or compare the certificate when the browser \
-            asks.
+            Run this on the hub's machine, for the administrator or another user. The token is in the URL's \
+            fragment, which browsers do not send with the request. Browsers do not trust the hub's CA by default: \
+            import DIR/pki/ca.pem, or compare the certificate when the browser warns.
 
               corbel console --data-dir /var/lib/corbel --ttl 8h
               corbel console --data-dir /var/lib/corbel --user ada --group team

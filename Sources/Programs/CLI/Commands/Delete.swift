@@ -2,6 +2,7 @@ import APIMachinery
 import ArgumentParser
 import CorbelAPI
 import KubeClient
+import Planning
 import Reports
 import ResourceClient
 
@@ -32,7 +33,7 @@ struct Delete: TerminalCommand {
     func run(in context: CommandContext) async throws -> Int32 {
         let target = try ObjectArgument(kind, name)
         guard let name = target.name else {
-            throw CommandFailure("delete: the name is missing", hint: "run `corbel delete \(target.kind) NAME`")
+            throw UserFacingError("delete: the name is missing", hint: "run `corbel delete \(target.kind) NAME`")
         }
         try await context.connected(options) { connection in
             let (client, kinds) = try await connection.discovering()
@@ -52,31 +53,30 @@ struct Delete: TerminalCommand {
                 "action": .string(waiting.doesNotWait ? "deleting" : "deleted"),
             ]
             let title = definition.singular + (definition.group.isEmpty ? "" : ".\(definition.group)")
-            let word = waiting.doesNotWait ? "is being deleted" : "deleted"
-            context.terminal.writeResult(options.output.render(json, text: "\(title)/\(name) \(word)\n"))
+            let state = waiting.doesNotWait ? "is being deleted" : "deleted"
+            context.terminal.writeResult(options.output.render(json, text: "\(title)/\(name) \(state)\n"))
         }
         return 0
     }
 
-    /// Asks a user at a terminal before a cluster is deleted, also as Cluster API's object: a mistyped name would end a
-    /// whole site.
+    /// Prompts before deleting an EdgeCluster or a Cluster API Cluster, because a typo could wipe a whole site.
     private func confirm(_ object: Unstructured, _ context: CommandContext) async throws {
         guard [EdgeCluster.groupKind, Cluster.groupKind].contains(object.groupKind), !object.isDeleting else { return }
-        guard !yes, context.terminal.canAsk else { return }
-        let hosts = EdgeCluster(json: object.json).pools.flatMap { $0.hosts + $0.spares }.joined(separator: ", ")
+        guard !yes, context.terminal.isInteractive else { return }
+        let hosts = EdgeCluster(object).pools.flatMap { $0.hosts + $0.spares }.joined(separator: ", ")
         context.progress.event(
-            "deleting \(object.name) ends its workloads and resets its hosts" + (hosts.isEmpty ? "" : ": \(hosts)"))
-        guard try await context.agrees(to: "Delete this cluster?") else {
-            throw CommandFailure("the cluster \(object.name) was not deleted")
+            "deleting \(object.name) stops its workloads and resets its hosts" + (hosts.isEmpty ? "" : ": \(hosts)"))
+        guard try await context.confirm("Delete this cluster?") else {
+            throw UserFacingError("cluster \(object.name) was not deleted")
         }
     }
 
-    /// Requests the deletion. If something still needs the object, the server's message says what to do first.
+    /// Requests the deletion. A conflict means that the object is in use, so the usual hint to retry is left out.
     private func delete(_ key: ObjectKey, _ options: DeleteOptions, _ client: KubeClient) async throws {
         do {
             try await client.delete(key, options)
         } catch let error as StatusError where error.reason == .conflict {
-            throw CommandFailure(error.message)
+            throw UserFacingError(error.message)
         }
     }
 
@@ -85,13 +85,13 @@ struct Delete: TerminalCommand {
         for key: ObjectKey, _ uid: String, _ client: KubeClient, _ context: CommandContext
     ) async throws {
         let progress = context.progress
-        let following = Following(
+        let waiter = ObjectWaiter(
             client: client, time: context.time, progress: progress, timeout: waiting.limit,
             awaited: "been deleted")
-        _ = try await following.until(key) { object -> Bool? in
+        _ = try await waiter.wait(for: key) { object -> Bool? in
             guard let object, object.uid == uid else { return true }
-            let waits = WaitReason.all(of: object).first?.message ?? object.finalizers.joined(separator: ", ")
-            progress.event("\(key.name) is being deleted\(waits.isEmpty ? "" : "; waiting: \(waits)")")
+            let blocker = object.waits.first?.message ?? object.finalizers.joined(separator: ", ")
+            progress.event("\(key.name) is being deleted\(blocker.isEmpty ? "" : "; waiting: \(blocker)")")
             return nil
         }
     }

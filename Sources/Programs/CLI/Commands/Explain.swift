@@ -1,6 +1,7 @@
 import ArgumentParser
 import CorbelAPI
 import Effects
+import Planning
 import Reports
 import ResourceClient
 
@@ -47,14 +48,14 @@ struct Explain: TerminalCommand {
         }
         let update = try await selection.find(name)
         let cluster = try await client.find(EdgeCluster.self, namespace: namespace, name: update.clusterName)
-        return Explanation(update, site: cluster.map { SiteContact($0, hosts: hosts) } ?? .none, now: now)
+        return Explanation(update, site: cluster.map { SiteConnectivity($0, hosts: hosts) } ?? .notPivoted, now: now)
     }
 
     private func kind(_ word: String, _ connection: Connection) async throws -> GroupKind {
         let definition = try await connection.discovering().kinds.resolve(word)
         // A cluster has the same name in Cluster API.
         guard [EdgeCluster.groupKind, Cluster.groupKind, ClusterUpdate.groupKind].contains(definition.groupKind) else {
-            throw CommandFailure(
+            throw UserFacingError(
                 "explain supports clusters and updates, but not \(definition.plural)",
                 hint: "run `corbel get \(definition.singular) NAME -o yaml` to see all fields of one")
         }

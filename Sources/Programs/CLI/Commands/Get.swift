@@ -2,6 +2,8 @@ import ArgumentParser
 import CorbelAPI
 import Effects
 import KubeClient
+import Planning
+import Reports
 import ResourceClient
 import YAML
 
@@ -37,13 +39,12 @@ struct Get: TerminalCommand {
         name: [.customShort("l"), .long], help: "Show only objects with these labels, such as corbel.dev/pool=workers.")
     var selector = ""
 
-    /// A watch ends only by Ctrl-C.
     var endsByInterrupt: Bool { watch }
 
     func run(in context: CommandContext) async throws -> Int32 {
         let target = try ObjectArgument(kind, name)
         guard target.name == nil || !allNamespaces && selector.isEmpty else {
-            throw CommandFailure(
+            throw UserFacingError(
                 "get: --all-namespaces and --selector cannot be combined with a name",
                 hint: "leave out the name, or choose a namespace with -n")
         }
@@ -57,7 +58,7 @@ struct Get: TerminalCommand {
                     selector: selector)
             }
             guard queries.count == 1 || target.name == nil && !watch else {
-                throw CommandFailure("get: a name and --watch require a single kind", hint: "name only one kind")
+                throw UserFacingError("get: a name and --watch require a single kind", hint: "name only one kind")
             }
             try await show(queries, context)
         }
@@ -76,40 +77,40 @@ struct Get: TerminalCommand {
         var rows = TableRows(
             isWide: options.output == .wide, showsNamespace: allNamespaces && query.definition.isNamespaced)
         let table = try await query.table()
-        var shown = rows.table(table)
-        if shown.rows.isEmpty {
-            let place = query.namespace.map { " in the namespace \($0)" } ?? ""
-            // Cluster API's objects move to the site of their cluster.
+        var printed = rows.table(table)
+        if printed.rows.isEmpty {
+            let scope = query.namespace.map { " in the namespace \($0)" } ?? ""
+            // The hub has no Cluster API objects after the pivot.
             let isClusterAPI = query.definition.groupKind == Cluster.groupKind
-            let advice = isClusterAPI ? "; to list Corbel's clusters, run `corbel get edgeclusters`" : ""
-            context.progress.event("there are no \(query.definition.plural)\(place)\(advice)")
+            let hint = isClusterAPI ? "; to list Corbel's clusters, run `corbel get edgeclusters`" : ""
+            context.progress.event("there are no \(query.definition.plural)\(scope)\(hint)")
         } else {
-            context.terminal.writeResult(shown.text)
+            context.terminal.writeResult(printed.text)
         }
         guard watch else { return }
-        try await follow(from: table["metadata", "resourceVersion"]?.stringValue ?? "", context) { version in
+        try await watchRepeatedly(from: table["metadata", "resourceVersion"]?.stringValue ?? "", context) { version in
             let events = try await query.client.watchTable(query.definition.groupKind, query.options(version))
             for try await event in events {
                 version = event.table["metadata", "resourceVersion"]?.stringValue ?? version
                 if event.isBookmark { continue }
                 let changed = rows.table(event.table)
-                context.terminal.writeResult(shown.rows.isEmpty ? changed.text : changed.rows(below: shown))
-                if shown.rows.isEmpty { shown = changed }
-                if context.terminal.hasLostReader { return }
+                context.terminal.writeResult(printed.rows.isEmpty ? changed.text : changed.rows(below: printed))
+                if printed.rows.isEmpty { printed = changed }
+                if context.terminal.isOutputClosed { return }
             }
         }
     }
 
-    /// Watches again and again, since servers end every watch after a while, until nobody reads the results any more.
+    /// Restarts the watch whenever the server ends it, until standard output is closed.
     ///
-    /// - Parameter once: Watches from a version on, and updates it to the latest one seen.
-    private func follow(
+    /// - Parameter once: Runs one watch from `version`, and sets `version` to the last resource version that it saw.
+    private func watchRepeatedly(
         from version: String, _ context: CommandContext, _ once: (_ version: inout String) async throws -> Void
     ) async throws {
         var version = version
         while true {
             try await once(&version)
-            if context.terminal.hasLostReader { return }
+            if context.terminal.isOutputClosed { return }
             try await context.time.sleep(for: .seconds(1))
         }
     }
@@ -121,7 +122,7 @@ struct Get: TerminalCommand {
         }
         let terminal = context.terminal
         if let query = queries.first, let name = query.name {
-            let object = try await query.client.get(query.key(name)).shown
+            let object = try await query.client.get(query.key(name)).withoutManagedFields
             return terminal.writeResult(options.output.render(object, text: ""))
         }
         var lists: [ResourceList] = []
@@ -132,7 +133,7 @@ struct Get: TerminalCommand {
         let json: JSONValue = [
             "apiVersion": "v1", "kind": "List",
             "metadata": ["resourceVersion": .string(lists.first?.resourceVersion ?? "")],
-            "items": .array(lists.flatMap(\.items).map(\.shown)),
+            "items": .array(lists.flatMap(\.items).map(\.withoutManagedFields)),
         ]
         terminal.writeResult(options.output.render(json, text: ""))
     }
@@ -140,16 +141,16 @@ struct Get: TerminalCommand {
     private func printChanges(_ query: GetQuery, _ context: CommandContext) async throws {
         let kind = query.definition.groupKind
         let list = try await query.client.list(kind, query.options(""))
-        for item in list.items { write(item.shown, context.terminal) }
-        try await follow(from: list.resourceVersion, context) { version in
+        for item in list.items { write(item.withoutManagedFields, context.terminal) }
+        try await watchRepeatedly(from: list.resourceVersion, context) { version in
             for try await event in try await query.client.watch(kind, query.options(version)) {
                 switch event {
                 case .added(let object), .modified(let object), .deleted(let object):
                     version = object.resourceVersion
-                    write(object.shown, context.terminal)
-                case .bookmark(let reached): version = reached
+                    write(object.withoutManagedFields, context.terminal)
+                case .bookmark(let latest): version = latest
                 }
-                if context.terminal.hasLostReader { return }
+                if context.terminal.isOutputClosed { return }
             }
         }
     }

@@ -7,13 +7,13 @@ import ResourceClient
 extension Host {
     struct Maintain: TerminalCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Put hosts into maintenance before you work on their machines, and end it afterwards.",
+            abstract: "Start or end the maintenance of hosts.",
             discussion: """
-                A host in maintenance is left alone: it joins no cluster, no update changes or restarts it, and no \
-                spare replaces it. Its pods stay on it. An update that has already begun on the host finishes there \
-                first; if there may be one, the command names it.
+                A host in maintenance joins no cluster, is skipped by updates, and is not replaced by a spare. It is \
+                not drained. An update that has already started on the host finishes there first; the command warns \
+                if that may be the case.
 
-                Switch off only one control-plane host of a cluster at a time: without a majority of them, the \
+                Power off only one control-plane host of a cluster at a time: without a majority of them, the \
                 cluster's API does not respond. End the maintenance once the machine is back and its node is Ready: \
                 if it is still off, a spare may replace it at once.
 
@@ -32,37 +32,36 @@ extension Host {
         func run(in context: CommandContext) async throws -> Int32 {
             try await context.connected(options) { connection in
                 let changed = try await ChangedHosts(names, connection) { host in
-                    host.isInMaintenance == !end ? nil : ["spec": ["maintenance": .bool(!end)]]
+                    host.isInMaintenance == !end ? nil : EdgeHost.mergePatch { $0.isInMaintenance = !end }
                 }
                 changed.show(end ? "no longer in maintenance" : "in maintenance", options.output, context.terminal)
                 for cluster in Set(changed.hosts.compactMap(\.consumerCluster)).sorted() {
                     let hosts = changed.hosts.filter { $0.consumerCluster == cluster }
-                    try await tell(of: hosts.map(\.name), in: cluster, connection, context)
+                    try await warn(about: hosts.map(\.name), in: cluster, connection, context)
                 }
                 return changed.finish(context.terminal)
             }
         }
 
-        /// Reports what could still happen to hosts of a cluster. Their site learns of the maintenance a moment later,
-        /// so only the update itself shows whether it has begun on them.
-        private func tell(
-            of hosts: [String], in name: String, _ connection: Connection, _ context: CommandContext
+        /// Warns about updates that may still disrupt `hosts`. The site receives the change with a delay, so an update
+        /// may start on a host after this command has returned.
+        private func warn(
+            about hosts: [String], in name: String, _ connection: Connection, _ context: CommandContext
         ) async throws {
             let (client, namespace, progress) = (connection.client, connection.namespace, context.progress)
             do {
                 let found = try await client.find(EdgeCluster.self, namespace: namespace, name: name)
                 guard let cluster = found else { return }
-                if SiteContact(cluster, hosts: []).isSilent {
-                    progress.event("the site of \(name) is unreachable, and learns of this once it is reachable again")
+                if cluster.isSiteUnreachable {
+                    progress.event("the site of \(name) is unreachable; the change takes effect when it reconnects")
                 }
                 guard !end else { return }
                 let updates = try await client.find(
                     ClusterUpdate.self, namespace: namespace, names: cluster.openUpdates)
                 for update in updates where update.mayBeUnderWay {
                     progress.event(
-                        "the update \(update.name) leaves \(hosts.joined(separator: ", ")) alone, or finishes there "
-                            + "first if it has begun: before you switch a machine off, check with `corbel rollout "
-                            + "status \(update.name) -n \(namespace) --no-wait`")
+                        "\(update.name) may have started on \(hosts.joined(separator: ", ")); before you power off, "
+                            + "check with `corbel rollout status \(update.name) -n \(namespace) --no-wait`")
                 }
             } catch let error as StatusError where error.reason == .forbidden {
                 // Not every user who may change hosts may read clusters.

@@ -2,16 +2,18 @@ import ArgumentParser
 import CorbelAPI
 import Effects
 import KubeClient
+import Planning
 import Reports
 import ResourceClient
 
 /// `corbel host`.
 struct Host: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "List, approve, examine, restart, maintain and revoke hosts.",
+        abstract: "List, approve, inspect, restart, maintain and revoke hosts.",
         discussion: """
-            A host that registers with a token is approved at once, unless the token was created with --no-approve. A \
-            host without a token is refused until an EdgeHost with its name exists, and then requires approval too.
+            A host that registers with a token is approved automatically, unless the token was created with \
+            --no-approve. A host without a token is rejected until an EdgeHost with its name exists, and then requires \
+            approval too.
 
               corbel token create --no-approve
               corbel host list
@@ -30,7 +32,7 @@ struct Host: ParsableCommand {
         @OptionGroup var options: GlobalOptions
 
         func run(in context: CommandContext) async throws -> Int32 {
-            try await context.showAll(EdgeHost.groupKind, "hosts", options)
+            try await context.list(EdgeHost.groupKind, "hosts", options)
         }
     }
 
@@ -58,36 +60,36 @@ struct Host: ParsableCommand {
             try await context.connected(options) { connection in
                 let client = connection.client
                 let approval = HostApproval(expectedKey: key)
-                let object = EdgeHost.key(namespace: connection.namespace, name: name)
-                let approved = try await client.amend(object) { try approval.patch(EdgeHost(json: $0.json)) }
-                let host = EdgeHost(json: approved.json)
-                let digest = host.json["status", "publicKeyDigest"]?.stringValue
+                let hostKey = EdgeHost.key(namespace: connection.namespace, name: name)
+                let approved = try await client.amend(hostKey) { try approval.patch(EdgeHost($0)) }
+                let host = EdgeHost(approved)
+                let digest = host.publicKeyDigest
                 context.progress.event(
                     digest.map { "approved the key \($0)" } ?? "approved \(name) with any key that it registers with")
-                let final = waiting.doesNotWait ? host : try await wait(object, client, context)
+                let final = waiting.doesNotWait ? host : try await wait(hostKey, client, context)
                 context.terminal.writeResult(
-                    options.output.render(final.shown, text: "edgehost.corbel.dev/\(name) approved\n"))
+                    options.output.render(final.withoutManagedFields, text: "edgehost.corbel.dev/\(name) approved\n"))
                 return 0
             }
         }
 
-        private static func standing(of host: EdgeHost) -> String {
-            guard let end = host.certificateExpiry else {
-                let hasRegistered = host.json["status", "publicKeyDigest"] != nil
+        private static func certificateStatus(of host: EdgeHost) -> String {
+            guard let expiry = host.certificateExpiry else {
+                let hasRegistered = host.publicKeyDigest != nil
                 return hasRegistered ? "has not fetched its certificate yet" : "has not registered yet"
             }
-            return "\(host.state.rawValue), with a certificate until \(end.rfc3339)"
+            return "\(host.state.rawValue), with a certificate until \(expiry.rfc3339)"
         }
 
         private func wait(_ key: ObjectKey, _ client: KubeClient, _ context: CommandContext) async throws -> EdgeHost {
             let progress = context.progress
-            let following = Following(
+            let waiter = ObjectWaiter(
                 client: client, time: context.time, progress: progress, timeout: waiting.limit,
                 awaited: "fetched its certificate")
-            return try await following.until(key) { object in
-                guard let object else { throw CommandFailure("the host \(key.name) was deleted") }
-                let host = EdgeHost(json: object.json)
-                progress.event("\(host.name): \(Self.standing(of: host))")
+            return try await waiter.wait(for: key) { object in
+                guard let object else { throw UserFacingError("\(key.name) was deleted") }
+                let host = EdgeHost(object)
+                progress.event("\(host.name): \(Self.certificateStatus(of: host))")
                 return host.certificateExpiry == nil ? nil : host
             }
         }
@@ -98,9 +100,9 @@ struct Host: ParsableCommand {
             commandName: "revoke", abstract: "Revoke hosts that were stolen or are permanently gone.",
             discussion: """
                 The hub accepts nothing from a revoked host and sends it nothing. A cluster that is waiting for \
-                the host to be reset continues without it. If the token that the host registered with is still valid, \
-                the command names it: the token may have been stolen with the host, but machines that have yet to \
-                register may need it.
+                the host to be reset continues without it. The command warns if the host's registration token is \
+                still valid, because it may have been stolen too. It does not revoke the token, which other machines \
+                may still need.
 
                   corbel host revoke host-1 host-2
                 """)
@@ -113,23 +115,22 @@ struct Host: ParsableCommand {
         func run(in context: CommandContext) async throws -> Int32 {
             try await context.connected(options) { connection in
                 let revoked = try await ChangedHosts(names, connection) { host in
-                    host.isRevoked ? nil : ["spec": ["revoked": true]]
+                    host.isRevoked ? nil : EdgeHost.mergePatch { $0.isRevoked = true }
                 }
                 revoked.show("revoked", options.output, context.terminal)
                 var tokens: Set<String> = []
                 for host in revoked.hosts {
                     if let token = host.registrationToken, tokens.insert(token).inserted {
-                        try await tell(of: token, of: host.name, connection, context)
+                        try await warn(aboutToken: token, of: host.name, connection, context)
                     }
                 }
                 return revoked.finish(context.terminal)
             }
         }
 
-        /// Reports a token that could still register hosts. Only the operator knows whether it is still needed, such
-        /// as for machines that are not unpacked yet. Not every user who may revoke hosts may read tokens.
-        private func tell(
-            of token: String, of host: String, _ connection: Connection, _ context: CommandContext
+        /// Warns if a token can still register hosts. Only the operator knows whether other machines need it.
+        private func warn(
+            aboutToken token: String, of host: String, _ connection: Connection, _ context: CommandContext
         ) async throws {
             let command = "`corbel token revoke \(token) -n \(connection.namespace)`"
             do {
@@ -137,12 +138,12 @@ struct Host: ParsableCommand {
                     RegistrationToken.self, namespace: connection.namespace, name: token)
                 guard let known, known.isValid(at: context.time.now), let end = known.expires else { return }
                 context.progress.event(
-                    "the token \(token), which \(host) registered with, is valid until \(end.rfc3339): if it may "
-                        + "have been stolen too, revoke it with \(command), and create another for other machines"
-                )
+                    "\(host) registered with token \(token), which is valid until \(end.rfc3339); if it may have "
+                        + "been stolen too, run \(command)")
             } catch let error as StatusError where error.reason == .forbidden {
+                // Not every user who may revoke hosts may read tokens.
                 context.progress.event(
-                    "the token \(token), which \(host) registered with, may still be valid: if it may have been stolen "
+                    "\(host) registered with token \(token), which may still be valid; if it may have been stolen "
                         + "too, ask an administrator to run \(command)")
             }
         }
@@ -152,6 +153,6 @@ struct Host: ParsableCommand {
 extension RegistrationToken {
     /// Whether more hosts may register with the token.
     fileprivate func isValid(at now: Timestamp) -> Bool {
-        !isRevoked && expires.map { now < $0 } ?? false && maxUses.map { uses < $0 } ?? true
+        !self.isRevoked && self.expires.map { now < $0 } ?? false && self.maxUses.map { self.uses < $0 } ?? true
     }
 }

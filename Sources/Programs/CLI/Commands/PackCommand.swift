@@ -1,13 +1,14 @@
 import ArgumentParser
 import CorbelAPI
+import Planning
 import YAML
 
 /// `corbel pack`.
 struct PackCommand: TerminalCommand {
     static let configuration = CommandConfiguration(
-        commandName: "pack", abstract: "Make a pack of a Helm chart's output or of other manifests, and print it.",
+        commandName: "pack", abstract: "Build a pack from a rendered Helm chart or other manifests, and print it.",
         discussion: """
-            Apply the pack, and name it in a layer of a profile:
+            Apply the pack, and reference it in a layer of a profile:
 
               helm template web charts/web --namespace web --include-crds |
                 corbel pack web 1.4.0 --target-namespace web --create-namespace \\
@@ -18,8 +19,8 @@ struct PackCommand: TerminalCommand {
             Macros such as '{{ .corbel.var.domain }}' may be in the chart's values, wherever it expects text. All \
             other templates, such as {{ $labels.pod }}, stay as they are.
 
-            Of Helm's hooks, the pack contains those for an installation. They are applied with all other objects. The \
-            command names them, and those that it leaves out.
+            The pack contains Helm's pre-install and post-install hooks, which are applied together with all other \
+            objects. Other hooks are skipped. The command lists both.
             """)
 
     /// The layers that consist of manifests.
@@ -52,7 +53,7 @@ struct PackCommand: TerminalCommand {
     @Option(
         name: .customLong("target-namespace"),
         help: ArgumentHelp(
-            "The namespace for objects that name none, as for `helm install`. (default: `default`)",
+            "The namespace for objects without one, as for `helm install`. (default: `default`)",
             valueName: "namespace"))
     var targetNamespace: String?
 
@@ -66,11 +67,11 @@ struct PackCommand: TerminalCommand {
 
     func run(in context: CommandContext) async throws -> Int32 {
         let manifests = try await context.manifests(files)
-        var packing = ManifestPacking(
+        var builder = PackBuilder(
             name: name, version: version, layer: layer.type, targetNamespace: targetNamespace,
             createsNamespaces: createsNamespaces)
-        let pack = try packing.pack(manifests)
-        for note in packing.notes { context.progress.event(note) }
+        let pack = try builder.build(from: manifests)
+        for warning in builder.warnings { context.progress.event(warning) }
         context.terminal.writeResult(output.render(pack.json, text: pack.json.yamlText))
         return 0
     }

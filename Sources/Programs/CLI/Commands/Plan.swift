@@ -1,5 +1,8 @@
 import ArgumentParser
 import Effects
+import Planning
+import Reports
+import Simulator
 
 /// `corbel plan`.
 struct Plan: TerminalCommand {
@@ -8,11 +11,11 @@ struct Plan: TerminalCommand {
         discussion: """
             Every change is shown with its impact and the rule that determines it. Without -f, the plan shows pending \
             changes: those that have been applied, but await approval or are not complete. A saved plan can be \
-            applied exactly as shown; it is refused if anything that it is based on has changed.
+            applied exactly as shown; it is rejected if an object that it depends on has changed.
 
-            With --rehearse, the change is tried out on a simulated cluster, by the same code that would carry it \
-            out. The forecast shows when each host is disrupted and for how long, and what would happen if a host did \
-            not come back, the new system did not boot, or the registry or the link were down.
+            With --rehearse, the change runs on a simulated cluster, with the same controllers and agent code as in \
+            production. The forecast shows when each host is disrupted and for how long, and what would happen if a \
+            host did not come back, the new system did not boot, or the registry or the link were down.
 
             Exit codes: 0 for no changes, 1 for failure, 2 for changes. If some clusters cannot be planned or \
             rehearsed, the command shows all other results and exits with 1.
@@ -43,20 +46,37 @@ struct Plan: TerminalCommand {
     func run(in context: CommandContext) async throws -> Int32 {
         let manifests = files.isEmpty ? [] : try await context.manifests(files)
         return try await context.connected(options) { connection in
-            var draft = try await PlanDraft(manifests: manifests, cluster: cluster, connection, now: context.time.now)
-            if rehearse { try await draft.rehearse { context.progress.event($0) } }
+            var draft = try await PlanDraft(
+                manifests: manifests, cluster: cluster, applier: try await connection.applier(),
+                images: connection.images, now: context.time.now)
+            if rehearse { try await addForecasts(to: &draft, context) }
             let report = draft.report
-            if let out, report.refused.isEmpty {
+            if let out, report.failed.isEmpty {
                 try await context.save(draft.saved(server: connection.server), at: out)
                 context.progress.event("saved; to apply it, run `corbel apply --plan \(out)`")
             }
             context.terminal.writeResult(options.output.render(report.json, text: report.text))
-            for refused in report.refused { context.terminal.writeProgress(refused.failure.text) }
-            guard report.refused.isEmpty else {
+            for failed in report.failed { context.terminal.writeProgress(failed.failure.text) }
+            guard report.failed.isEmpty else {
                 if out != nil { context.progress.event("the plan was not saved") }
                 return 1
             }
             return report.hasChanges ? 2 : 0
+        }
+    }
+
+    private func addForecasts(to draft: inout PlanDraft, _ context: CommandContext) async throws {
+        var rehearser = ParallelRehearser()
+        try await draft.rehearse { change in
+            do {
+                let forecast = try await rehearser.forecast(of: change)
+                return PlanForecast(json: forecast.json, text: forecast.text)
+            } catch let error as RehearsalError {
+                throw UserFacingError(
+                    "\(error)", hint: "to save the plan anyway, run `corbel plan` without --rehearse")
+            }
+        } progress: {
+            context.progress.event($0)
         }
     }
 }

@@ -1,11 +1,12 @@
 import ArgumentParser
-import Hub
 import CorbelAPI
 import EffectsLinux
+import Hub
+import Reports
 import Revisions
 import Simulator
 
-/// `corbel rehearse`: runs one rehearsal for ``ProgramRehearser``, from standard input to standard output.
+/// `corbel rehearse`: runs one rehearsal for the hub's `ProgramRehearser`, from standard input to standard output.
 struct Rehearse: TerminalCommand {
     static let configuration = CommandConfiguration(
         abstract: "Rehearse an update for the hub.",
@@ -13,7 +14,7 @@ struct Rehearse: TerminalCommand {
             Reads {cluster, from, to, plan} and prints {forecast} or {refused: {reason, message}}. Users run `corbel \
             plan --rehearse` instead.
 
-              corbel rehearse < question.json
+              corbel rehearse < change.json
             """,
         shouldDisplay: false)
 
@@ -33,19 +34,19 @@ struct Rehearse: TerminalCommand {
         do {
             json = try JSONValue(parsing: input)
         } catch {
-            throw CommandFailure("standard input is not a JSON document: \(error)")
+            throw UserFacingError("standard input is not a JSON document: \(error)")
         }
         let change = try ProposedChange(json: json)
-        context.terminal.writeResult(try await answer(to: change).encodedText + "\n")
+        context.terminal.writeResult(try await outcome(of: change).encodedText + "\n")
         return 0
     }
 
-    private func answer(to change: ProposedChange) async throws -> JSONValue {
+    private func outcome(of change: ProposedChange) async throws -> JSONValue {
         do {
-            var rehearsal = PlanRehearsal()
-            return ["forecast": try await rehearsal.forecast(of: change).json]
-        } catch let refusal as RehearsalRefusal {
-            return ["refused": RehearsalObstacle("DoesNotComeUp", "\(refusal)").json]
+            var rehearser = ParallelRehearser()
+            return ["forecast": try await rehearser.forecast(of: change).json]
+        } catch let error as RehearsalError {
+            return ["refused": ForecastFailure("DoesNotComeUp", "\(error)").notice.json]
         }
     }
 }

@@ -1,8 +1,7 @@
 import ArgumentParser
-import Hub
 import CorbelAPI
 import Effects
-import EffectsLinux
+import Hub
 
 /// `corbel restore`: restores a hub from its backup.
 struct Restore: TerminalCommand {
@@ -17,7 +16,7 @@ struct Restore: TerminalCommand {
               corbel serve --data-dir /var/lib/corbel --listen 0.0.0.0:7443 \\
                 --tls-san hub.example.com
 
-            Hosts that were revoked after the backup are no longer revoked: name them with --revoke.
+            A restore undoes revocations that are newer than the backup: repeat them with --revoke.
 
             Sites keep running as they are. The hub changes nothing in a cluster until its site has reported what \
             it runs. To see what the hub is waiting for, run `corbel explain edgecluster NAME`.
@@ -44,13 +43,11 @@ struct Restore: TerminalCommand {
     func run(in context: CommandContext) async throws -> Int32 {
         let target = context.absolute(dataDirectory)
         let restore = HubRestore(
-            files: context.files, store: SQLiteStoreArchive(), time: context.time, random: context.random,
+            files: context.files, time: context.time, random: context.random,
             version: CorbelVersion.current
         ) { [progress = context.progress] in progress.event($0) }
-        try await context.files.makeDirectory(target, mode: 0o700)
-        let manifest = try await FileLock(directory: target).hold {
-            try await restore.restore(from: context.absolute(backup), to: target, revoking: revoked.map(Self.host))
-        }
+        let manifest = try await restore.restore(
+            from: context.absolute(backup), to: target, revoking: revoked.map(Self.host))
         let json: JSONValue = ["dataDirectory": .string(target), "backup": manifest.json]
         let text = """
             \(target) contains \(manifest.summary); start the hub with its usual options:

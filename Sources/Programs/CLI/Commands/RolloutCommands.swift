@@ -1,6 +1,7 @@
 import ArgumentParser
-import CorbelAPI
 import ClusterControllers
+import CorbelAPI
+import Planning
 import Reports
 
 /// `corbel rollout`: follows and controls updates.
@@ -8,8 +9,8 @@ struct RolloutCommands: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "rollout", abstract: "Follow, pause, resume, abort or revert an update.",
         discussion: """
-            `pause` stops before the next host until you resume the update. `abort` ends the update where it is and \
-            leaves the cluster in a sound state. `revert` returns to the previous revision, through another update if \
+            `pause` stops before the next host until you resume the update. `abort` ends the update after the hosts \
+            in progress. `revert` returns to the previous revision, through another update if \
             hosts have changed. For a cluster, the other commands act on the update that is in progress or has \
             halted, even if a newer one awaits approval.
 
@@ -41,7 +42,7 @@ struct RolloutCommands: ParsableCommand {
             abstract: "Show an update host by host, and follow it until it is complete.",
             discussion: """
                 The command also returns when the update is paused, or waits for an approval or a maintenance window. \
-                With --watch, it goes on, and says what the update is waiting for.
+                With --watch, it keeps running, and shows what the update is waiting for.
 
                   corbel rollout status site
                   corbel rollout status site --watch
@@ -52,7 +53,7 @@ struct RolloutCommands: ParsableCommand {
 
         @Flag(
             name: .shortAndLong,
-            help: "Follow it until it ends or halts, however long it waits, unless you pass --timeout.")
+            help: "Follow the update until it ends or halts, with no default timeout.")
         var watch = false
 
         func validate() throws {
@@ -93,9 +94,9 @@ struct RolloutCommands: ParsableCommand {
 
     struct Abort: TerminalCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Abort an update: hosts in progress finish first, and the cluster is left sound.",
+            abstract: "Abort an update: hosts in progress finish, and the update ends.",
             discussion: """
-                An aborted update cannot be resumed. To make the change after all, undo it with `corbel rollout \
+                An aborted update cannot be resumed. To retry the change, undo it with `corbel rollout \
                 revert`, then apply it again.
 
                   corbel rollout abort site
@@ -118,21 +119,21 @@ extension CommandContext {
             let selection = UpdateSelection(client: connection.client, namespace: connection.namespace)
             // A newer update may await approval while this one is in progress or has halted.
             let found = try await selection.find(target.name) { $0.mayBeUnderWay || $0.phase == .halted }
-            if action == .resume, found.phase == .aborted { throw CommandFailure.aborted(found) }
+            if action == .resume, found.phase == .aborted { throw UserFacingError.aborted(found) }
             guard let action, action.patch(found) != nil else {
                 return try await follow(found, to: goal, connection.client, target.options, target.waiting)
             }
             let changed = try await connection.client.amend(found.key) { object in
-                let update = ClusterUpdate(json: object.json)
+                let update = ClusterUpdate(object)
                 guard !update.isFinal else {
-                    throw CommandFailure(
-                        "the update \(update.name) is \(update.phase.rawValue) and can no longer be changed",
+                    throw UserFacingError(
+                        "\(update.name) is \(update.phase.rawValue) and can no longer be changed",
                         hint: "run `corbel rollout status \(update.name) -n \(update.namespace)` to see how it ended")
                 }
                 return action.patch(update)
             }
             return try await follow(
-                ClusterUpdate(json: changed.json), to: goal, connection.client, target.options, target.waiting)
+                ClusterUpdate(changed), to: goal, connection.client, target.options, target.waiting)
         }
     }
 }

@@ -1,17 +1,16 @@
-public import ArgumentParser
-import Hub
+import ArgumentParser
 import CorbelAPI
+import Daemon
 import Effects
 import EffectsLinux
+import Hub
 import Logging
-import ResourceStore
-import StoreEtcd
-import StoreSQLite
+import Reports
 
 /// `corbel serve`: the management plane.
-public struct Serve: AsyncParsableCommand, Sendable {
-    public static let configuration = CommandConfiguration(
-        abstract: "Run the hub: API server, host registration and reconcilers, in one process on one TLS port.",
+struct Serve: AsyncParsableCommand, Sendable {
+    static let configuration = CommandConfiguration(
+        abstract: "Run the hub: API server, host registration and controllers, in one process on one TLS port.",
         discussion: """
             On its first start, the hub creates everything that it needs in the data directory: certificates, the \
             store, and admin.kubeconfig for kubectl. It can be killed at any moment, and continues at the next start.
@@ -35,8 +34,8 @@ public struct Serve: AsyncParsableCommand, Sendable {
     var listen = "127.0.0.1:7443"
 
     @Option(
-        help: "A shared store: etcd://HOST:PORT,HOST:PORT, then /PREFIX if its keys do not begin with /corbel.",
-        transform: { try EtcdAddress($0) })
+        help: "A shared store: etcd://HOST:PORT,HOST:PORT, then /PREFIX if its keys do not start with /corbel.",
+        transform: { try EtcdAddress(argument: $0) })
     var store: EtcdAddress?
 
     @OptionGroup var etcd: EtcdOptions
@@ -64,10 +63,11 @@ public struct Serve: AsyncParsableCommand, Sendable {
     @Option(
         name: .customLong("heartbeat-timeout"),
         help: ArgumentHelp(
-            "The time without a heartbeat after which a host is unreachable, such as 90s. (default: 5m)",
+            "The time without a heartbeat after which a host is unreachable, such as 90s. "
+                + "(default: \(Defaults.heartbeatTimeout.goNotation))",
             valueName: "duration"),
         transform: { try DurationArgument($0) })
-    var heartbeatTimeout = DurationArgument(.seconds(300))
+    var heartbeatTimeout = DurationArgument(Defaults.heartbeatTimeout)
 
     @Option(
         name: .customLong("image-rate"),
@@ -87,12 +87,13 @@ public struct Serve: AsyncParsableCommand, Sendable {
         name: .customLong("log-level"), help: "The log level: trace, debug, info, notice, warning, error or critical.")
     var logLevel = "notice"
 
+    @Option(name: .customLong("log-format"), help: "The format of the log. With json, each line is a JSON object.")
+    var logFormat = LogFormat.text
+
     @Flag(
         name: .customLong("end-with-input"),
         help: "Exit when standard input is closed, so that the hub never outlives its parent process.")
     var endsWithInput = false
-
-    public init() {}
 
     private var level: Logger.Level {
         get throws {
@@ -104,7 +105,7 @@ public struct Serve: AsyncParsableCommand, Sendable {
         }
     }
 
-    public func validate() throws {
+    func validate() throws {
         guard Self.heartbeatTimeouts.contains(heartbeatTimeout.duration) else {
             throw ValidationError("--heartbeat-timeout: \(heartbeatTimeout) is not between 1s and 7d")
         }
@@ -120,8 +121,8 @@ public struct Serve: AsyncParsableCommand, Sendable {
         guard store != nil else { throw ValidationError("--advertise-address: requires --store") }
         guard advertisedAddress.port > 0, !["0.0.0.0", "::"].contains(advertisedAddress.host) else {
             throw ValidationError(
-                "--advertise-address: \(advertisedAddress) is not an address at which others reach this machine, such "
-                    + "as 10.0.0.11:7443")
+                "--advertise-address: \(advertisedAddress) is not reachable by other hubs; use an address such as "
+                    + "10.0.0.11:7443")
         }
     }
 
@@ -129,91 +130,55 @@ public struct Serve: AsyncParsableCommand, Sendable {
     private static let heartbeatTimeouts: ClosedRange<Duration> = .seconds(1)...(.seconds(604_800))
     private static let imageRates = 0.1...100_000
 
-    public func run() async throws {
-        try await serve(from: CommandContext.process.absolute(dataDirectory))
-    }
-
-    private func serve(from dataDirectory: String) async throws {
+    func run() async throws {
         if endsWithInput { ParentMonitor.exitWhenInputCloses() }
-        let address = try ListenAddress(listen)
+        logFormat.bootstrap()
         var logger = Logger(label: "corbel")
         logger.logLevel = try level
-        let context = CommandContext.process
-        try await context.files.makeDirectory(dataDirectory, mode: 0o700)
-        let server = HubServer(
-            .init(
-                dataDirectory: dataDirectory, host: address.host, port: address.port,
-                alternativeNames: alternativeNames,
-                heartbeatTimeout: heartbeatTimeout.duration, version: CorbelVersion.current,
-                sharesStore: store != nil, advertisedAddress: advertisedAddress, imageRate: imageRate,
-                imageRatePerSite: imageRatePerSite),
-            files: context.files, time: context.time, random: context.random,
-            rehearser: ProgramRehearser(program: try CurrentExecutable.path(), commands: SubprocessRunner()),
-            provider: try await oidc.provider(in: context, logger: logger), logger: logger)
-        try await FileLock(directory: dataDirectory).hold {
-            try await server.prepare()
-            if let store {
-                try await SignalCancellation.run { [logger] in
-                    try await serve(server, from: store, dataDirectory, in: context, logger)
-                }
-                return
+        let hub = HubProcess(try hubConfiguration(in: .process), logger: logger) { [logger] in announce($0, logger) }
+        do {
+            try await hub.run()
+        } catch let error where logFormat == .json {
+            logger.critical("hub failed", metadata: ["error": "\(UserFacingError(diagnosing: error).message)"])
+            throw ExitCode.failure
+        }
+    }
+
+    private func hubConfiguration(in context: CommandContext) throws -> HubConfiguration {
+        let address = try ListenAddress(listen)
+        var configuration = HubConfiguration(
+            dataDirectory: context.absolute(dataDirectory), host: address.host, port: address.port,
+            alternativeNames: alternativeNames, version: CorbelVersion.current)
+        configuration.heartbeatTimeout = heartbeatTimeout.duration
+        configuration.etcd = store.map { etcd.configuration(of: $0, in: context) }
+        configuration.advertisedAddress = advertisedAddress
+        configuration.oidc = try oidc.configuration(in: context)
+        configuration.imageRate = imageRate
+        configuration.imageRatePerSite = imageRatePerSite
+        return configuration
+    }
+
+    private func announce(_ ready: HubServer.Readiness, _ logger: Logger) {
+        switch logFormat {
+        case .text: ProcessTerminal().writeProgress(banner(url: ready.url, kubeconfigPath: ready.kubeconfigPath))
+        case .json:
+            logger.notice("serving", metadata: ["url": "\(ready.url)", "kubeconfig": "\(ready.kubeconfigPath)"])
+            if lacksPublicName(url: ready.url) {
+                logger.warning("the serving certificate has no external name; pass --tls-san")
             }
-            try await server.checkStore()
-            let store = try SQLiteStore(directory: dataDirectory)
-            // If closing fails, the next start finds the log next to the database, and nothing is lost.
-            defer { try? store.close() }
-            try await SignalCancellation.run { try await server.run(store: store, onReady: { sayReady($0) }) }
         }
     }
 
-    /// Serves until the store is migrated away, the hubs' shared record changes, or etcd is restored from a
-    /// snapshot.
-    private func serve(
-        _ server: HubServer, from address: EtcdAddress, _ dataDirectory: String, in context: CommandContext,
-        _ logger: Logger
-    ) async throws {
-        try await etcd.withCluster(address, in: context) { cluster in
-            let membership = SharedStore(
-                address.text, dataDirectory: dataDirectory, files: context.files, time: context.time,
-                random: context.random)
-            let found = try await membership.join(try await cluster.store())
-            let store = try await cluster.store(joinedBy: found)
-            try await runTogether([
-                { try await store.run(logger: logger) },
-                { try await cluster.followFiles(logger: logger) },
-                { try await server.run(store: store, onReady: { sayReady($0) }) },
-                { try await membership.waitUntilLeft(store, joinedBy: found) },
-            ])
-        }
-    }
-
-    private func sayReady(_ ready: HubServer.Readiness) {
-        ProcessTerminal().writeProgress(greeting(url: ready.url, kubeconfigPath: ready.kubeconfigPath))
-    }
-
-    func greeting(url: String, kubeconfigPath: String) -> String {
-        // A hub that listens everywhere has this address only if its certificate names it for no other machine.
-        let isUnnamed =
-            url.hasPrefix("https://127.0.0.1:") && !listen.hasPrefix("127.0.0.1:") && advertisedAddress == nil
-        let warning = "hosts and other machines cannot connect until --tls-san names the hub as they know it\n"
-        return "serving on \(url)\n" + (isUnnamed ? warning : "")
+    func banner(url: String, kubeconfigPath: String) -> String {
+        "serving on \(url)\n" + (lacksPublicName(url: url) ? Self.publicNameWarning + "\n" : "")
             + "try: kubectl --kubeconfig \(kubeconfigPath) get namespaces\n"
     }
-}
 
-/// `HOST:PORT`, with an IPv6 address in brackets.
-struct ListenAddress: Sendable, Hashable {
-    var host: String
-    var port: Int
+    private static let publicNameWarning =
+        "other machines cannot connect until you pass the hub's external name or address with --tls-san"
 
-    init(_ text: String) throws {
-        guard let colon = text.lastIndex(of: ":"), let port = Int(text[text.index(after: colon)...]),
-            (0...65535).contains(port)
-        else { throw ValidationError("--listen: \"\(text)\" is not HOST:PORT, such as 127.0.0.1:7443 or [::1]:7443") }
-        var host = text[..<colon]
-        if host.hasPrefix("["), host.hasSuffix("]") { host = host.dropFirst().dropLast() }
-        guard !host.isEmpty else { throw ValidationError("--listen: \"\(text)\" has no host") }
-        self.host = String(host)
-        self.port = port
+    /// Whether the hub listens on all addresses, but its certificate is valid only for this machine.
+    private func lacksPublicName(url: String) -> Bool {
+        url.hasPrefix("https://127.0.0.1:") && !listen.hasPrefix("127.0.0.1:") && advertisedAddress == nil
     }
 }

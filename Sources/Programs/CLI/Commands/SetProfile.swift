@@ -1,6 +1,8 @@
 import ArgumentParser
 import CorbelAPI
 import KubeClient
+import Planning
+import Reports
 import ResourceClient
 
 /// `corbel set-profile`.
@@ -9,8 +11,8 @@ struct SetProfile: TerminalCommand {
         commandName: "set-profile",
         abstract: "Set the version of a profile in many clusters at once.",
         discussion: """
-            On a terminal, the command shows what changes in which clusters and asks for confirmation. Elsewhere, and \
-            with --yes, it changes them at once. Clusters that do not use the profile stay as they are. Running \
+            On a terminal, the command shows what changes in which clusters and asks for confirmation. With --yes, or \
+            without a terminal, it does not ask. Clusters that do not use the profile are skipped. Running \
             clusters adopt the version once you have approved their updates.
 
             If clusters are applied from files, as with GitOps, change the version there instead: the next apply of \
@@ -42,7 +44,7 @@ struct SetProfile: TerminalCommand {
 
     func validate() throws {
         guard selector != "" else { throw ValidationError("--selector: must not be empty") }
-        // Otherwise, the unset variable of a script would stand for all clusters.
+        // Otherwise an unset shell variable would select all clusters.
         guard [!names.isEmpty, selector != nil, all].count(where: \.self) == 1 else {
             throw ValidationError("name the clusters, or select them with either --selector or --all")
         }
@@ -57,14 +59,14 @@ struct SetProfile: TerminalCommand {
                 client: client, namespace: namespace, names: names, selector: selector ?? "")
             let clusters = try await selection.clusters().filter { !$0.isDeleting }
             for line in change.preview(clusters) { context.progress.event(line) }
-            if !yes, context.terminal.canAsk, clusters.contains(where: { change.patch($0) != nil }) {
-                guard try await context.agrees(to: "Change these clusters?") else {
-                    throw CommandFailure("nothing was changed")
+            if !yes, context.terminal.isInteractive, clusters.contains(where: { change.patch($0) != nil }) {
+                guard try await context.confirm("Change these clusters?") else {
+                    throw UserFacingError("nothing was changed")
                 }
             }
             let report = try await apply(change, to: clusters, connection)
             context.terminal.writeResult(options.output.render(report.json, text: text(report, namespace)))
-            for refused in report.refused { context.terminal.writeProgress(refused.failure.text) }
+            for failed in report.failed { context.terminal.writeProgress(failed.failure.text) }
             return report.hasFailed ? 1 : 0
         }
     }
@@ -74,23 +76,15 @@ struct SetProfile: TerminalCommand {
     ) async throws -> ApplyReport {
         var report = ApplyReport()
         for cluster in clusters {
-            var applied = AppliedObject(
-                action: .unchanged, object: Unstructured(cluster), resource: EdgeCluster.definition.groupResource)
-            if change.patch(cluster) != nil {
-                do {
-                    applied.object = try await connection.client.amendIntent(
-                        of: cluster.key, by: "corbel-set-profile", change.patch)
-                    applied.action = .configured
-                } catch let error as StatusError {
-                    let problem = ConnectionDiagnosis.diagnose(error, server: connection.server)
-                    report.refused.append(
-                        RefusedObject(object: applied.object, failure: CommandFailure(diagnosing: problem)))
-                    // If the server itself has failed, the others would fail as well.
-                    if error.isTransient { break }
-                    continue
-                }
+            do {
+                report.applied.append(try await change.apply(to: cluster, with: connection.client))
+            } catch let error as StatusError {
+                let problem = ConnectionDiagnosis.diagnose(error, server: connection.server)
+                report.failed.append(
+                    FailedObject(object: Unstructured(cluster), failure: UserFacingError(diagnosing: problem)))
+                // The remaining clusters would fail in the same way.
+                if error.isTransient { break }
             }
-            report.applied.append(applied)
         }
         return report
     }

@@ -1,27 +1,28 @@
 import ArgumentParser
 import CorbelAPI
 import Effects
+import Reports
 import Simulator
 
-/// `corbel sim`: runs simulated worlds, and reports which of them broke an invariant.
+/// `corbel sim`: runs simulated worlds, and reports invariant violations.
 struct SimCommand: TerminalCommand {
     static let configuration = CommandConfiguration(
         commandName: "sim", abstract: "Simulate clusters under faults, and check that every invariant holds.",
         discussion: """
-            Each seed is a separate world: a cluster is created, moves to its site and is upgraded while power, \
+            Each seed is a separate world: a cluster is created, pivoted and upgraded while power, \
             links, processes and requests fail. Then the faults stop, and the world must settle. The same seed always \
             gives the same run.
 
               corbel sim --seeds 1..1000
-              corbel sim --seeds 1..100000 --world mixed --ledger ledger.json
-              corbel sim --seed 42 --trace story.txt
+              corbel sim --seeds 1..100000 --world mixed --checkpoint checkpoint.json
+              corbel sim --seed 42 --trace trace.txt
               corbel sim --seed 42 --shrink > script.txt
               corbel sim --script script.txt
 
             The exit code is 0 only if every invariant held.
             """)
 
-    @Option(help: "The seeds to run, as FIRST..LAST, or as FIRST.. for as long as --for says.")
+    @Option(help: "The seeds to run, as FIRST..LAST, or as FIRST.. together with --for.")
     var seeds: SeedRange?
 
     @Option(
@@ -39,7 +40,7 @@ struct SimCommand: TerminalCommand {
     @Option(
         help: "A file that records the progress of --seeds, so that the next run can continue from there.",
         completion: .file())
-    var ledger: String?
+    var checkpoint: String?
 
     @Option(help: "Run only this seed.")
     var seed: UInt64?
@@ -50,7 +51,7 @@ struct SimCommand: TerminalCommand {
     @Option(help: "Write the trace of the run to this file.", completion: .file())
     var trace: String?
 
-    @Flag(help: "Find the shortest script that breaks the same invariant, and print it.")
+    @Flag(help: "Find the shortest script that violates the same invariant, and print it.")
     var shrink = false
 
     @Option(name: [.short, .long], help: "The output format.")
@@ -58,7 +59,7 @@ struct SimCommand: TerminalCommand {
 
     func validate() throws {
         guard [seeds != nil, seed != nil, script != nil].filter(\.self).count == 1 else {
-            throw ValidationError("give exactly one of --seeds FIRST..LAST, --seed N and --script FILE")
+            throw ValidationError("pass exactly one of --seeds FIRST..LAST, --seed N and --script FILE")
         }
         guard limit != nil || seeds?.isOpen != true else {
             throw ValidationError("--seeds: \"FIRST..\" has no end, and requires --for")
@@ -66,40 +67,40 @@ struct SimCommand: TerminalCommand {
         guard seeds == nil || trace == nil && !shrink else {
             throw ValidationError("--trace and --shrink require --seed or --script")
         }
-        guard seeds != nil || ledger == nil && !twice else {
-            throw ValidationError("--ledger and --twice require --seeds")
+        guard seeds != nil || checkpoint == nil && !twice else {
+            throw ValidationError("--checkpoint and --twice require --seeds")
         }
     }
 
     func run(in context: CommandContext) async throws -> Int32 {
-        if let one = try await oneScript(context) { return try await run(one, context) }
-        let report = try await runMany(seeds?.range ?? 1...1, context)
+        if let script = try await singleScript(context) { return try await run(script, context) }
+        let report = try await runCampaign(seeds?.range ?? 1...1, context)
         context.terminal.writeResult(output.render(report.json, text: report.text))
         return report.failures.isEmpty ? 0 : 1
     }
 
-    private func runMany(_ range: ClosedRange<UInt64>, _ context: CommandContext) async throws -> SimulationReport {
-        let ledger = self.ledger.map { SimulationLedger(path: context.absolute($0), files: context.files) }
-        let begun = try await ledger?.read(world: world, first: range.lowerBound) ?? SimulationReport()
-        let done = UInt64(begun.runs)
-        guard done <= range.upperBound - range.lowerBound else { return begun }
+    private func runCampaign(_ range: ClosedRange<UInt64>, _ context: CommandContext) async throws -> SimulationReport {
+        let checkpoint = self.checkpoint.map { SimulationCheckpoint(path: context.absolute($0), files: context.files) }
+        let previous = try await checkpoint?.read(world: world, first: range.lowerBound) ?? SimulationReport()
+        let done = UInt64(previous.runs)
+        guard done <= range.upperBound - range.lowerBound else { return previous }
         if done > 0 { context.progress.event("continuing with seed \(range.lowerBound + done)") }
         let campaign = SimulationCampaign(
             seeds: (range.lowerBound + done)...range.upperBound, world: world, runsTwice: twice,
             limit: limit?.duration, time: context.time, progress: { context.progress.event($0) },
-            save: { try await ledger?.write($0, world: world, first: range.lowerBound) })
-        return try await campaign.run(after: begun)
+            save: { try await checkpoint?.write($0, world: world, first: range.lowerBound) })
+        return try await campaign.run(after: previous)
     }
 
     /// Returns the script if a single run is requested.
-    private func oneScript(_ context: CommandContext) async throws -> Script? {
+    private func singleScript(_ context: CommandContext) async throws -> Script? {
         if let seed { return Script(drawnFrom: seed, for: world.configuration) }
         guard let script else { return nil }
         let bytes = try await context.files.read(context.absolute(script), limit: 1 << 20)
         do {
             return try Script(parsing: String(decoding: bytes, as: UTF8.self))
         } catch {
-            throw CommandFailure(
+            throw UserFacingError(
                 "\(script), \(error)", hint: "run `corbel sim --seed N --shrink` to see what a script looks like")
         }
     }
@@ -108,41 +109,18 @@ struct SimCommand: TerminalCommand {
         if shrink {
             let shortest = Simulation(script, configuration: world.configuration).shrunk()
             context.terminal.writeResult(shortest?.text ?? script.text)
-            context.terminal.writeProgress(shortest == nil ? "every invariant held\n" : "this script breaks the same invariant\n")
+            context.terminal.writeProgress(
+                shortest == nil ? "every invariant held\n" : "this script violates the same invariant\n")
             return shortest == nil ? 0 : 1
         }
         let result = Simulation(script, configuration: world.configuration, keepsTrace: trace != nil).run()
         if let trace {
-            let text = result.story.joined(separator: "\n") + "\n"
+            let text = result.trace.joined(separator: "\n") + "\n"
             try await context.files.writeDurably(context.absolute(trace), Array(text.utf8), mode: 0o644)
         }
         var report = SimulationReport()
-        report.take(result)
+        report.record(result)
         context.terminal.writeResult(output.render(report.json, text: report.text))
         return result.violations.isEmpty ? 0 : 1
-    }
-}
-
-extension SimulationWorld: ExpressibleByArgument {}
-
-/// `1..1000`, inclusive; `1..` is unbounded.
-struct SeedRange: ExpressibleByArgument {
-    var range: ClosedRange<UInt64>
-
-    var isOpen: Bool { range.upperBound == .max }
-
-    init?(argument: String) {
-        let ends = argument.components(around: "..")
-        guard let ends, let first = UInt64(ends.0), let last = ends.1.isEmpty ? .max : UInt64(ends.1), first <= last
-        else { return nil }
-        range = first...last
-    }
-}
-
-extension String {
-    /// Returns the text before and after the first occurrence of a separator.
-    fileprivate func components(around separator: String) -> (Substring, Substring)? {
-        let parts = split(separator: separator, maxSplits: 1, omittingEmptySubsequences: false)
-        return parts.count == 2 ? (parts[0], parts[1]) : nil
     }
 }

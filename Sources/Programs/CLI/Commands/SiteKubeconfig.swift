@@ -1,4 +1,5 @@
 import ArgumentParser
+import Planning
 
 /// `corbel kubeconfig`.
 struct SiteKubeconfig: TerminalCommand {
@@ -7,7 +8,7 @@ struct SiteKubeconfig: TerminalCommand {
         abstract: "Request a kubeconfig for the API server of a site, and print it.",
         discussion: """
             The hub stores no credentials for sites. This command generates a key, which stays on this machine. \
-            The site signs a short-lived certificate for it, and the hub only relays the request and the answer.
+            The site signs a short-lived certificate for it, and the hub only relays the request and the certificate.
 
               corbel kubeconfig site --out site.kubeconfig
               corbel kubeconfig site --role view --ttl 1h > site.kubeconfig

@@ -3,6 +3,7 @@ import ArgumentParser
 import CorbelAPI
 import Effects
 import PKI
+import Planning
 import ResourceClient
 
 /// `corbel token`: bearer tokens for users, and registration tokens for hosts.
@@ -86,7 +87,7 @@ struct Token: ParsableCommand {
             for label in labels where !label.dropFirst().contains("=") {
                 throw ValidationError("--label: \"\(label)\" is not KEY=VALUE")
             }
-            if let problem = LabelSyntax.problems(of: hostLabels, at: "--label").first {
+            if let problem = LabelSyntax.problems(of: JSONValue(hostLabels), at: "--label").first {
                 throw ValidationError("\(problem)")
             }
             guard Self.validities.contains(ttl.duration) else {
@@ -97,36 +98,29 @@ struct Token: ParsableCommand {
         func run(in context: CommandContext) async throws -> Int32 {
             let secret = RegistrationSecret(from: context.random)
             return try await context.connected(options) { connection in
+                let expiry = context.time.now + ttl.duration
                 var token = RegistrationToken(namespace: connection.namespace, name: secret.id)
-                token.spec = spec(secret, now: context.time.now)
+                token.secretDigest = secret.secretDigest
+                token.expires = expiry
+                token.approves = !needsApproval
+                token.maxUses = maxUses
+                token.hostLabels = hostLabels
                 let created = try await connection.client.create(token, by: ObjectApplier.fieldManager)
                 let json: JSONValue = [
                     "name": .string(created.name), "namespace": .string(created.namespace),
-                    "token": .string(secret.text),
-                    "expires": created.json["spec", "expires"] ?? .null,
+                    "token": .string(secret.text), "expires": .string(expiry.rfc3339),
                 ]
-                context.progress.event(
-                    "the token is shown only once; it expires at \(created.expires.map(\.rfc3339) ?? "an unknown time")"
-                )
+                context.progress.event("the token is shown only once; it expires at \(expiry.rfc3339)")
                 context.terminal.writeResult(options.output.render(json, text: secret.text + "\n"))
                 return 0
             }
         }
 
-        private var hostLabels: JSONValue {
+        private var hostLabels: [String: String] {
             let pairs = labels.map {
                 $0.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
             }
-            return JSONValue(Dictionary(pairs.map { ($0[0], $0[1]) }) { $1 })
-        }
-
-        private func spec(_ secret: RegistrationSecret, now: Timestamp) -> JSONValue {
-            var spec: JSONValue = [
-                "secretDigest": .string(secret.secretDigest), "expires": .string((now + ttl.duration).rfc3339),
-                "approves": .bool(!needsApproval), "maxUses": JSONValue(maxUses),
-            ]
-            if !labels.isEmpty { spec["hostLabels"] = hostLabels }
-            return spec
+            return Dictionary(pairs.map { ($0[0], $0[1]) }) { $1 }
         }
     }
 
@@ -137,7 +131,7 @@ struct Token: ParsableCommand {
         @OptionGroup var options: GlobalOptions
 
         func run(in context: CommandContext) async throws -> Int32 {
-            try await context.showAll(RegistrationToken.groupKind, "registration tokens", options)
+            try await context.list(RegistrationToken.groupKind, "registration tokens", options)
         }
     }
 
@@ -157,10 +151,11 @@ struct Token: ParsableCommand {
                 let id = String(name.prefix { $0 != "." })
                 let key = RegistrationToken.key(namespace: connection.namespace, name: id)
                 let token = try await connection.client.amend(key) { token in
-                    RegistrationToken(json: token.json).isRevoked ? nil : ["spec": ["revoked": true]]
+                    RegistrationToken(token).isRevoked ? nil : RegistrationToken.mergePatch { $0.isRevoked = true }
                 }
                 context.terminal.writeResult(
-                    options.output.render(token.shown, text: "registrationtoken.corbel.dev/\(id) revoked\n"))
+                    options.output.render(
+                        token.withoutManagedFields, text: "registrationtoken.corbel.dev/\(id) revoked\n"))
                 return 0
             }
         }

@@ -1,20 +1,21 @@
 import CorbelAPI
 import Effects
-import Networking
 import KubeClient
+import Networking
 import PKI
+import Planning
 
 /// A connection to a server, and the identity that it uses.
 struct Connection: Sendable {
     let client: KubeClient
-    /// The client's client, for requests outside the resource API. It adds the credentials.
+    /// The authenticated HTTP client of `client`, for requests outside the resource API.
     let httpClient: any HTTPClient
     let server: String
     let contextName: String
     /// The namespace for commands that do not name one.
     let namespace: String
-    /// The impersonated user, or the one in the client certificate. With a token, the kubeconfig's name for the user,
-    /// which the server may know under another one.
+    /// The impersonated user, or else the certificate's common name, or else the name of the kubeconfig's user entry,
+    /// which may differ from the name that the server knows.
     let user: String
     /// The time at which the kubeconfig's client certificate expires; `nil` if it has none, or if a plugin renews it.
     let certificateExpiry: Timestamp?
@@ -24,23 +25,38 @@ struct Connection: Sendable {
         let registry = try await client.discover()
         return (client.using(registry), KindResolver(registry))
     }
+
+    /// Returns an applier for the kinds that the server serves.
+    func applier(force: Bool = false, isDryRun: Bool = false) async throws -> ObjectApplier {
+        let (client, kinds) = try await discovering()
+        return ObjectApplier(client: client, kinds: kinds, namespace: namespace, force: force, isDryRun: isDryRun)
+    }
+
+    /// The operating-system images at the server.
+    var images: ImageCatalog {
+        ImageCatalog { digest in
+            let response = try await httpClient.send(HTTPRequest("HEAD", "\(server)/images/v1/\(digest)"), limit: 0)
+            guard response.status == 200 else { return ImageCatalog.Status(isMissing: response.status == 404) }
+            return ImageCatalog.Status(byteCount: response.header("Content-Length").flatMap { Int64($0) })
+        }
+    }
 }
 
 extension CommandContext {
-    /// How often a file with a token is read again, as by kubectl.
+    /// How often a `tokenFile` is reread, as in client-go.
     private static let tokenFileInterval = Duration.seconds(60)
 
     /// Opens the connection that the options select for the duration of `body`.
     ///
-    /// - Throws: ``CommandFailure``, with a specific message for a missing kubeconfig, an unreachable server and an
+    /// - Throws: ``UserFacingError``, with a specific message for a missing kubeconfig, an unreachable server and an
     ///   expired certificate.
-    func connected<Answer: Sendable>(
-        _ options: GlobalOptions, _ body: (Connection) async throws -> Answer
-    ) async throws -> Answer {
+    func connected<Value: Sendable>(
+        _ options: GlobalOptions, _ body: (Connection) async throws -> Value
+    ) async throws -> Value {
         let context = try await kubeconfig(options.kubeconfig).context(options.context)
         let credentials = try await credentials(of: context)
         let anonymous = ClientIdentity(
-            authorities: try await bytes(context.authority, besides: context.clusterFile), proxy: context.proxy,
+            caBundle: try await bytes(context.caBundle, relativeTo: context.clusterFile), proxy: context.proxy,
             hosts: context.hosts)
         let certificate = try credentials.certificateInfo()
         let httpClients = HTTPClientCache()
@@ -59,7 +75,7 @@ extension CommandContext {
         do {
             return try await transport.use { _ in try await body(connection) }
         } catch {
-            throw ConnectionDiagnosis.diagnose(error, server: context.place)
+            throw ConnectionDiagnosis.diagnose(error, server: context.route)
         }
     }
 
@@ -76,23 +92,23 @@ extension CommandContext {
         throw location.missing
     }
 
-    /// Returns the credentials of a context's user. As for kubectl, a token in a file precedes one in the kubeconfig,
-    /// and both precede a plugin.
+    /// Returns the credentials of a context's user. As in kubectl, `tokenFile` takes precedence over `token`, and
+    /// both over `exec`.
     ///
-    /// - Throws: ``CommandFailure`` if the client certificate has expired. A server that refuses it looks like one that
-    ///   restarts, so a command that waits would retry for ever.
+    /// - Throws: ``UserFacingError`` if the client certificate has expired. A rejected certificate looks like a
+    ///   restarting server, so a waiting command would retry forever.
     private func credentials(of context: KubeconfigFile.Context) async throws -> Credentials {
         let path = context.userFile
         var found: Credentials
         if context.token == nil, context.tokenFile == nil, let plugin = context.plugin {
-            found = try await credentials(from: plugin, besides: path)
+            found = try await credentials(from: plugin, relativeTo: path)
         } else {
             found = Credentials(
-                token: context.token, certificate: try await bytes(context.certificate, besides: path),
-                privateKey: try await bytes(context.privateKey, besides: path))
+                token: context.token, certificate: try await bytes(context.certificate, relativeTo: path),
+                privateKey: try await bytes(context.privateKey, relativeTo: path))
         }
         if let file = context.tokenFile {
-            let text = String(decoding: try await bytes(.file(file), besides: path), as: UTF8.self)
+            let text = String(decoding: try await bytes(.file(file), relativeTo: path), as: UTF8.self)
             found.token = text.filter { !$0.isWhitespace }
             found.expiry = time.now + Self.tokenFileInterval
         }
@@ -104,16 +120,16 @@ extension CommandContext {
         return found
     }
 
-    private func bytes(_ content: KubeconfigFile.Content, besides path: String) async throws -> [UInt8] {
+    private func bytes(_ content: KubeconfigFile.Content, relativeTo path: String) async throws -> [UInt8] {
         switch content {
         case .data(let bytes): bytes
         case .absent: []
-        case .file(let file): try await files.read(absolute(file, besides: path), limit: 1 << 20)
+        case .file(let file): try await files.read(absolute(file, relativeTo: path), limit: 1 << 20)
         }
     }
 
-    /// Returns the absolute path of a file that a kubeconfig names, relative to its own directory.
-    func absolute(_ file: String, besides kubeconfig: String) -> String {
+    /// Resolves a path in a kubeconfig against that kubeconfig's directory.
+    func absolute(_ file: String, relativeTo kubeconfig: String) -> String {
         let directory = kubeconfig[..<(kubeconfig.lastIndex(of: "/") ?? kubeconfig.startIndex)]
         return file.hasPrefix("/") ? file : "\(directory)/\(file)"
     }

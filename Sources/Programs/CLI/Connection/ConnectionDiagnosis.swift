@@ -1,18 +1,19 @@
 import APIMachinery
 import CorbelAPI
+import Reports
 
 /// Explains connection failures, with a specific message for each cause.
 enum ConnectionDiagnosis {
-    /// Returns an explanation if a server cannot be reached or refuses a request; returns other errors unchanged.
+    /// Returns an explanation if a server cannot be reached or rejects a request; returns other errors unchanged.
     static func diagnose(_ error: any Error, server: String) -> any Error {
         guard let status = error as? StatusError else { return error }
-        guard let failure = status.connectionFailure else { return CommandFailure(answer: status) }
-        let (message, hint) = sentences(failure, server: server)
-        return CommandFailure.connection(message, hint: hint)
+        guard let failure = status.connectionFailure else { return UserFacingError(response: status) }
+        let (message, hint) = explanation(of: failure, server: server)
+        return UserFacingError.connection(message, hint: hint)
     }
 
-    private static func sentences(
-        _ failure: StatusError.ConnectionFailure, server: String
+    private static func explanation(
+        of failure: StatusError.ConnectionFailure, server: String
     ) -> (message: String, hint: String) {
         switch failure {
         case .refused:
@@ -20,17 +21,17 @@ enum ConnectionDiagnosis {
                 "\(server) cannot be reached: nothing is listening there",
                 "check that `corbel serve` is running, and use the latest kubeconfig that it wrote"
             )
-        case .timedOut: ("\(server) does not answer", "check the network and any firewall in between")
+        case .timedOut: ("\(server) does not respond", "check the network and any firewall in between")
         case .unknownHost: ("\(server) cannot be reached: its name cannot be resolved", "check the name and DNS")
         case .untrustedServer:
             (
-                "the certificate of \(server) is for another name, or not from the kubeconfig's certificate authority",
+                "the certificate of \(server) is for another name, or not from the kubeconfig's CA",
                 "use the server's current admin.kubeconfig, or add the name with `corbel serve --tls-san`"
             )
         case .expiredCertificate: ("\(server) rejected the client certificate: it has expired", renewalHint)
         case .closed:
             (
-                "\(server) closed the connection without answering",
+                "\(server) closed the connection without responding",
                 "if this persists, the server does not accept the client certificate: use its current admin.kubeconfig"
             )
         case .tls(let text):
@@ -46,12 +47,12 @@ enum ConnectionDiagnosis {
         }
     }
 
-    /// Where to get a kubeconfig with another certificate.
+    /// How to get a new client certificate.
     static let renewalHint =
         "restart `corbel serve`, which writes a new admin.kubeconfig; for a site, run `corbel kubeconfig`"
 
-    /// Returns the problem with a client certificate that has expired, before anything is sent.
-    static func problem(ofCertificateUntil end: Timestamp, context: String, now: Timestamp) -> CommandFailure? {
+    /// Returns an error if the client certificate has expired.
+    static func problem(ofCertificateUntil end: Timestamp, context: String, now: Timestamp) -> UserFacingError? {
         guard end < now else { return nil }
         let age = HumanDuration.text(now - end)
         return .connection(

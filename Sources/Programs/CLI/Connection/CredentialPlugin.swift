@@ -2,31 +2,31 @@ import CorbelAPI
 import Effects
 import EffectsLinux
 import PKI
+import Reports
 
-/// A program that provides the credentials of a kubeconfig's user, such as kubelogin: the user's `exec`, with
-/// Kubernetes' protocol `client.authentication.k8s.io`. It learns nothing about the cluster (`provideClusterInfo`).
+/// A kubeconfig's `exec` credential plugin, such as kubelogin. `provideClusterInfo` is not supported.
 struct CredentialPlugin: Hashable {
-    /// The supported versions of the protocol. What is used of them here is the same.
+    /// The supported API versions of `ExecCredential`. They do not differ in the fields that are used here.
     private static let versions = ["client.authentication.k8s.io/v1", "client.authentication.k8s.io/v1beta1"]
     /// How long a plugin may take. Its user may have to sign in first.
     private static let timeout = Duration.seconds(600)
 
     /// The name of the program, or its path. A relative path starts at the directory of the kubeconfig.
     let program: String
-    /// Whether the plugin works only if it can ask the user something.
+    /// Whether `interactiveMode` is `Always`.
     let needsTerminal: Bool
-    /// How to install the program; empty if the kubeconfig does not say so.
+    /// How to install the program; may be empty.
     let installHint: String
     private let version: String
     private let arguments: [String]
     private let environment: [String: String]
 
-    /// - Throws: ``CommandFailure`` if there is no command, or if the version of the protocol is not supported.
+    /// - Throws: ``UserFacingError`` if there is no command, or if the version of the protocol is not supported.
     init(json: JSONValue, of user: String) throws {
         program = json["command"]?.stringValue ?? ""
         version = json["apiVersion"]?.stringValue ?? ""
         guard !program.isEmpty, Self.versions.contains(version) else {
-            throw CommandFailure(
+            throw UserFacingError(
                 "the kubeconfig's user \"\(user)\" has an exec plugin with the command \"\(program)\" and the "
                     + "apiVersion \"\(version)\"",
                 hint: "name a command, and the apiVersion \(Self.versions.joined(separator: " or "))")
@@ -40,13 +40,13 @@ struct CredentialPlugin: Hashable {
         environment = Dictionary(variables) { $1 }
     }
 
-    /// Returns the command that asks for credentials. A plugin inherits the environment of this process.
+    /// Returns the command that runs the plugin. A plugin inherits the environment of this process.
     ///
     /// - Parameter path: The name of the program, or its absolute path.
     func command(_ path: String, in context: CommandContext) -> Command {
         let info: JSONValue = [
             "apiVersion": .string(version), "kind": "ExecCredential",
-            "spec": ["interactive": .bool(context.terminal.canAsk)],
+            "spec": ["interactive": .bool(context.terminal.isInteractive)],
         ]
         var variables = context.environment.merging(environment) { $1 }
         variables["KUBERNETES_EXEC_INFO"] = info.encodedText
@@ -61,7 +61,7 @@ struct CredentialPlugin: Hashable {
         var credentials = Credentials(
             token: text("token").isEmpty ? nil : text("token"), certificate: Array(text("clientCertificateData").utf8),
             privateKey: Array(text("clientKeyData").utf8), expiry: Timestamp(rfc3339: text("expirationTimestamp")))
-        // A plugin need not say when its certificate expires.
+        // `expirationTimestamp` is optional, and may be later than the expiry of the certificate.
         let end = (try? credentials.certificateInfo())?.validity.notAfter
         credentials.expiry = [credentials.expiry, end].compactMap(\.self).min()
         let isPair = credentials.certificate.isEmpty == credentials.privateKey.isEmpty
@@ -70,30 +70,30 @@ struct CredentialPlugin: Hashable {
 }
 
 extension CommandContext {
-    /// Asks a plugin for credentials. The user sees its messages, and may have to sign in.
+    /// Runs a plugin and returns its credentials. The user sees its messages, and may have to sign in.
     ///
     /// - Parameter kubeconfig: The path of the file that names the plugin.
-    func credentials(from plugin: CredentialPlugin, besides kubeconfig: String) async throws -> Credentials {
+    func credentials(from plugin: CredentialPlugin, relativeTo kubeconfig: String) async throws -> Credentials {
         let name = "the kubeconfig's credential plugin \"\(plugin.program)\""
-        guard terminal.canAsk || !plugin.needsTerminal else {
-            throw CommandFailure(
-                "\(name) has to ask you something, but this is not a terminal",
+        guard terminal.isInteractive || !plugin.needsTerminal else {
+            throw UserFacingError(
+                "\(name) is interactive, but this is not a terminal",
                 hint: "use a kubeconfig with a token or a certificate here")
         }
         let isPath = plugin.program.contains("/")
-        let path = isPath ? absolute(plugin.program, besides: kubeconfig) : plugin.program
+        let path = isPath ? absolute(plugin.program, relativeTo: kubeconfig) : plugin.program
         let result: CommandResult
         do {
             result = try await SubprocessRunner.interactive.run(plugin.command(path, in: self))
         } catch let error as EffectError where error.code == .notFound {
-            throw CommandFailure("\(name) is not installed", hint: plugin.installHint)
+            throw UserFacingError("\(name) is not installed", hint: plugin.installHint)
         }
         guard result.isSuccess else {
             let reason = result.failureReason
-            throw CommandFailure("\(name) has failed" + (reason.isEmpty ? "" : ": \(reason)"))
+            throw UserFacingError("\(name) failed" + (reason.isEmpty ? "" : ": \(reason)"))
         }
         guard let credentials = plugin.credentials(in: result.output) else {
-            throw CommandFailure("\(name) has returned neither a token nor a certificate with its key")
+            throw UserFacingError("\(name) returned neither a token nor a certificate with its key")
         }
         return credentials
     }

@@ -1,8 +1,9 @@
 import APIMachinery
 import CorbelAPI
 import Effects
+import Reports
 
-/// The user that a kubeconfig's user acts as: `as`, with `as-groups`, `as-uid` and `as-user-extra`.
+/// The impersonation settings of a kubeconfig's user: `as`, with `as-groups`, `as-uid` and `as-user-extra`.
 struct ImpersonatedUser: Hashable {
     private static let fields: [(String, Schema)] = [
         ("as", Schema(.string)), ("as-groups", .array("", of: Schema(.string))), ("as-uid", Schema(.string)),
@@ -10,17 +11,17 @@ struct ImpersonatedUser: Hashable {
     ]
 
     let name: String
-    /// The headers that every request needs, the same as client-go's.
+    /// The `Impersonate-*` headers, as client-go sends them.
     let headers: [HTTPRequest.Header]
 
     /// Reads the fields of a kubeconfig's user; returns `nil` if it has none of them.
     ///
-    /// - Throws: ``CommandFailure`` for invalid fields. If they were ignored, commands might have wider rights.
+    /// - Throws: ``UserFacingError`` for invalid fields. Ignoring them could grant more permissions than intended.
     init?(json: JSONValue, of user: String) throws {
         for (field, schema) in Self.fields {
             let problems = json[field].map { schema.validate($0, old: nil, at: field) } ?? []
             guard let problem = problems.first else { continue }
-            throw CommandFailure("the kubeconfig's user \"\(user)\" has an invalid field: \(problem)")
+            throw UserFacingError("the kubeconfig's user \"\(user)\" has an invalid field: \(problem)")
         }
         var headers = (json["as-groups"]?.stringList ?? []).map { HTTPRequest.Header("Impersonate-Group", $0) }
         if let uid = json["as-uid"]?.stringValue, !uid.isEmpty {
@@ -33,9 +34,9 @@ struct ImpersonatedUser: Hashable {
         }
         guard let name = json["as"]?.stringValue, !name.isEmpty else {
             if headers.isEmpty { return nil }
-            throw CommandFailure(
+            throw UserFacingError(
                 "the kubeconfig's user \"\(user)\" has `as-groups`, `as-uid` or `as-user-extra`, but not `as`",
-                hint: "name the user to act as in `as`, or remove the other fields")
+                hint: "name the user to impersonate in `as`, or remove the other fields")
         }
         self.name = name
         self.headers = [HTTPRequest.Header("Impersonate-User", name)] + headers

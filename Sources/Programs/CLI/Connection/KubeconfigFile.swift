@@ -1,5 +1,6 @@
 import CorbelAPI
 import Effects
+import Reports
 import YAML
 
 /// The parts of a kubeconfig (`v1`, kind `Config`) that clients need: contexts, each with a server and the
@@ -17,7 +18,7 @@ struct KubeconfigFile {
         var name: String
         /// The base of all URLs. Its host is the name that the server's certificate must contain.
         var server: String
-        /// Where to connect for that host, if it is a `tls-server-name`.
+        /// Maps a `tls-server-name` to the host to connect to.
         var hosts: [String: String]
         var proxy: SocketEndpoint?
         var namespace: String?
@@ -26,17 +27,17 @@ struct KubeconfigFile {
         var clusterFile: String
         /// The path of the kubeconfig that contains the user.
         var userFile: String
-        var authority: Content
+        var caBundle: Content
         var certificate: Content
         var privateKey: Content
         var token: String?
-        /// The path of a file with a token that is replaced from time to time.
+        /// The path of a file with a token, which is reread periodically.
         var tokenFile: String?
         var plugin: CredentialPlugin?
         var impersonated: ImpersonatedUser?
 
-        /// The server and the way to it, for errors.
-        var place: String {
+        /// The server with its real host and its proxy, for error messages.
+        var route: String {
             server + hosts.values.map { " at \($0)" }.joined() + (proxy.map { " through the proxy \($0)" } ?? "")
         }
     }
@@ -45,25 +46,25 @@ struct KubeconfigFile {
     private let documents: [(path: String, json: JSONValue)]
 
     /// - Parameter path: The path of the file, also for errors.
-    /// - Throws: ``CommandFailure`` that names the line.
+    /// - Throws: ``UserFacingError`` that names the line.
     init(parsing text: String, from path: String) throws {
         let json: JSONValue
         do {
             json = try JSONValue(yaml: text)
         } catch {
-            throw CommandFailure("\(path) is not valid YAML: \(error)", hint: Self.hint)
+            throw UserFacingError("\(path) is not valid YAML: \(error)", hint: Self.hint)
         }
         let kind = json["kind"]?.stringValue ?? ""
-        // As for kubectl, an empty file has no contexts.
+        // As in kubectl, an empty file has no contexts.
         guard kind == "Config" || json.isNull else {
-            throw CommandFailure(
+            throw UserFacingError(
                 "\(path) is not a kubeconfig: its kind must be Config, not \"\(kind)\"", hint: Self.hint)
         }
         documents = [(path, json)]
     }
 
-    /// Merges files as kubectl does: a context, cluster or user is that of the first file that has one of its name, as
-    /// a whole, and the current context is that of the first file that names one.
+    /// Merges files as kubectl does: the first file that defines a context, a cluster, a user or `current-context`
+    /// wins. The fields of entries are not merged.
     init(merging files: [KubeconfigFile]) { documents = files.flatMap(\.documents) }
 
     private static let hint = "name another file with --kubeconfig"
@@ -74,22 +75,22 @@ struct KubeconfigFile {
     }
 
     /// Returns the context with a name; by default, the current one.
-    func context(_ wanted: String?) throws -> Context {
-        let name = wanted ?? documents.compactMap { Self.text($0.json, "current-context") }.first ?? ""
+    func context(_ requested: String?) throws -> Context {
+        let name = requested ?? documents.compactMap { Self.text($0.json, "current-context") }.first ?? ""
         guard !name.isEmpty else {
-            throw CommandFailure("the kubeconfig has no current context", hint: known)
+            throw UserFacingError("the kubeconfig has no current context", hint: contextHint)
         }
         guard let context = entry("contexts", name, "context")?.json else {
-            throw CommandFailure("the kubeconfig has no context \"\(name)\"", hint: known)
+            throw UserFacingError("the kubeconfig has no context \"\(name)\"", hint: contextHint)
         }
         let clusterName = context["cluster"]?.stringValue ?? ""
         let userName = context["user"]?.stringValue ?? ""
         guard let (clusterFile, cluster) = entry("clusters", clusterName, "cluster") else {
-            throw CommandFailure(
+            throw UserFacingError(
                 "the kubeconfig's context \"\(name)\" names the cluster \"\(clusterName)\", which does not exist")
         }
         guard let (userFile, user) = entry("users", userName, "user") else {
-            throw CommandFailure(
+            throw UserFacingError(
                 "the kubeconfig's context \"\(name)\" names the user \"\(userName)\", which does not exist")
         }
         try Self.checkCredentials(of: user, userName)
@@ -97,7 +98,7 @@ struct KubeconfigFile {
         return Context(
             name: name, server: server, hosts: hosts, proxy: try Self.proxy(of: cluster, clusterName, to: server),
             namespace: Self.text(context, "namespace"), userName: userName, clusterFile: clusterFile,
-            userFile: userFile, authority: try Self.content(cluster, "certificate-authority", in: clusterName),
+            userFile: userFile, caBundle: try Self.content(cluster, "certificate-authority", in: clusterName),
             certificate: try Self.content(user, "client-certificate", in: userName),
             privateKey: try Self.content(user, "client-key", in: userName), token: Self.text(user, "token"),
             tokenFile: Self.text(user, "tokenFile"),
@@ -105,7 +106,7 @@ struct KubeconfigFile {
             impersonated: try ImpersonatedUser(json: user, of: userName))
     }
 
-    private var known: String {
+    private var contextHint: String {
         contextNames.isEmpty
             ? "it has no contexts; \(Self.hint)" : "choose one with --context: \(contextNames.joined(separator: ", "))"
     }
@@ -119,30 +120,30 @@ struct KubeconfigFile {
         return nil
     }
 
-    /// Returns the base of all URLs, and where to connect for its host if that is not the one in `server`.
+    /// Returns the base of all URLs, and the value of ``Context/hosts``.
     private static func server(
         of cluster: JSONValue, _ name: String
     ) throws -> (url: String, hosts: [String: String]) {
         guard let server = cluster["server"]?.stringValue, server.hasPrefix("https://") else {
-            throw CommandFailure(
-                "the server of the kubeconfig's cluster \"\(name)\" must begin with https://")
+            throw UserFacingError(
+                "the server of the kubeconfig's cluster \"\(name)\" must start with https://")
         }
         guard cluster["insecure-skip-tls-verify"]?.boolValue != true else {
-            throw CommandFailure(
-                "the kubeconfig's cluster \"\(name)\" skips the verification of the server, which corbel never does",
-                hint: "put the server's certificate authority into certificate-authority-data")
+            throw UserFacingError(
+                "the kubeconfig's cluster \"\(name)\" sets insecure-skip-tls-verify, which corbel does not support",
+                hint: "put the server's CA into certificate-authority-data")
         }
         // Paths are appended to it.
         let url = server.hasSuffix("/") ? String(server.dropLast()) : server
-        guard let certified = text(cluster, "tls-server-name") else { return (url, [:]) }
+        guard let serverName = text(cluster, "tls-server-name") else { return (url, [:]) }
         // If it were an IP address, the client would verify the address that it connects to instead.
-        guard let endpoint = try? SocketEndpoint(String(url.dropFirst("https://".count))), IPAddress(certified) == nil
+        guard let endpoint = try? SocketEndpoint(String(url.dropFirst("https://".count))), IPAddress(serverName) == nil
         else {
-            throw CommandFailure(
-                "the kubeconfig's cluster \"\(name)\" has the tls-server-name \"\(certified)\", which must be a DNS "
+            throw UserFacingError(
+                "the kubeconfig's cluster \"\(name)\" has the tls-server-name \"\(serverName)\", which must be a DNS "
                     + "name, and requires a server of the form https://host:port")
         }
-        return ("https://\(certified):\(endpoint.port)", [certified: endpoint.host])
+        return ("https://\(serverName):\(endpoint.port)", [serverName: endpoint.host])
     }
 
     /// - Parameter server: The base of all URLs.
@@ -150,14 +151,14 @@ struct KubeconfigFile {
         guard let url = text(cluster, "proxy-url") else { return nil }
         guard let proxy = SocketEndpoint(proxy: url) else {
             // The URL may contain a password.
-            throw CommandFailure(
+            throw UserFacingError(
                 "the proxy-url of the kubeconfig's cluster \"\(name)\" must be http://host:port",
                 hint: "connect directly, or through an HTTP proxy that requires no password")
         }
         // For an IP address, the client would verify the one that it connects to, which is the proxy's.
         let host = server.dropFirst("https://".count).prefix { $0 != ":" && $0 != "/" }
         guard !host.hasPrefix("["), IPAddress(String(host)) == nil else {
-            throw CommandFailure(
+            throw UserFacingError(
                 "the kubeconfig's cluster \"\(name)\" has a proxy-url, with which corbel can verify a server only by a "
                     + "DNS name",
                 hint: "set tls-server-name to one in the server's certificate: localhost for a hub, kubernetes for "
@@ -166,20 +167,20 @@ struct KubeconfigFile {
         return proxy
     }
 
-    /// - Throws: ``CommandFailure`` if the user has only credentials that this client cannot use. Old passwords often
-    ///   remain beside a certificate, and Kubernetes ignores them.
+    /// - Throws: ``UserFacingError`` if the user has only credentials that this client cannot use. A leftover password
+    ///   next to a certificate is ignored.
     private static func checkCredentials(of user: JSONValue, _ name: String) throws {
         func has(_ field: String) -> Bool { user[field].map { !$0.isNull && $0 != "" } ?? false }
         let supported = ["client-certificate", "client-certificate-data", "token", "tokenFile", "exec"]
         guard !supported.contains(where: has),
             let unsupported = ["username", "password", "auth-provider"].first(where: has)
         else { return }
-        throw CommandFailure(
+        throw UserFacingError(
             "the kubeconfig's user \"\(name)\" has the field \(unsupported), which corbel does not support",
             hint: "use a token, a client certificate or an exec plugin instead")
     }
 
-    /// Returns the text of a field. Some tools write an empty one for each field that is not set.
+    /// Returns a string field; `nil` if it is empty, because some tools write unset fields as empty strings.
     private static func text(_ json: JSONValue, _ field: String) -> String? {
         let text = json[field]?.stringValue ?? ""
         return text.isEmpty ? nil : text
@@ -188,7 +189,7 @@ struct KubeconfigFile {
     private static func content(_ json: JSONValue, _ field: String, in entry: String) throws -> Content {
         if let text = text(json, "\(field)-data") {
             guard let bytes = Base64.decode(text) else {
-                throw CommandFailure("the kubeconfig's \(field)-data of \"\(entry)\" is not valid base64")
+                throw UserFacingError("the kubeconfig's \(field)-data of \"\(entry)\" is not valid base64")
             }
             return .data(bytes)
         }

@@ -1,4 +1,6 @@
-/// The location of the kubeconfig: the files that the user named, or the first of the usual places that exists.
+import Reports
+
+/// The location of the kubeconfig: the files that the user named, or the first default path that exists.
 struct KubeconfigLocation: Hashable {
     /// A possible location, and the setting that it comes from.
     struct Candidate: Hashable {
@@ -18,13 +20,13 @@ struct KubeconfigLocation: Hashable {
             candidates = [Candidate(paths: [path], source: "$CORBEL_KUBECONFIG", isNamed: true)]
         } else {
             let listed = (environment["KUBECONFIG"] ?? "").split(separator: ":").map(String.init)
-            // As for kubectl, the variable takes the place of the user's own file.
-            let own = listed.isEmpty ? environment["HOME"].map { "\($0)/.kube/config" } : nil
-            let usual = ["admin.kubeconfig", own].compactMap(\.self).map {
+            // As in kubectl, $KUBECONFIG replaces ~/.kube/config.
+            let home = listed.isEmpty ? environment["HOME"].map { "\($0)/.kube/config" } : nil
+            let defaults = ["admin.kubeconfig", home].compactMap(\.self).map {
                 Candidate(paths: [$0], source: "default", isNamed: false)
             }
             let variable = Candidate(paths: listed, source: "$KUBECONFIG", isNamed: listed.count == 1)
-            candidates = listed.isEmpty ? usual : [variable] + usual
+            candidates = listed.isEmpty ? defaults : [variable] + defaults
         }
     }
 
@@ -33,12 +35,12 @@ struct KubeconfigLocation: Hashable {
         + "pass it with --kubeconfig or $CORBEL_KUBECONFIG"
 
     /// The failure to report if none of the candidates exists.
-    var missing: CommandFailure {
+    var missing: UserFacingError {
         if let named = candidates.first, named.isNamed {
-            return CommandFailure(
+            return UserFacingError(
                 "there is no kubeconfig at \(named.paths[0]), which is set by \(named.source)", hint: Self.missingHint)
         }
         let tried = candidates.flatMap(\.paths).joined(separator: ", ")
-        return CommandFailure("there is no kubeconfig; tried \(tried)", hint: Self.missingHint)
+        return UserFacingError("there is no kubeconfig; tried \(tried)", hint: Self.missingHint)
     }
 }

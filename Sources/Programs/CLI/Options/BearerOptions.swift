@@ -1,6 +1,6 @@
 import ArgumentParser
-import Hub
 import CorbelAPI
+import Hub
 
 /// The user and the validity of a hub's bearer token.
 struct BearerOptions: ParsableArguments, Sendable {
@@ -20,7 +20,7 @@ struct BearerOptions: ParsableArguments, Sendable {
     var ttl = DurationArgument(.seconds(3600))
 
     func validate() throws {
-        guard ttl.duration > .zero, ttl.duration <= UserToken.longestValidity else {
+        guard ttl.duration > .zero, ttl.duration <= UserTokenIssuer.longestValidity else {
             throw ValidationError("--ttl: \(ttl) is not between 1s and 24h")
         }
         guard groups.isEmpty || user != nil else { throw ValidationError("--group: requires --user") }
@@ -28,11 +28,11 @@ struct BearerOptions: ParsableArguments, Sendable {
 
     /// Creates a token, and returns it with its expiry.
     func token(in context: CommandContext) async throws -> (text: String, expires: Timestamp) {
-        let bearer = try user.map { try UserToken.Bearer(user: $0, groups: groups) } ?? .administrator
-        let maker = UserToken(
+        let bearer = try user.map { try UserTokenIssuer.Bearer(user: $0, groups: groups) } ?? .administrator
+        let issuer = UserTokenIssuer(
             dataDirectory: context.absolute(dataDirectory), files: context.files, time: context.time,
             random: context.random)
-        let token = try await maker.make(for: bearer, validity: ttl.duration)
+        let token = try await issuer.issue(for: bearer, validity: ttl.duration)
         context.progress.event("the token expires at \(token.expires.rfc3339)")
         return token
     }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CorbelAPI
 
 /// A duration in Go's notation: `90s`, `5m`, `1h30m`, `7d`.
 struct DurationArgument: Sendable, Hashable, CustomStringConvertible {
@@ -9,23 +10,23 @@ struct DurationArgument: Sendable, Hashable, CustomStringConvertible {
     init(_ duration: Duration) { self.duration = duration }
 
     init(_ text: String) throws(ValidationError) {
-        var rest = text[...]
+        var remaining = text[...]
         var seconds = 0
         repeat {
-            let digits = rest.prefix { $0.isASCII && $0.isNumber }
-            rest = rest.dropFirst(digits.count)
+            let digits = remaining.prefix { $0.isASCII && $0.isNumber }
+            remaining = remaining.dropFirst(digits.count)
             guard digits.count <= 9, let number = Int(digits),
-                let unit = Self.units.first(where: { rest.hasPrefix($0.name) })
+                let unit = Self.units.first(where: { remaining.hasPrefix($0.name) })
             else { throw ValidationError("must be a duration such as 5s, 10m, 1h30m or 7d") }
-            rest = rest.dropFirst(unit.name.count)
+            remaining = remaining.dropFirst(unit.name.count)
             seconds += number * unit.seconds
-        } while !rest.isEmpty
+        } while !remaining.isEmpty
         duration = .seconds(seconds)
     }
 
+    /// Go's notation has no days, but a whole number of days is shown as users type it.
     var description: String {
-        let seconds = Int(duration.components.seconds)
-        let unit = Self.units.first { seconds >= $0.seconds && seconds % $0.seconds == 0 } ?? ("s", 1)
-        return "\(seconds / unit.seconds)\(unit.name)"
+        let (days, remainder) = duration.components.seconds.quotientAndRemainder(dividingBy: 86_400)
+        return days > 0 && remainder == 0 ? "\(days)d" : duration.goNotation
     }
 }

@@ -21,7 +21,7 @@ struct GlobalOptions: ParsableArguments, Sendable {
     var output = OutputFormat.table
 
     func validate() throws {
-        // To the server, an empty one stands for all namespaces. Here, it is the unset variable of a script.
+        // Otherwise an unset shell variable would select all namespaces.
         guard namespace != "" else { throw ValidationError("--namespace: must not be empty") }
     }
 }

@@ -1,9 +1,6 @@
 import ArgumentParser
-import Hub
 import CorbelAPI
-import Effects
-import Networking
-import Logging
+import Hub
 
 /// The options for an OpenID Connect provider, with the names, meanings and defaults of kube-apiserver's.
 struct OIDCOptions: ParsableArguments {
@@ -50,10 +47,10 @@ struct OIDCOptions: ParsableArguments {
     @Option(
         name: .customLong("oidc-ca-file"),
         help: ArgumentHelp(
-            "A PEM file with the certificate authorities of the provider. (default: those of the system)",
+            "A PEM file with the CAs of the provider. (default: those of the system)",
             valueName: "file"),
         completion: .file())
-    var authorityFile: String?
+    var caFile: String?
 
     @Option(
         name: .customLong("oidc-redirect-url"),
@@ -87,41 +84,24 @@ struct OIDCOptions: ParsableArguments {
         guard !redirectURL.isEmpty || clientSecretFile == nil && extraScopes.isEmpty else {
             throw ValidationError("--oidc-client-secret-file and --oidc-extra-scope: require --oidc-redirect-url")
         }
-        do { _ = try configuration } catch { throw ValidationError(error.message) }
+        do { _ = try parsed } catch { throw ValidationError(error.message) }
     }
 
-    /// Returns the provider; `nil` if none is configured.
-    func provider(in context: CommandContext, logger: Logger) async throws -> OIDCProvider? {
-        guard var configuration = try configuration else { return nil }
-        if let clientSecretFile {
-            let secret = try await context.files.read(context.absolute(clientSecretFile), limit: 1 << 16)
-            configuration.clientSecret = String(decoding: secret, as: UTF8.self).trimmingLineEnd
-            guard !configuration.clientSecret.isEmpty else {
-                throw StatusError(.invalid, "--oidc-client-secret-file: \(clientSecretFile) is empty")
-            }
-        }
-        return OIDCProvider(configuration, httpClient: try await httpClient(in: context), time: context.time, logger: logger)
+    /// Returns the configuration with absolute paths; `nil` if there is no provider.
+    func configuration(in context: CommandContext) throws -> OIDCConfiguration? {
+        var configuration = try parsed
+        configuration?.clientSecretFile = clientSecretFile.map { context.absolute($0) }
+        configuration?.caFile = caFile.map { context.absolute($0) }
+        return configuration
     }
 
-    private var configuration: OIDCConfiguration? {
+    private var parsed: OIDCConfiguration? {
         get throws(StatusError) {
             if issuerURL.isEmpty { return nil }
             return try OIDCConfiguration(
                 issuerURL: issuerURL, clientID: clientID, usernameClaim: usernameClaim, usernamePrefix: usernamePrefix,
                 groupsClaim: groupsClaim, groupsPrefix: groupsPrefix, requiredClaims: requiredClaims,
                 redirectURL: redirectURL, extraScopes: extraScopes)
-        }
-    }
-
-    private func httpClient(in context: CommandContext) async throws -> TLSHTTPClient {
-        guard let authorityFile else { return try TLSHTTPClient(ClientIdentity()) }
-        let authorities = try await context.files.read(context.absolute(authorityFile), limit: 1 << 20)
-        // Without any authority, the client would trust those of the system.
-        guard !authorities.isEmpty else { throw StatusError(.invalid, "--oidc-ca-file: \(authorityFile) is empty") }
-        do {
-            return try TLSHTTPClient(ClientIdentity(authorities: authorities))
-        } catch let error as StatusError {
-            throw StatusError(.invalid, "--oidc-ca-file: \(error.message)")
         }
     }
 }

@@ -2,16 +2,6 @@ import ArgumentParser
 import CorbelAPI
 import YAML
 
-extension Resource {
-    /// The object as commands print it: without `managedFields`, which are longer than most objects. kubectl prints
-    /// them if asked to.
-    var shown: JSONValue {
-        var json = json
-        json["metadata", "managedFields"] = nil
-        return json
-    }
-}
-
 /// The format in which a command prints its result.
 enum OutputFormat: String, ExpressibleByArgument, CaseIterable, Sendable {
     case table, wide, json, yaml

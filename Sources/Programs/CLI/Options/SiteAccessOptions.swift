@@ -3,12 +3,13 @@ import CorbelAPI
 import Effects
 import KubeClient
 import PKI
+import Planning
 import ResourceClient
 import YAML
 
 /// The arguments of the commands that request access to a site.
 struct SiteAccessOptions: ParsableArguments, Sendable {
-    /// The rights that the kubeconfig grants at the site.
+    /// The permissions that the kubeconfig grants at the site.
     enum Role: String, ExpressibleByArgument, CaseIterable, Sendable {
         case admin, view
 
@@ -25,7 +26,7 @@ struct SiteAccessOptions: ParsableArguments, Sendable {
     @Argument(help: "The cluster.")
     var cluster: String
 
-    @Option(help: "What the kubeconfig allows: admin everything, view reading everything except Secrets.")
+    @Option(help: "The role at the site: admin has full access, and view can read everything except Secrets.")
     var role = Role.admin
 
     @Option(
@@ -59,9 +60,9 @@ struct SiteAccessOptions: ParsableArguments, Sendable {
     func kubeconfig(
         for edgeCluster: EdgeCluster, _ connection: Connection, _ context: CommandContext
     ) async throws -> IssuedKubeconfig {
-        let request = AccessRequest(
-            cluster: edgeCluster, access: try SiteAccess(of: edgeCluster),
-            user: try await connection.client.userName(), role: role.siteRole, validity: ttl.duration)
+        let request = try AccessRequest(
+            cluster: edgeCluster, user: try await connection.client.userName(), role: role.siteRole,
+            validity: ttl.duration)
         let privateKey = PrivateKey()
         let certificate = try await context.certificate(
             for: request, privateKey, connection.client, timeout: timeout.duration)
@@ -70,14 +71,15 @@ struct SiteAccessOptions: ParsableArguments, Sendable {
 
     /// Prints the kubeconfig, or writes it to the file that the arguments name.
     func show(_ issued: IssuedKubeconfig, _ output: OutputFormat, _ context: CommandContext) async throws {
-        context.progress.event("the certificate for \(issued.user) expires at \(issued.end)")
+        context.progress.event("the certificate for \(issued.user) expires at \(issued.expires)")
         let text = issued.file.json.yamlText
         if let out {
             try await context.files.writeDurably(context.absolute(out), Array(text.utf8), mode: 0o600)
             context.progress.event("written to \(out)")
         }
         let json: JSONValue = [
-            "cluster": .string(cluster), "server": .string(issued.file.server), "expires": .string(issued.end.rfc3339),
+            "cluster": .string(cluster), "server": .string(issued.file.server),
+            "expires": .string(issued.expires.rfc3339),
             "kubeconfig": .string(text),
         ]
         context.terminal.writeResult(output.render(json, text: out == nil ? text : ""))

@@ -9,7 +9,7 @@ struct WaitOptions: ParsableArguments, Sendable {
         transform: { try DurationArgument($0) })
     var timeout: DurationArgument?
 
-    @Flag(name: .customLong("no-wait"), help: "Return at once instead of waiting until the change is complete.")
+    @Flag(name: .customLong("no-wait"), help: "Return immediately instead of waiting until the change is complete.")
     var doesNotWait = false
 
     /// The given timeout, or an hour.

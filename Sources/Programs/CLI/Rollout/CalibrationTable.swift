@@ -11,15 +11,15 @@ struct CalibrationTable: Sendable {
     var text: String {
         guard let calibration = ForecastCalibration(of: update) else { return "" }
         let hosts = calibration.hosts.map { host in
-            [host.name, Self.cell(host.begins), Self.cell(host.ends), Self.verdict([host.begins, host.ends])]
+            [host.name, Self.cell(host.start), Self.cell(host.end), Self.verdict([host.start, host.end])]
         }
         let total = ["total", "", Self.cell(calibration.total), Self.verdict([calibration.total])]
         let title = "\nForecast and actual times, from the first step:\n"
-        return title + TextTable(["Host", "Begins", "Ends", "Within"], hosts + [total]).text
+        return title + TextTable(["Host", "Start", "End", "Within"], hosts + [total]).text
     }
 
     private static func cell(_ comparison: ForecastCalibration.Comparison?) -> String {
-        comparison.map { "\($0.expected.text): \(HumanDuration.text($0.actual))" } ?? ""
+        comparison.map { "\($0.expected.text): \($0.actual.goNotation)" } ?? ""
     }
 
     private static func verdict(_ comparisons: [ForecastCalibration.Comparison?]) -> String {

@@ -1,6 +1,6 @@
 import APIMachinery
-import CorbelAPI
 import ClusterControllers
+import CorbelAPI
 import Reports
 import Revisions
 
@@ -16,19 +16,19 @@ struct RolloutReport: Sendable {
         var json: JSONValue = [
             "update": .string(update.name), "cluster": .string(update.clusterName),
             "fromRevision": .string(update.fromRevision), "toRevision": .string(update.toRevision),
-            "phase": .string(update.phase.rawValue), "impact": .string(update.plannedImpact.rawValue),
+            "phase": .string(update.phase.rawValue), "impact": .string(update.plan.impact.rawValue),
             "approved": .bool(update.isApproved), "attempt": JSONValue(update.attempt),
             "updatedHosts": JSONValue(update.updatedHosts), "totalHosts": JSONValue(update.totalHosts),
-            "hosts": .array(update.hostEntries.map(json)),
+            "hosts": .array(update.orderedHostStatuses.map(json)),
             "waits": .array(UpdateWaits(update: update).all.map { $0.json(now: now) }),
         ]
-        json["forecast"] = update.forecast
+        json["forecast"] = update.forecast?.json
         json["calibration"] = ForecastCalibration(of: update)?.json
         return json
     }
 
-    private func json(_ host: HostEntry) -> JSONValue {
-        var json: JSONValue = ["name": .string(host.name), "phase": .string(host.phase)]
+    private func json(_ host: HostRolloutStatus) -> JSONValue {
+        var json: JSONValue = ["name": .string(host.name), "phase": .string(host.phaseName)]
         json["since"] = host.since.map { .string($0.rfc3339) }
         json["ageSeconds"] = host.since.map { .integer(max(0, (now - $0).components.seconds)) }
         if !host.message.isEmpty { json["message"] = .string(host.message) }
@@ -37,8 +37,8 @@ struct RolloutReport: Sendable {
 
     var text: String {
         let header = """
-            Update \(update.name) of \(update.clusterName): \(update.displayedPhase)
-            \(update.fromRevision) -> \(update.toRevision), impact \(update.plannedImpact.rawValue)
+            Update \(update.name) of \(update.clusterName): \(update.phaseText)
+            \(update.fromRevision) -> \(update.toRevision), impact \(update.plan.impact.rawValue)
 
             """
         let forecast = ForecastText(update: update).sentence.map { "Forecast: \($0)\n" } ?? ""
@@ -46,12 +46,12 @@ struct RolloutReport: Sendable {
     }
 
     private var hostTable: String {
-        let entries = update.hostEntries
+        let entries = update.orderedHostStatuses
         let rows =
             entries.isEmpty
-            ? update.plannedHosts.map { [$0.host.name, "Planned", "", $0.impact.rawValue] }
+            ? update.plan.hosts.map { [$0.name, "Planned", "", $0.impact.rawValue] }
             : entries.map {
-                [$0.name, $0.phase, $0.since.map { HumanDuration.text(max(now - $0, .zero)) } ?? "", $0.message]
+                [$0.name, $0.phaseName, $0.since.map { HumanDuration.text(max(now - $0, .zero)) } ?? "", $0.message]
             }
         return rows.isEmpty ? "" : "\n" + TextTable(["Host", "Phase", "For", "Message"], rows).text
     }

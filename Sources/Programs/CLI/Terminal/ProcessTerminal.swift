@@ -1,18 +1,19 @@
 import Glibc
+import Reports
 import Synchronization
 
 /// The standard streams of this process.
 struct ProcessTerminal: Terminal {
     private static let firstFailure = Mutex<String?>(nil)
-    private static let isReaderGone = Mutex(false)
+    private static let hasBrokenPipe = Mutex(false)
 
     var writeFailure: String? { Self.firstFailure.withLock { $0 } }
 
-    var hasLostReader: Bool { Self.isReaderGone.withLock { $0 } }
+    var isOutputClosed: Bool { Self.hasBrokenPipe.withLock { $0 } }
 
-    var isLive: Bool { isatty(STDERR_FILENO) == 1 }
+    var isTTY: Bool { isatty(STDERR_FILENO) == 1 }
 
-    var canAsk: Bool { isLive && isatty(STDIN_FILENO) == 1 }
+    var isInteractive: Bool { isTTY && isatty(STDIN_FILENO) == 1 }
 
     var columns: Int {
         var size = winsize()
@@ -27,24 +28,24 @@ struct ProcessTerminal: Terminal {
     func readInput(limit: Int) async throws -> [UInt8] {
         var content: [UInt8] = []
         while true {
-            let piece = try await Self.readPiece()
-            if piece.isEmpty { return content }
-            content += piece
-            if content.count > limit { throw CommandFailure("standard input is longer than \(limit) bytes") }
+            let chunk = try await Self.readChunk()
+            if chunk.isEmpty { return content }
+            content += chunk
+            if content.count > limit { throw UserFacingError("standard input is longer than \(limit) bytes") }
         }
     }
 
     /// A terminal delivers one line at a time.
-    func readLine() async throws -> String { String(decoding: try await Self.readPiece(), as: UTF8.self) }
+    func readLine() async throws -> String { String(decoding: try await Self.readChunk(), as: UTF8.self) }
 
     /// Returns what has arrived on standard input; empty at its end.
-    private static func readPiece() async throws -> [UInt8] {
+    private static func readChunk() async throws -> [UInt8] {
         var buffer = [UInt8](repeating: 0, count: 64 << 10)
         while true {
             guard try await isInputReady() else { continue }
             let count = read(STDIN_FILENO, &buffer, buffer.count)
             if count < 0, errno == EINTR || errno == EAGAIN { continue }
-            guard count >= 0 else { throw CommandFailure("standard input cannot be read") }
+            guard count >= 0 else { throw UserFacingError("standard input cannot be read") }
             return Array(buffer[..<count])
         }
     }
@@ -58,11 +59,11 @@ struct ProcessTerminal: Terminal {
     }
 
     private func write(_ text: String, to descriptor: Int32) {
-        var rest = Array(text.utf8)[...]
-        while !rest.isEmpty {
-            let written = rest.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
+        var remaining = Array(text.utf8)[...]
+        while !remaining.isEmpty {
+            let written = remaining.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
             if written > 0 {
-                rest = rest.dropFirst(written)
+                remaining = remaining.dropFirst(written)
                 continue
             }
             switch written < 0 ? errno : EIO {
@@ -72,8 +73,8 @@ struct ProcessTerminal: Terminal {
                 var output = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
                 _ = poll(&output, 1, -1)
             case EPIPE:
-                // A reader that has closed the stream, such as `head`, needs no more.
-                if descriptor == STDOUT_FILENO { Self.isReaderGone.withLock { $0 = true } }
+                // Not an error: readers such as `head` close the pipe early.
+                if descriptor == STDOUT_FILENO { Self.hasBrokenPipe.withLock { $0 = true } }
                 return
             case let reason:
                 guard descriptor == STDOUT_FILENO else { return }

@@ -7,7 +7,7 @@ final class ProgressReporter: Sendable {
 
     init(_ terminal: any Terminal) {
         self.terminal = terminal
-        text = Mutex(ProgressText(isLive: terminal.isLive, columns: terminal.columns))
+        text = Mutex(ProgressText(isTTY: terminal.isTTY, columns: terminal.columns))
     }
 
     func event(_ line: String) { write { $0.event(TerminalText.visible(line)) } }

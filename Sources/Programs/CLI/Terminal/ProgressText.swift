@@ -1,14 +1,14 @@
-/// The text of progress: permanent events, and on a terminal one status line that is replaced by the next.
+/// Renders progress: one line for each event and, on a TTY, a status line that is overwritten.
 struct ProgressText: Sendable {
     private static let clearLine = "\r\u{1B}[2K"
 
-    let isLive: Bool
+    let isTTY: Bool
     let columns: Int
     private var hasStatus = false
     private var lastEvent = ""
 
-    init(isLive: Bool, columns: Int) {
-        self.isLive = isLive
+    init(isTTY: Bool, columns: Int) {
+        self.isTTY = isTTY
         self.columns = columns
     }
 
@@ -21,7 +21,7 @@ struct ProgressText: Sendable {
 
     /// Returns the text to write for a temporary status; empty without a terminal.
     mutating func status(_ text: String) -> String {
-        guard isLive else { return "" }
+        guard isTTY else { return "" }
         let start = hasStatus ? Self.clearLine : ""
         hasStatus = true
         return start + (text.count < columns ? text : text.prefix(max(columns - 2, 0)) + "…")

@@ -1,15 +1,15 @@
 /// The input and output of a command: results go to standard output, progress to standard error.
 protocol Terminal: Sendable {
-    /// Whether progress goes to a terminal; if not, each event is one line.
-    var isLive: Bool { get }
-    /// Whether there is a user at a terminal who can be asked.
-    var canAsk: Bool { get }
+    /// Whether standard error is a TTY.
+    var isTTY: Bool { get }
+    /// Whether standard input and standard error are TTYs, so that the user can be prompted.
+    var isInteractive: Bool { get }
     /// The width of the terminal.
     var columns: Int { get }
     /// Why some of the results could not be written, such as a full disk; `nil` if nothing is missing.
     var writeFailure: String? { get }
-    /// Whether the reader of the results has gone, such as `head` after its last line.
-    var hasLostReader: Bool { get }
+    /// Whether the reader of standard output, such as `head`, has closed it.
+    var isOutputClosed: Bool { get }
 
     /// Writes text unchanged, including control sequences. Use ``writeResult(_:)`` or ``writeProgress(_:)`` instead.
     func write(_ text: String, to stream: TerminalStream)
@@ -19,7 +19,7 @@ protocol Terminal: Sendable {
 
     /// Reads all of standard input.
     ///
-    /// - Throws: ``CommandFailure`` if it has more than `limit` bytes.
+    /// - Throws: ``UserFacingError`` if it has more than `limit` bytes.
     func readInput(limit: Int) async throws -> [UInt8]
 }
 
@@ -29,7 +29,7 @@ enum TerminalStream: Sendable {
 
 extension Terminal {
     var writeFailure: String? { nil }
-    var hasLostReader: Bool { false }
+    var isOutputClosed: Bool { false }
 
     func writeResult(_ text: String) { write(TerminalText.visible(text), to: .results) }
     func writeProgress(_ text: String) { write(TerminalText.visible(text), to: .progress) }

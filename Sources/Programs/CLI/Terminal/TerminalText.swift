@@ -1,19 +1,18 @@
-/// Makes text safe for a terminal, which obeys every control sequence that it receives. Much of the output comes from
-/// elsewhere, possibly from a stolen host.
+/// Prevents terminal escape injection. Much of the output is untrusted, and may come from a compromised host.
 enum TerminalText {
     /// Returns the text with control characters escaped, such as `\u001b`. This is JSON's own notation, so JSON
     /// documents keep their meaning; the YAML writer leaves nothing to escape.
     static func visible(_ text: String) -> String {
-        written(text) { $0 != "\n" && $0 != "\t" && isControlCharacter($0) }
+        escaping(text) { $0 != "\n" && $0 != "\t" && isControlCharacter($0) }
     }
 
     /// Returns the text as a single line, with line breaks and tabs escaped as well.
-    static func line(_ text: String) -> String { written(text, isControlCharacter) }
+    static func line(_ text: String) -> String { escaping(text, isControlCharacter) }
 
-    private static func written(_ text: String, _ isHidden: (Unicode.Scalar) -> Bool) -> String {
-        guard text.unicodeScalars.contains(where: isHidden) else { return text }
+    private static func escaping(_ text: String, _ needsEscape: (Unicode.Scalar) -> Bool) -> String {
+        guard text.unicodeScalars.contains(where: needsEscape) else { return text }
         return text.unicodeScalars.reduce(into: "") { result, scalar in
-            guard isHidden(scalar) else { return result.unicodeScalars.append(scalar) }
+            guard needsEscape(scalar) else { return result.unicodeScalars.append(scalar) }
             let digits = String(scalar.value, radix: 16)
             result += "\\u" + String(repeating: "0", count: 4 - digits.count) + digits
         }
@@ -27,9 +26,4 @@ enum TerminalText {
         default: false
         }
     }
-}
-
-extension String {
-    /// The text without trailing line breaks.
-    var trimmingLineEnd: String { String(reversed().drop(while: \.isNewline).reversed()) }
 }

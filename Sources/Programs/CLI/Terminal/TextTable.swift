@@ -1,4 +1,4 @@
-/// A table for a terminal: columns of the width of their longest cell, three spaces apart, as kubectl prints them.
+/// A table in kubectl's format: left-aligned columns, three spaces apart.
 struct TextTable: Sendable, Hashable {
     var header: [String]
     var rows: [[String]]

@@ -4,8 +4,8 @@ extension SeededGenerator {
     /// Returns a number from 0 up to, but not including, 1.
     mutating func fraction() -> Double { Double(next() >> 11) / Double(UInt64(1) << 53) }
 
-    /// Returns `true` with the probability `share`.
-    mutating func chance(_ share: Double) -> Bool { fraction() < share }
+    /// Returns `true` with a probability from 0 to 1.
+    mutating func bool(probability: Double) -> Bool { fraction() < probability }
 
     /// Returns a duration from a range, to the millisecond.
     mutating func duration(_ range: ClosedRange<Duration>) -> Duration {

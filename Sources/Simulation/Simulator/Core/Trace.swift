@@ -1,9 +1,8 @@
 import CorbelAPI
 
-/// The story of a run: a line for every notable event, and a hash over everything, so that two runs of one seed can be
-/// compared.
+/// The log of a run, and a hash of it for comparing two runs of one seed.
 struct Trace {
-    /// The hash over every line, kept or not.
+    /// Covers every line, even if `keepsLines` is false.
     private(set) var hash: UInt64 = 0
     private(set) var lines: [String] = []
     private let start: Timestamp
@@ -14,12 +13,12 @@ struct Trace {
         self.keepsLines = keepsLines
     }
 
-    mutating func tell(_ line: String, at moment: Timestamp) {
+    mutating func append(_ line: String, at moment: Timestamp) {
         mix(StableHash.of(line.utf8) &+ UInt64(bitPattern: (moment - start).milliseconds))
         if keepsLines { lines.append("\(Self.clock(moment - start))  \(line)") }
     }
 
-    /// Adds to the hash what is not worth a line.
+    /// Adds a value to the hash without logging a line.
     mutating func mix(_ number: UInt64) { hash = (hash ^ number) &* 0x9E37_79B9_7F4A_7C15 }
 
     /// Returns hours, minutes, seconds and milliseconds since the start.

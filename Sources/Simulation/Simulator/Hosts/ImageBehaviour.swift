@@ -5,10 +5,10 @@ enum ImageBehaviour: String, CaseIterable {
     case panics
     /// It hangs before the agent starts; the watchdog resets the machine later.
     case hangs
-    /// The agent runs, and the machine resets itself a little later, again and again.
-    case dropsDead
-    /// Everything runs except the kubelet. That includes etcd and the API server, which a kubelet starts in reality.
-    case sick
+    /// The agent starts, and the machine resets 45 seconds later, on every boot.
+    case crashes
+    /// The kubelet does not run. Unlike on a real host, etcd and the API server still do.
+    case unhealthy
     /// The Node becomes Ready, but kube-proxy crashes, as it does if the kernel lacks a module.
     case breaksSystemPods
 
@@ -17,18 +17,18 @@ enum ImageBehaviour: String, CaseIterable {
         switch self {
         case .panics: .seconds(30)
         case .hangs: .seconds(120)
-        case .good, .dropsDead, .sick, .breaksSystemPods: nil
+        case .good, .crashes, .unhealthy, .breaksSystemPods: nil
         }
     }
 
-    /// The name in the table of faults; `nil` if there is nothing wrong.
+    /// The name in the coverage table; `nil` for a good image.
     var fault: String? {
         switch self {
         case .good: nil
         case .panics: "system that panics"
         case .hangs: "system that hangs"
-        case .dropsDead: "system that dies"
-        case .sick: "system that stays unhealthy"
+        case .crashes: "system that crashes"
+        case .unhealthy: "system that stays unhealthy"
         case .breaksSystemPods: "system that breaks system pods"
         }
     }

@@ -7,11 +7,11 @@ struct SimulatedDisk {
     var slots: HostSlots
     var blocks = BootBlocks.initial(committed: .a)
     var journal: [UInt8] = HostJournal.encode([.committed(.a)])
-    /// Whether the host has what makes it a node, so that its services start at boot.
+    /// Whether the host has joined a cluster, so that its services start at boot.
     var isMember = false
-    /// Which of its site's etcd clusters the host has joined. A later one does not accept its certificates.
-    var life = 0
-    var hasEtcdMember = false
+    /// The `SimulatedSite.incarnation` that the host joined. A later one rejects the host's certificates.
+    var siteIncarnation = 0
+    var hasDatastoreMember = false
     /// Whether the host can find the API servers of its site.
     var knowsSite = true
     /// The Kubernetes version that was set up last, whichever slot is booted; empty if there is none.
@@ -19,7 +19,7 @@ struct SimulatedDisk {
     /// Whether a step that changes Kubernetes stopped halfway, so that kubelet does not run.
     var hasPartialUpgrade = false
 
-    /// When the first certificate of the host's control-plane components expires, and when its kubelet's own does.
+    /// The earliest expiry of the control-plane certificates, and the expiry of the kubelet's certificate.
     var certificatesExpiry = Timestamp(microseconds: .max)
     var kubeletCertificateExpiry = Timestamp(microseconds: .max)
 
@@ -31,7 +31,7 @@ struct SimulatedDisk {
 
     /// Writes a copy of the boot variables; a torn write replaces only half of it.
     mutating func apply(_ write: BootWrite, isTorn: Bool) {
-        // With the other copy rotten, a torn write would leave none: two failures at once that no code survives.
+        // If the other copy is damaged, a torn write would leave no valid one. No code survives that double fault.
         guard isTorn, !blocks.isDamaged else { return blocks.apply(write) }
         let half = BootVariables.blockSize / 2
         let old = write.copy == 0 ? blocks.first : blocks.second
@@ -41,8 +41,8 @@ struct SimulatedDisk {
             ? BootBlocks(first: torn, second: blocks.second) : BootBlocks(first: blocks.first, second: torn)
     }
 
-    /// Lets a stored part rot; `choice` selects the byte.
-    mutating func rot(_ part: StoredPart, inUse: Slot, choice: Int) {
+    /// Corrupts a stored part; `choice` selects the byte.
+    mutating func corrupt(_ part: StoredPart, inUse: Slot, choice: Int) {
         switch part {
         case .variables:
             guard !blocks.isDamaged else { return }
@@ -63,7 +63,7 @@ struct SimulatedDisk {
 
     mutating func wipeKubernetes() {
         isMember = false
-        hasEtcdMember = false
+        hasDatastoreMember = false
         kubernetes = ""
         hasPartialUpgrade = false
         certificatesExpiry = Timestamp(microseconds: .max)

@@ -1,7 +1,7 @@
 import HostStateMachine
 
-/// The slot that a host's agent has committed, and the one that it may still take for committed: after an error it
-/// cannot know whether the commit has happened.
+/// Tracks the slot that a host's agent has committed. After a failed commit the agent cannot know whether it took
+/// effect, so the previous slot is valid too.
 struct CommitRecord {
     private var last = Slot.a
     private var before = Slot.a

@@ -1,22 +1,27 @@
+import ClusterControllers
 import ControlLoop
 import CorbelAPI
 import HostStateMachine
-import ClusterControllers
 import Revisions
 
-/// Invariant 6: no status is newer than its evidence. What an agent reports is true of its machine. What a HostMachine shows
-/// is what its agent reported, and never older than what was shown before. What an update says of a host, its agent
-/// reported first.
+/// No status is newer than its evidence. An agent's report is true of its machine. A HostMachine's status is a report
+/// of its agent, and never reverts to an older one. An update's status for a host follows a report of that host's
+/// agent.
 struct EvidenceInvariant: Invariant {
     let name = "no status is newer than its evidence"
-    /// The reports of each host's agent, in order, and the last one that was shown.
-    private var said: [Int: [HostReport]] = [:]
-    private var shown: [Int: Int] = [:]
+    /// The reports of each host's agent in order, and the index of the newest one that was written to a status.
+    private var agentReports: [Int: [HostReport]] = [:]
+    private var writtenIndices: [Int: Int] = [:]
     /// The tasks and phases that each host's agent has reported.
-    private var phases: [Int: Set<String>] = [:]
+    private var phases: [Int: Set<TaskPhase>] = [:]
     /// The operating systems and Kubernetes versions that each host's agent has reported running.
     private var systems: [Int: Set<String>] = [:]
     private var commits: [Int: CommitRecord] = [:]
+
+    private struct TaskPhase: Hashable {
+        var id: String
+        var phase: HostTaskStatus.Phase
+    }
 
     mutating func observe(_ observation: Observation, in world: SimulatedWorld) -> [String] {
         switch observation {
@@ -26,135 +31,142 @@ struct EvidenceInvariant: Invariant {
         case .failed(let host, .commit):
             commits[host, default: CommitRecord()].fails()
             return []
-        case .reports(let host, let report): return hear(report, of: host, in: world)
-        case .wrote(let stored?, let intent, _, let author):
-            guard case .updateStatus = intent else { return [] }
-            if stored.groupKind == HostMachine.groupKind { return show(HostMachine(stored), by: author, in: world) }
+        case .reports(let host, let report): return checkReport(report, of: host, in: world)
+        case .wrote(let stored?, let mutation, _, let author):
+            guard case .updateStatus = mutation else { return [] }
+            if stored.groupKind == HostMachine.groupKind {
+                return checkStatus(HostMachine(stored), by: author, in: world)
+            }
             if stored.groupKind == ClusterUpdate.groupKind {
-                return judge(ClusterUpdate(stored), by: author, in: world)
+                return check(ClusterUpdate(stored), by: author, in: world)
             }
             return []
         default: return []
         }
     }
 
-    // MARK: What agents say
+    // MARK: Reports
 
-    private mutating func hear(_ report: HostReport, of host: Int, in world: SimulatedWorld) -> [String] {
-        said[host, default: []].append(report)
-        if let running = report.running { systems[host, default: []].insert(running.mark) }
-        var broken = untruths(of: report, host, world)
-        if let task = report.task, phases[host, default: []].insert(task.mark).inserted {
-            if task.phase == .done { broken += untruthsOfEnd(of: task.id, host, world) }
-            if task.phase == .reverted { broken += untruthsOfReturn(from: task.id, report.running, host, world) }
+    private mutating func checkReport(_ report: HostReport, of host: Int, in world: SimulatedWorld) -> [String] {
+        agentReports[host, default: []].append(report)
+        if let running = report.running { systems[host, default: []].insert(running.versionKey) }
+        var violations = falseClaims(of: report, host, world)
+        if let task = report.task, phases[host, default: []].insert(TaskPhase(id: task.id, phase: task.phase)).inserted
+        {
+            if task.phase == .done { violations += falseClaimsOfCompletion(of: task.id, host, world) }
+            if task.phase == .reverted {
+                violations += falseClaimsOfRollback(from: task.id, report.running, host, world)
+            }
         }
-        return broken.map { "\(world.machines[host].name) reports \($0)" }
+        return violations.map { "\(world.machines[host].name) reports \($0)" }
     }
 
-    private func untruths(of report: HostReport, _ host: Int, _ world: SimulatedWorld) -> [String] {
+    private func falseClaims(of report: HostReport, _ host: Int, _ world: SimulatedWorld) -> [String] {
         let machine = world.machines[host]
-        var broken: [String] = []
-        if report.booted != machine.bootedSlot { broken.append("the wrong booted slot") }
-        if report.bootID != world.bootID(of: host) { broken.append("the ID of another boot") }
+        var violations: [String] = []
+        if report.booted != machine.bootedSlot { violations.append("the wrong booted slot") }
+        if report.bootID != world.bootID(of: host) { violations.append("the ID of another boot") }
         let isCommitted =
             (commits[host] ?? CommitRecord()).holds(report.committed)
             || report.committed == machine.disk.blocks.current?.committed
-        if !isCommitted { broken.append("that slot \(report.committed.rawValue) is committed, which never happened") }
+        if !isCommitted {
+            violations.append("that slot \(report.committed.rawValue) is committed, which never happened")
+        }
         for slot in Slot.allCases {
             guard let content = report.slots[slot], content.isComplete else { continue }
             if machine.disk.slots[slot]?.digest != content.digest {
-                broken.append("that slot \(slot.rawValue) contains \(content.version), which it does not")
+                violations.append("that slot \(slot.rawValue) contains \(content.version), which it does not")
             }
         }
         // An incomplete slot has no digest to compare with.
         if let running = report.running, let digest = machine.digest, running.osDigest != digest {
-            broken.append("that it runs \(running.osVersion), which it has not booted")
+            violations.append("that it runs \(running.osVersion), which it has not booted")
         }
-        return broken
+        return violations
     }
 
-    private func untruthsOfEnd(of id: String, _ host: Int, _ world: SimulatedWorld) -> [String] {
+    private func falseClaimsOfCompletion(of id: String, _ host: Int, _ world: SimulatedWorld) -> [String] {
         let machine = world.machines[host]
         guard let task = machine.agent.seen?.task, task.id == id, let target = task.target else { return [] }
-        var broken: [String] = []
+        var violations: [String] = []
         if task.type == .repave || task.type == .bootstrap, machine.digest != target.osDigest {
-            broken.append("that \(id) is done, but it has not booted \(target.osVersion)")
+            violations.append("that \(id) is done, but it has not booted \(target.osVersion)")
         }
         if machine.disk.blocks.current?[machine.bootedSlot].isSuccessful != true {
-            broken.append("that \(id) is done, but it has not found the booted slot good")
+            violations.append("that \(id) is done, but it has not marked the booted slot successful")
         }
         if machine.disk.kubernetes != target.kubernetesVersion {
-            broken.append("that \(id) is done, but it runs Kubernetes \(machine.disk.kubernetes)")
+            violations.append("that \(id) is done, but it runs Kubernetes \(machine.disk.kubernetes)")
         }
-        return broken
+        return violations
     }
 
-    /// Checks a rollback. A slot that is booted again finds Kubernetes as the other slot has left it.
-    private func untruthsOfReturn(
+    /// Checks a rollback. Booting the previous slot does not by itself revert Kubernetes.
+    private func falseClaimsOfRollback(
         from id: String, _ running: HostState?, _ host: Int, _ world: SimulatedWorld
     ) -> [String] {
         let version = world.machines[host].disk.kubernetes
-        // A host that was reset during its rollback has none, and one that lost its journal may not know.
-        guard let told = running?.kubernetesVersion, !told.isEmpty, !version.isEmpty, told != version else { return [] }
+        // A host that was reset during its rollback has no version, and one that lost its journal may not know it.
+        guard let reported = running?.kubernetesVersion, !reported.isEmpty, !version.isEmpty, reported != version else {
+            return []
+        }
         return ["that it has rolled back \(id), but it runs Kubernetes \(version)"]
     }
 
-    // MARK: What is shown
+    // MARK: Statuses
 
-    private mutating func show(_ machine: HostMachine, by author: String, in world: SimulatedWorld) -> [String] {
-        guard machine.json["status", "bootID"] != nil, let host = world.index(of: machine.hostName) else { return [] }
-        let reports = said[host] ?? []
-        guard let index = reports.lastIndex(where: { shows($0, machine) }) else {
-            return ["\(author) shows a status of \(machine.hostName) that its agent never reported"]
+    private mutating func checkStatus(_ machine: HostMachine, by author: String, in world: SimulatedWorld) -> [String] {
+        guard machine.bootID != nil, let host = world.index(of: machine.hostName) else { return [] }
+        let reports = agentReports[host] ?? []
+        guard let index = reports.lastIndex(where: { isContained($0, in: machine) }) else {
+            return ["\(author) writes a status of \(machine.hostName) that its agent never reported"]
         }
-        defer { shown[host] = max(shown[host] ?? 0, index) }
-        guard let last = shown[host], index < last else { return [] }
-        return ["\(author) shows a status of \(machine.hostName) that is older than the one shown before"]
+        defer { writtenIndices[host] = max(writtenIndices[host] ?? 0, index) }
+        guard let last = writtenIndices[host], index < last else { return [] }
+        return ["\(author) writes a status of \(machine.hostName) that is older than the previous one"]
     }
 
     /// Whether the status contains the report: writing it again changes nothing.
-    private func shows(_ report: HostReport, _ machine: HostMachine) -> Bool {
+    private func isContained(_ report: HostReport, in machine: HostMachine) -> Bool {
         var again = machine
         report.write(into: &again)
         return again == machine
     }
 
-    private func judge(_ update: ClusterUpdate, by author: String, in world: SimulatedWorld) -> [String] {
-        let entries = update.json["status", "hosts"]?.arrayValue ?? []
-        let broken = entries.flatMap { entry -> [String] in
-            guard let name = entry["name"]?.stringValue, let host = world.index(of: name) else { return [] }
-            return untruths(of: entry, update, host, world).map { "\(author) says of \(name) in \(update.name) \($0)" }
+    private func check(_ update: ClusterUpdate, by author: String, in world: SimulatedWorld) -> [String] {
+        let entries = update.hostStatuses
+        let violations = entries.flatMap { entry -> [String] in
+            let name = entry.name
+            guard let host = world.index(of: name) else { return [] }
+            return falseClaims(of: entry, update, host, world).map {
+                "\(author) reports for \(name) in \(update.name) \($0)"
+            }
         }
-        guard update.phase == .completed else { return broken }
-        let open = entries.filter { $0["phase"]?.stringValue != "Done" }.compactMap { $0["name"]?.stringValue }
-        return broken + open.map { "\(author) reports that \(update.name) has completed, but \($0) is not done" }
+        guard update.phase == .completed else { return violations }
+        let open = entries.filter { $0.phase != .done }.map { $0.name }
+        return violations + open.map { "\(author) reports that \(update.name) has completed, but \($0) is not done" }
     }
 
-    private func untruths(
-        of entry: JSONValue, _ update: ClusterUpdate, _ host: Int, _ world: SimulatedWorld
+    private func falseClaims(
+        of entry: HostRolloutStatus, _ update: ClusterUpdate, _ host: Int, _ world: SimulatedWorld
     ) -> [String] {
-        let phase = entry["phase"]?.stringValue
-        guard let task = entry["task"]?.stringValue else {
-            guard phase == "Done", update.plannedImpact.touchesHosts, !hasRun(update, host, world) else { return [] }
+        guard let task = entry.taskPhase else {
+            guard entry.phase == .done, update.plan.impact.touchesHosts, !hasRun(update, host, world) else { return [] }
             return ["that it is done, which its agent never reported"]
         }
-        let isSaid = phases[host]?.contains { $0.hasPrefix("update-\(update.name)-") && $0.hasSuffix(" \(task)") }
-        if isSaid != true { return ["that its task is \(task), which its agent never reported"] }
-        let isEnd = phase == "Done" || phase == "Settling"
-        return isEnd && task != "Done" ? ["that it is \(phase ?? "") while its task is \(task)"] : []
+        let isReported = phases[host]?.contains { $0.phase == task && update.issued(taskID: $0.id) }
+        if isReported != true { return ["that its task is \(task.rawValue), which its agent never reported"] }
+        guard let phase = entry.phase, phase == .done || phase == .settling, task != .done else { return [] }
+        return ["that it is \(phase.rawValue) while its task is \(task.rawValue)"]
     }
 
-    /// Whether the host's agent has ever reported running what the update leads to.
+    /// Whether the host's agent has ever reported running the update's target.
     private func hasRun(_ update: ClusterUpdate, _ host: Int, _ world: SimulatedWorld) -> Bool {
         let target = world.hub.get(ClusterRevision.self, namespace: update.namespace, name: update.toRevision)
-        return target.map { systems[host]?.contains($0.hostState.mark) ?? false } ?? true
+        return target.map { systems[host]?.contains($0.hostState.versionKey) ?? false } ?? true
     }
 }
 
 extension HostState {
-    fileprivate var mark: String { "\(osDigest) \(kubernetesVersion)" }
-}
-
-extension HostTaskStatus {
-    fileprivate var mark: String { "\(id) \(phase.rawValue)" }
+    fileprivate var versionKey: String { "\(self.osDigest) \(self.kubernetesVersion)" }
 }

@@ -1,12 +1,12 @@
 import CorbelAPI
 
-/// How long news may take to arrive before an invariant expects it to be known.
+/// How long a change may take to reach the controllers before an invariant expects them to know it.
 enum PropagationDelay {
-    /// Agents look every few seconds; watches, queues and the link add their own delays.
+    /// Agents poll every few seconds; watches, queues and the link add their own delays.
     static let maximum = Duration.seconds(120)
 }
 
 extension SimulatedWorld {
-    /// The time until which news takes longer than usual.
-    var newsIsLateUntil: Timestamp { max(watchesAreSlowUntil, networkIsLossyUntil) }
+    /// Until when slow watches or lost requests delay changes beyond ``PropagationDelay/maximum``.
+    var propagationIsSlowUntil: Timestamp { max(watchesAreSlowUntil, networkIsLossyUntil) }
 }

@@ -2,8 +2,8 @@ import APIMachinery
 import ControlLoop
 import CorbelAPI
 
-/// What is written is valid: new objects, new specs and new statuses match the schema of their kind. The planes of a
-/// world do not check this, and a real server would keep refusing what they accept.
+/// New objects, specs and statuses match the schema of their kind. `SimulatedAPIServer` does not validate, but a real
+/// server would reject them forever.
 struct SchemaInvariant: Invariant {
     let name = "everything written matches the schema of its kind"
 
@@ -17,29 +17,29 @@ struct SchemaInvariant: Invariant {
     }
 
     mutating func observe(_ observation: Observation, in world: SimulatedWorld) -> [String] {
-        guard case .write(let intent, let plane, let author) = observation else { return [] }
-        switch intent {
+        guard case .write(let mutation, let server, let author) = observation else { return [] }
+        switch mutation {
         case .create(let object):
             guard isChecked(Author(name: author, kind: object.groupKind, writesStatus: false)) else { return [] }
-            return problems(of: object, nil, plane, author)
+            return problems(of: object, nil, server, author)
         case .update(let object):
-            guard let present = world[plane].snapshot[object.key], present.spec != object.spec,
+            guard let present = world[server].snapshot[object.key], present.spec != object.spec,
                 isChecked(Author(name: author, kind: object.groupKind, writesStatus: false))
             else { return [] }
-            return problems(of: object, present, plane, author)
+            return problems(of: object, present, server, author)
         case .updateStatus(let object):
             guard isChecked(Author(name: author, kind: object.groupKind, writesStatus: true)),
-                let present = world[plane].snapshot[object.key]
+                let present = world[server].snapshot[object.key]
             else { return [] }
             var written = present
             written.json["status"] = object.json["status"]
-            return problems(of: written, present, plane, author)
+            return problems(of: written, present, server, author)
         case .delete, .remove, .evict, .applyManifest, .event: return []
         }
     }
 
-    /// Counts a write, and returns whether it is checked: the first, the second, the fourth, the eighth and so on. An
-    /// author writes other things when a cluster comes up than later, and checking everything would take too long.
+    /// Counts a write, and returns whether to validate it. Validating all writes is too slow, so only the first,
+    /// second, fourth, eighth and so on are, which samples both provisioning and later phases.
     private mutating func isChecked(_ author: Author) -> Bool {
         let count = writes[author, default: 0] + 1
         writes[author] = count
@@ -47,9 +47,9 @@ struct SchemaInvariant: Invariant {
     }
 
     private func problems(
-        of object: Unstructured, _ present: Unstructured?, _ plane: PlaneID, _ author: String
+        of object: Unstructured, _ present: Unstructured?, _ server: APIServerID, _ author: String
     ) -> [String] {
-        let registry = plane == .hub ? ResourceRegistry.hub : .site
+        let registry = server == .hub ? ResourceRegistry.hub : .site
         guard let definition = registry[object.groupKind] else {
             return ["\(author) writes \(object.key), whose kind is not served"]
         }

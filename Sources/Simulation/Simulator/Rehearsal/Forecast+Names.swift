@@ -1,8 +1,8 @@
 public import Revisions
 
 extension Forecast {
-    /// Returns the forecast of a shape with the names of the cluster that it was rehearsed for.
-    public func resolving(_ names: StandIns) -> Forecast {
+    /// Replaces the placeholder names of a `ChangeShape` with the real ones.
+    public func resolving(_ names: NameAliases) -> Forecast {
         var resolved = self
         resolved.cluster = names.resolving(cluster)
         resolved.fromRevision = names.resolving(fromRevision)
@@ -11,27 +11,27 @@ extension Forecast {
         resolved.durations = names.resolving(durations)
         for index in hosts.indices { resolved.hosts[index].name = names.resolving(hosts[index].name) }
         for index in trials.indices {
-            resolved.trials[index].mishap = trials[index].mishap.resolving(names)
+            resolved.trials[index].scenario = trials[index].scenario.resolving(names)
             resolved.trials[index].run = trials[index].run.resolving(names)
         }
         return resolved
     }
 }
 
-extension Mishap {
-    fileprivate func resolving(_ names: StandIns) -> Mishap {
+extension FaultScenario {
+    fileprivate func resolving(_ names: NameAliases) -> FaultScenario {
         switch self {
-        case .staysAway(let host): .staysAway(names.resolving(host))
-        case .doesNotStart(let host): .doesNotStart(names.resolving(host))
-        case .isSick(let host): .isSick(names.resolving(host))
-        case .isLost(let host, let other): .isLost(names.resolving(host), during: names.resolving(other))
-        case .podsStayAway, .newPodsStayAway, .slowRegistry, .noLink: self
+        case .hostStaysDown(let host): .hostStaysDown(names.resolving(host))
+        case .imageDoesNotStart(let host): .imageDoesNotStart(names.resolving(host))
+        case .imageUnhealthy(let host): .imageUnhealthy(names.resolving(host))
+        case .hostLost(let host, let other): .hostLost(names.resolving(host), during: names.resolving(other))
+        case .evictedPodsNotReady, .newPodsNotReady, .registryDown, .linkDown: self
         }
     }
 }
 
 extension RehearsedRun {
-    fileprivate func resolving(_ names: StandIns) -> RehearsedRun {
+    fileprivate func resolving(_ names: NameAliases) -> RehearsedRun {
         var resolved = self
         resolved.ending = ending.resolving(names)
         for index in hosts.indices { resolved.hosts[index].name = names.resolving(hosts[index].name) }
@@ -40,14 +40,14 @@ extension RehearsedRun {
 }
 
 extension RehearsedRun.Ending {
-    fileprivate func resolving(_ names: StandIns) -> RehearsedRun.Ending { mapText { names.resolving($0) } }
+    fileprivate func resolving(_ names: NameAliases) -> RehearsedRun.Ending { mapText { names.resolving($0) } }
 
     /// Returns the same ending with its texts changed.
     func mapText(_ change: (String) -> String) -> RehearsedRun.Ending {
         switch self {
         case .completes: .completes
-        case .halts(let why, let goesOn): .halts(why: change(why), goesOn: change(goesOn))
-        case .waits(let why, let goesOn): .waits(why: change(why), goesOn: change(goesOn))
+        case .halts(let message, let unblockedBy): .halts(message: change(message), unblockedBy: change(unblockedBy))
+        case .waits(let message, let unblockedBy): .waits(message: change(message), unblockedBy: change(unblockedBy))
         case .violatesAnInvariant(let text): .violatesAnInvariant(change(text))
         }
     }

@@ -1,34 +1,32 @@
 import CorbelAPI
 import Revisions
 
-/// The `readyToProceed` probes of the layers. A miniature cluster answers those that check a Deployment of the layers,
-/// but simulates no storage system, for example.
+/// The layers' `readyToProceed` probes. The simulator can satisfy only those that check a Deployment of a layer.
 extension ProposedChange {
-    /// The probes that hosts wait for in reality and nothing in a miniature cluster answers.
-    var unansweredProbes: [ReadinessProbe] {
+    /// The probes that gate this update and that the simulator cannot satisfy.
+    var unsatisfiableProbes: [ReadinessProbe] {
         guard plan.hosts.contains(where: \.impact.touchesHosts) else { return [] }
         let deployments = from.layers.flatMap(\.manifests).filter { $0.hasKind(Deployment.groupKind) }
         return from.layers.flatMap(\.readyToProceed).filter { probe in
-            !probe.agrees(deployments.first { $0.key == probe.key }?.withReadyPods)
+            !probe.isSatisfied(by: deployments.first { $0.key == probe.key }?.withReadyPods)
         }
     }
 }
 
 extension ClusterRevision {
-    func leavingOut(_ probes: [ReadinessProbe]) -> ClusterRevision {
-        var rest = self
-        rest.json["spec", "layers"] = .array(
-            layers.map { layer in
-                var layer = layer
-                layer.readyToProceed.removeAll(where: probes.contains)
-                return layer.json
-            })
-        return rest
+    func removing(_ probes: [ReadinessProbe]) -> ClusterRevision {
+        var revision = self
+        revision.layers = self.layers.map { layer in
+            var layer = layer
+            layer.readyToProceed.removeAll(where: probes.contains)
+            return layer
+        }
+        return revision
     }
 }
 
 extension Unstructured {
-    /// A Deployment with the status that it has in a miniature cluster while all of its pods are ready.
+    /// The Deployment with the status that the simulator writes when all its pods are ready.
     fileprivate var withReadyPods: Unstructured {
         var ready = self
         ready.json["status", "conditions"] = [["type": "Available", "status": "True"]]

@@ -4,28 +4,28 @@ import Revisions
 
 /// The effects of a change on the workloads of the layers.
 extension ProposedChange {
-    /// What matters but a miniature cluster does not show, as texts that follow "not known:".
+    /// The risks that the simulator cannot assess, as phrases that follow "unknown:".
     var notRehearsed: [String] {
         let changed = Set(changedWorkloads.map(\.key))
         let drains = plan.hosts.contains { $0.impact >= .rollingUpgrade }
         let workloads = Self.workloads(of: to).compactMap { workload -> String? in
             let name = "the \(workload.kind) \(workload.path)"
             if workload.kind == "DaemonSet" {
-                // One example is the network: if it fails, no host serves, and no approved change could repair it.
+                // A broken CNI, for example, makes every host unavailable, and no later update could repair it.
                 guard changed.contains(workload.key) else { return nil }
                 return "how \(name) handles its change, which could fail on every host"
             }
             guard drains else { return nil }
-            return unknownLabel(askedBy: workload).map {
+            return unknownLabel(requiredBy: workload).map {
                 "where pods of \(name) can run: they require the label \($0), which no pool sets"
             }
         }
         return workloads
-            + unansweredProbes.map { "how long each host waits for the probe \($0.name): \($0.question)" }
+            + unsatisfiableProbes.map { "how long each host waits for the probe \($0.name): \($0.expectation)" }
     }
 
-    /// Returns a label that no pool gives, so that nodes can only have it by hand.
-    private func unknownLabel(askedBy workload: Unstructured) -> String? {
+    /// Returns a node label that `workload` requires and no pool sets.
+    private func unknownLabel(requiredBy workload: Unstructured) -> String? {
         let given = ["kubernetes.io/os", "kubernetes.io/arch", WellKnown.controlPlaneNode]
         let known = Set(cluster.pools.flatMap { $0.labels.keys }).union(given)
         var pod = Pod(namespace: workload.namespace, name: workload.name)

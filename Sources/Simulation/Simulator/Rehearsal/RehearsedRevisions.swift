@@ -3,16 +3,15 @@ import Revisions
 
 /// The revisions of a rehearsal: a cluster comes up with the first, and the others are requested one by one.
 struct RehearsedRevisions: RevisionResolver {
-    /// The variable of the miniature cluster that requests a revision by its number. Without it, the cluster has the
-    /// first.
-    static let question = "rehearsed"
+    /// The cluster variable that selects a revision by its index. The default is 0.
+    static let variable = "rehearsed"
 
     let revisions: [ClusterRevision]
 
     func resolve(_ input: ResolutionInput) -> Resolution {
-        let asked = input.cluster.variables[Self.question]?.stringValue.flatMap { Int($0) } ?? 0
-        var content = revisions[min(asked, revisions.count - 1)].content
-        content["clusterName"] = .string(input.cluster.name)
-        return .resolved(ResolvedRevision(spec: content))
+        let index = input.cluster.variables[Self.variable]?.stringValue.flatMap { Int($0) } ?? 0
+        var revision = revisions[min(index, revisions.count - 1)]
+        revision.clusterName = input.cluster.name
+        return .resolved(ResolvedRevision(spec: revision.content))
     }
 }

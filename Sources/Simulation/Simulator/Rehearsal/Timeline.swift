@@ -19,28 +19,28 @@ struct Timeline: Sendable {
     struct Count: Sendable, Hashable {
         var ready: Int
         var wanted: Int
-        /// The number of pods that its disruption budgets keep.
+        /// The number of pods that its disruption budgets require.
         var needed = 0
         var at: Timestamp
     }
 
     private(set) var entries: [Entry] = []
-    /// When clients had no answer at the site's address. `until` is `nil` while that lasts.
-    private(set) var silences: [(since: Timestamp, until: Timestamp?)] = []
+    /// The periods in which the API was unavailable. `until` is `nil` while one lasts.
+    private(set) var apiOutages: [(since: Timestamp, until: Timestamp?)] = []
     /// By workload, in chronological order.
     private(set) var counts: [ObjectKey: [Count]] = [:]
 
-    mutating func note(_ event: Event, of host: Int, at moment: Timestamp) {
+    mutating func record(_ event: Event, of host: Int, at moment: Timestamp) {
         entries.append(Entry(host: host, event: event, at: moment))
     }
 
-    mutating func note(apiAnswers: Bool, at moment: Timestamp) {
-        let isSilent = silences.last.map { $0.until == nil } ?? false
-        if !apiAnswers, !isSilent { silences.append((moment, nil)) }
-        if apiAnswers, isSilent { silences[silences.count - 1].until = moment }
+    mutating func record(isAPIAvailable: Bool, at moment: Timestamp) {
+        let isDown = apiOutages.last.map { $0.until == nil } ?? false
+        if !isAPIAvailable, !isDown { apiOutages.append((moment, nil)) }
+        if isAPIAvailable, isDown { apiOutages[apiOutages.count - 1].until = moment }
     }
 
-    mutating func note(_ count: Count, in workload: ObjectKey) {
+    mutating func record(_ count: Count, in workload: ObjectKey) {
         var last = counts[workload]?.last
         last?.at = count.at
         if last != count { counts[workload, default: []].append(count) }

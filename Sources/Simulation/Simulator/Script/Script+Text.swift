@@ -1,7 +1,7 @@
 extension Script {
     /// The script in the form that users read and write.
     public var text: String {
-        var lines = ["seed \(seed)", "begin \(beginsBare ? "bare" : "running")"]
+        var lines = ["seed \(seed)", "start \(startsBare ? "bare" : "running")"]
         lines += images.map { image in
             "image \(image.version) \(image.behaviour.rawValue)" + (image.host.map { " on \($0)" } ?? "")
         }
@@ -11,13 +11,13 @@ extension Script {
 
     private static func text(of event: Event) -> String {
         switch event {
-        case .act(let act, let cluster): text(of: act) + (cluster.map { " in \($0)" } ?? "")
+        case .action(let action, let cluster): text(of: action) + (cluster.map { " in \($0)" } ?? "")
         case .fault(let fault): text(of: fault)
         }
     }
 
-    private static func text(of act: UserAction) -> String {
-        switch act {
+    private static func text(of action: UserAction) -> String {
+        switch action {
         case .setVariable(let name, let value): "set \(name) \(value)"
         case .approve(let downtime): downtime ? "approve downtime" : "approve"
         case .window(let delay, let length): "window after \(text(of: delay)) for \(text(of: length))"
@@ -33,13 +33,13 @@ extension Script {
         case .maxUnavailable(let pool, let count): "max-unavailable \(pool) to \(count)"
         case .maintain(let host, let isInMaintenance): (isInMaintenance ? "maintain" : "unmaintain") + " \(host)"
         case .delete: "delete"
-        case .make: "make"
+        case .create: "create"
         case .backup: "backup"
         case .restore: "restore"
-        case .reclaim: "reclaim"
+        case .forceDetach: "force-detach"
         case .run(let name, let pods): "run \(name) by \(pods)"
-        case .spare(let name, let pods): "spare \(name) by \(pods)"
-        case .meddle(let name, let pods): "meddle \(name) by \(pods)"
+        case .budget(let name, let pods): "budget \(name) by \(pods)"
+        case .drift(let name, let pods): "drift \(name) by \(pods)"
         case .cordon(let host): "cordon \(host)"
         case .uncordon(let host): "uncordon \(host)"
         }
@@ -53,7 +53,8 @@ extension Script {
         case .hubKilled(let off): "hub-killed for \(text(of: off))"
         case .linkCut(let duration, let cluster):
             "link-cut\(cluster.map { " \($0)" } ?? "") for \(text(of: duration))"
-        case .rareLinks(let period, let duration): "rare-links by \(text(of: period)) for \(text(of: duration))"
+        case .intermittentLinks(let period, let duration):
+            "intermittent-links by \(text(of: period)) for \(text(of: duration))"
         case .compaction: "compaction"
         case .slowWatches(let delay, let duration): "slow-watches by \(text(of: delay)) for \(text(of: duration))"
         case .lossyNetwork(let percent, let duration): "lossy-network by \(percent)% for \(text(of: duration))"
@@ -64,10 +65,10 @@ extension Script {
         case .bitRot(let host, let part): "bit-rot \(host) in \(part.rawValue)"
         case .fullDisk(let host, let duration): "full-disk \(host) for \(text(of: duration))"
         case .clockStep(let host, let step): "clock-step \(host ?? "hub") by \(text(of: step))"
-        case .doubledWatches(let duration): "doubled-watches for \(text(of: duration))"
+        case .duplicateWatches(let duration): "duplicate-watches for \(text(of: duration))"
         case .missingImage(let image, let duration): "missing-image \(image) for \(text(of: duration))"
         case .failingSystemPod(let host, let duration): "failing-system-pod \(host) for \(text(of: duration))"
-        case .shortCertificates(let host, let duration): "short-certificates \(host) for \(text(of: duration))"
+        case .expiringCertificates(let host, let duration): "expiring-certificates \(host) for \(text(of: duration))"
         case .failingStep(let step, let host, .times(let times)): "failing \(step.rawValue) on \(host) by \(times)"
         case .failingStep(let step, let host, .lasting(let duration)):
             "failing \(step.rawValue) on \(host) for \(text(of: duration))"
@@ -78,9 +79,9 @@ extension Script {
     private static func text(of duration: Duration) -> String {
         let total = abs(duration.milliseconds)
         let sign = duration < .zero ? "-" : ""
-        let rest = total % 1000
-        if rest == 0 { return "\(sign)\(total / 1000)s" }
-        return "\(sign)\(total / 1000).\(String(1000 + rest).dropFirst())s"
+        let fraction = total % 1000
+        if fraction == 0 { return "\(sign)\(total / 1000)s" }
+        return "\(sign)\(total / 1000).\(String(1000 + fraction).dropFirst())s"
     }
 
     /// Reads a script up to its end or a line `---`. Empty lines and everything after a `#` are ignored.
@@ -90,16 +91,16 @@ extension Script {
             let words = line.prefix { $0 != "#" }.split(separator: " ").map(String.init)
             if words == ["---"] { return }
             guard !words.isEmpty else { continue }
-            guard take(words) else { throw ScriptError(line: index + 1, text: String(line)) }
+            guard parse(words) else { throw ScriptError(line: index + 1, text: String(line)) }
         }
     }
 
-    private mutating func take(_ words: [String]) -> Bool {
+    private mutating func parse(_ words: [String]) -> Bool {
         switch (words[0], words.count) {
-        case ("seed", 2): return take(seed: words[1])
-        case ("begin", 2):
-            beginsBare = words[1] == "bare"
-            return beginsBare || words[1] == "running"
+        case ("seed", 2): return parse(seed: words[1])
+        case ("start", 2):
+            startsBare = words[1] == "bare"
+            return startsBare || words[1] == "running"
         case ("image", 3), ("image", 5):
             guard let behaviour = ImageBehaviour(rawValue: words[2]), words.count == 3 || words[3] == "on" else {
                 return false
@@ -116,7 +117,7 @@ extension Script {
         }
     }
 
-    private mutating func take(seed text: String) -> Bool {
+    private mutating func parse(seed text: String) -> Bool {
         guard let number = UInt64(text) else { return false }
         seed = number
         return true
@@ -125,12 +126,12 @@ extension Script {
     private static func event(_ words: [String]) -> Event? {
         if let fault = fault(words) { return .fault(fault) }
         if words.count > 2, words[words.count - 2] == "in" {
-            return act(Array(words.dropLast(2))).map { .act($0, cluster: words.last) }
+            return action(Array(words.dropLast(2))).map { .action($0, cluster: words.last) }
         }
-        return act(words).map { .act($0, cluster: nil) }
+        return action(words).map { .action($0, cluster: nil) }
     }
 
-    private static func act(_ words: [String]) -> UserAction? {
+    private static func action(_ words: [String]) -> UserAction? {
         switch words {
         case ["approve"]: .approve(downtime: false)
         case ["approve", "downtime"]: .approve(downtime: true)
@@ -139,13 +140,13 @@ extension Script {
         case ["abort"]: .abort
         case ["retry"]: .retry
         case ["delete"]: .delete
-        case ["make"]: .make
+        case ["create"]: .create
         case ["backup"]: .backup
         case ["restore"]: .restore
-        case ["reclaim"]: .reclaim
+        case ["force-detach"]: .forceDetach
         default:
             words.count == 3 && words[0] == "set"
-                ? .setVariable(words[1], words[2]) : actOnPools(words) ?? actAtSite(words) ?? window(words)
+                ? .setVariable(words[1], words[2]) : poolAction(words) ?? siteAction(words) ?? window(words)
         }
     }
 
@@ -157,7 +158,7 @@ extension Script {
         return .window(after: delay, for: length)
     }
 
-    private static func actOnPools(_ words: [String]) -> UserAction? {
+    private static func poolAction(_ words: [String]) -> UserAction? {
         let target = value(after: "to", in: words)
         switch (words[0], words.count) {
         case ("add", 4...):
@@ -182,12 +183,12 @@ extension Script {
         }
     }
 
-    private static func actAtSite(_ words: [String]) -> UserAction? {
+    private static func siteAction(_ words: [String]) -> UserAction? {
         let pods = value(after: "by", in: words).flatMap { Int($0) }.flatMap { (0...100).contains($0) ? $0 : nil }
         switch (words[0], words.count, pods) {
         case ("run", 4, let pods?): return .run(words[1], pods: pods)
-        case ("spare", 4, let pods?): return .spare(words[1], pods: pods)
-        case ("meddle", 4, let pods?): return .meddle(words[1], pods: pods)
+        case ("budget", 4, let pods?): return .budget(words[1], pods: pods)
+        case ("drift", 4, let pods?): return .drift(words[1], pods: pods)
         case ("cordon", 2, nil): return .cordon(host: words[1])
         case ("uncordon", 2, nil): return .uncordon(host: words[1])
         default: return nil
@@ -218,10 +219,10 @@ extension Script {
             return amount.flatMap(duration).map { .clockStep(host: whose == "hub" ? nil : whose, $0) }
         case ("hub-killed", nil, let off?): return .hubKilled(off: off)
         case ("link-cut", let cluster, let length?): return .linkCut(length, cluster: cluster)
-        case ("rare-links", nil, let length?):
-            return amount.flatMap(duration).map { .rareLinks(every: $0, for: length) }
+        case ("intermittent-links", nil, let length?):
+            return amount.flatMap(duration).map { .intermittentLinks(every: $0, for: length) }
         case ("registry-down", nil, let length?): return .registryDown(length)
-        case ("doubled-watches", nil, let length?): return .doubledWatches(for: length)
+        case ("duplicate-watches", nil, let length?): return .duplicateWatches(for: length)
         case ("slow-watches", nil, let length?):
             return amount.flatMap(duration).map { .slowWatches($0, for: length) }
         case ("lossy-network", nil, let length?):
@@ -230,7 +231,7 @@ extension Script {
             return .lossyNetwork(percent: percent, for: length)
         case ("missing-image", let image?, let length?): return .missingImage(image, for: length)
         case ("failing-system-pod", let host?, let length?): return .failingSystemPod(host: host, length)
-        case ("short-certificates", let host?, let length?): return .shortCertificates(host: host, for: length)
+        case ("expiring-certificates", let host?, let length?): return .expiringCertificates(host: host, for: length)
         case ("compaction", nil, nil): return .compaction
         default: return nil
         }
@@ -252,31 +253,4 @@ extension Script {
         guard text.hasSuffix("s"), let seconds = Double(text.dropLast()), seconds.magnitude < 1e9 else { return nil }
         return .milliseconds(Int64((seconds * 1000).rounded()))
     }
-}
-
-/// A line of a script that cannot be read.
-public struct ScriptError: Error, Sendable, Hashable, CustomStringConvertible {
-    public var line: Int
-    public var text: String
-
-    public var description: String {
-        """
-        line \(line): "\(text)" is not a line of a script. A line is `seed N`, `begin bare|running`, \
-        `image VERSION BEHAVIOUR [on HOST]`, or `at SECONDSs` followed by one of: \(Self.events.joined(separator: ", "))
-        """
-    }
-
-    /// What may follow a time.
-    private static let events = [
-        "set VARIABLE VALUE", "approve [downtime]", "window after TIME for TIME", "pause", "resume", "abort", "retry",
-        "add HOST… to POOL", "remove HOST…", "replace HOST by HOST", "standby HOST… for POOL", "scale POOL to N",
-        "max-unavailable POOL to N", "maintain HOST", "unmaintain HOST", "delete", "make", "backup", "restore",
-        "reclaim", "run NAME by PODS", "spare NAME by PODS", "meddle NAME by PODS", "cordon HOST", "uncordon HOST",
-        "power-cut HOST for TIME", "lost HOST", "agent-killed HOST", "isolation HOST [from hub|site] for TIME",
-        "full-disk HOST for TIME", "slow-disk HOST by FACTOR for TIME", "bit-rot HOST in variables|journal|slot",
-        "clock-step HOST|hub by TIME", "hub-killed for TIME", "link-cut [CLUSTER] for TIME",
-        "rare-links by TIME for TIME", "registry-down for TIME", "compaction", "slow-watches by TIME for TIME",
-        "doubled-watches for TIME", "lossy-network by N% for TIME", "missing-image NAME for TIME",
-        "failing STEP on HOST by N|for TIME", "failing-system-pod HOST for TIME", "short-certificates HOST for TIME",
-    ]
 }

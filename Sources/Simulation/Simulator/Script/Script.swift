@@ -1,28 +1,25 @@
-/// The faults and the actions of users in one run, drawn from a seed or written by hand.
+/// The faults and user actions of one run, generated from a seed or written by hand.
 ///
-/// As text, one line each, with times measured from the start:
+/// The text form has one line for each, with times measured from the start:
 ///
 ///     seed 69
-///     begin bare                              or: begin running
-///     image 2.0.0 panics on b                 see ``ImageBehaviour``; without a host: everywhere
-///     at 81.705s power-cut e for 305.229s
+///     start bare                        # or: start running
+///     image 2.0.0 panics on b           # see `ImageBehaviour`; without `on`: all hosts
+///     at 81.705s power-cut e for 305s
 ///     at 120s clock-step hub by -3600s
 ///     at 600s set os 2.0.0
-///     at 660s approve
-///     at 660s approve in shop                 if there are several clusters
-///     at 700s add f g to masters              at the hub: adds hosts to a pool,
-///     at 700s remove d                        removes one from its pool,
-///     at 700s replace d by f                  or puts one in another's place
-///     at 700s standby f g for masters         has hosts stand by to replace failed ones
-///     at 700s scale workers to 1              at the site, as `kubectl scale` does it
+///     at 660s approve in shop           # `in` selects one of several clusters
+///     at 700s add f g to masters
+///     at 700s standby f g for masters   # adds spares to a pool
+///     at 700s scale workers to 1        # at the site, like `kubectl scale`
+///     at 800s budget till by 1          # sets `maxUnavailable` of a PodDisruptionBudget
 ///     at 900s delete
-///     at 950s make                            creates the cluster again, as soon as it is gone
-///     at 960s backup                          backs up the hub,
-///     at 990s restore                         and replaces it with that backup
+///     at 950s create                    # recreates the cluster as soon as it is gone
 ///
-/// The seed decides what the script leaves open: how long a request takes, and which one is lost.
+/// ``ScriptError`` lists all events. The seed determines what the script leaves open, such as how long a request takes
+/// and which request is lost.
 public struct Script: Sendable, Hashable {
-    /// How an image behaves, everywhere or on one host.
+    /// How an image behaves on one host, or on all hosts if `host` is `nil`.
     struct Image: Sendable, Hashable {
         var version: String
         var behaviour: ImageBehaviour
@@ -32,7 +29,7 @@ public struct Script: Sendable, Hashable {
     enum Event: Sendable, Hashable {
         case fault(Fault)
         /// An action on a cluster; on the first one if none is named.
-        case act(UserAction, cluster: String?)
+        case action(UserAction, cluster: String?)
     }
 
     struct Entry: Sendable, Hashable {
@@ -41,24 +38,28 @@ public struct Script: Sendable, Hashable {
     }
 
     public var seed: UInt64
-    /// Whether the run begins with bare machines instead of a running cluster.
-    var beginsBare = false
+    /// Whether the run starts with bare machines instead of a running cluster.
+    var startsBare = false
     var images: [Image] = []
     var entries: [Entry] = []
 
     init(seed: UInt64) { self.seed = seed }
 
-    /// When the last entry begins.
+    /// The time of the last entry.
     var length: Duration { entries.map(\.at).max() ?? .zero }
 
-    /// The number of lines that could be left out.
+    /// The number of lines that shrinking can remove.
     var size: Int { images.count + entries.count }
 
     /// Returns the script without one of its images or entries.
     func without(_ index: Int) -> Script {
-        var rest = self
-        if index < images.count { rest.images.remove(at: index) } else { rest.entries.remove(at: index - images.count) }
-        return rest
+        var shorter = self
+        if index < images.count {
+            shorter.images.remove(at: index)
+        } else {
+            shorter.entries.remove(at: index - images.count)
+        }
+        return shorter
     }
 
     /// Schedules the script in a world, from now on.
@@ -73,8 +74,8 @@ public struct Script: Sendable, Hashable {
         }
         for entry in entries {
             switch entry.event {
-            case .fault(let fault): world.plan(.fault(fault), in: entry.at)
-            case .act(let act, let cluster): world.plan(.act(act, cluster: cluster), in: entry.at)
+            case .fault(let fault): world.schedule(.fault(fault), in: entry.at)
+            case .action(let action, let cluster): world.schedule(.action(action, cluster: cluster), in: entry.at)
             }
         }
     }

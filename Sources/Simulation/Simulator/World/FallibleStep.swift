@@ -10,7 +10,7 @@ enum FallibleStep: String, Sendable, Hashable, CaseIterable {
     /// Evictions from the host's node.
     case drain
 
-    /// The step that an action performs; `nil` for one that does not fail by itself.
+    /// Returns the step that `operation` performs; `nil` if no failure is injected into it.
     init?(_ operation: HostAction.Operation) {
         switch operation {
         case .downloadImage: self = .download
@@ -23,10 +23,10 @@ enum FallibleStep: String, Sendable, Hashable, CaseIterable {
         case .runSteps(.bootstrap): self = .bootstrap
         case .runSteps(.upgradeKubernetes): self = .upgrade
         case .runSteps(.undoUpgrade): self = .undo
-        case .snapshotEtcd: self = .snapshot
-        case .moveEtcdLeader: self = .leadership
+        case .snapshotDatastore: self = .snapshot
+        case .moveDatastoreLeader: self = .leadership
         case .renewCertificates: self = .renewal
-        case .writeJournal, .rewriteJournal, .confirmEtcdQuorum, .removeEtcdMember, .resetHost, .forgetSite,
+        case .writeJournal, .rewriteJournal, .confirmQuorum, .removeDatastoreMember, .resetHost, .forgetSite,
             .report, .scheduleTick, .cancel:
             return nil
         }
@@ -37,23 +37,23 @@ enum FallibleStep: String, Sendable, Hashable, CaseIterable {
         switch self {
         case .download: HostFailure(.digestMismatch, "the downloaded image has another digest")
         case .write, .variables, .commit, .configuration: HostFailure(.io, "the device reports an error")
-        case .reboot, .restart: HostFailure(.commandFailed, "systemctl ended with 1")
-        case .bootstrap, .upgrade, .undo, .renewal: HostFailure(.commandFailed, "kubeadm ended with 127")
+        case .reboot, .restart: HostFailure(.commandFailed, "systemctl exited with 1")
+        case .bootstrap, .upgrade, .undo, .renewal: HostFailure(.commandFailed, "kubeadm exited with 127")
         case .snapshot, .leadership: HostFailure(.timeout, "etcdctl timed out")
-        case .drain: HostFailure(.unavailable, "a webhook does not answer")
+        case .drain: HostFailure(.unavailable, "a webhook is unreachable")
         }
     }
 }
 
 /// How long a step fails.
-enum Failing: Sendable, Hashable, CustomStringConvertible {
+enum FailureExtent: Sendable, Hashable, CustomStringConvertible {
     case times(Int)
     case lasting(Duration)
 
     var description: String {
         switch self {
         case .times(let times): "\(times) times"
-        case .lasting(let duration): "for \(duration)"
+        case .lasting(let duration): "for \(duration.goNotation)"
         }
     }
 }
@@ -62,10 +62,10 @@ enum Failing: Sendable, Hashable, CustomStringConvertible {
 struct ActiveFailure: Sendable, Hashable {
     private var left: Int
     private let end: Timestamp
-    /// Whether an attempt has failed. The step may never be taken.
-    private(set) var hasStruck = false
+    /// Whether an attempt has failed. The host may never attempt the step.
+    private(set) var hasFailed = false
 
-    init(_ failing: Failing, from now: Timestamp) {
+    init(_ failing: FailureExtent, from now: Timestamp) {
         switch failing {
         case .times(let times): (left, end) = (times, now + .seconds(1_000_000_000))
         case .lasting(let duration): (left, end) = (.max, now + duration)
@@ -76,7 +76,7 @@ struct ActiveFailure: Sendable, Hashable {
     mutating func fails(at now: Timestamp) -> Bool {
         guard left > 0, now < end else { return false }
         left -= 1
-        hasStruck = true
+        hasFailed = true
         return true
     }
 }

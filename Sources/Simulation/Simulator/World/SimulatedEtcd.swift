@@ -1,12 +1,11 @@
-/// A site's etcd, as far as any decision depends on it: which hosts are members, which vote and which leads, and
-/// whether there is a quorum.
+/// A model of a site's etcd: its members, its leader and its quorum.
 struct SimulatedEtcd {
     /// The voting members, in the order in which they joined.
     private(set) var members: [Int] = []
     /// Members that have yet to catch up, and have no vote. As in etcd, there is one at a time.
     private(set) var learners: [Int] = []
     private(set) var leader: Int?
-    /// The number of each host's latest member. Every member has its own, also if its host joins again.
+    /// The number in each host's latest member ID. A host that rejoins gets a new one.
     private(set) var numbers: [Int: Int] = [:]
 
     var majority: Int { members.count / 2 + 1 }
@@ -20,7 +19,7 @@ struct SimulatedEtcd {
 
     /// Returns why a host cannot become a learner. etcd admits none while it cannot reach one of its voters
     /// (`--strict-reconfig-check`).
-    func refusal(of host: Int, where isAlive: (Int) -> Bool) -> String? {
+    func joinError(of host: Int, where isAlive: (Int) -> Bool) -> String? {
         if members.contains(host) || learners.contains(host) { return nil }
         if !learners.isEmpty { return "too many learner members in cluster" }
         return members.allSatisfy(isAlive) ? nil : "unhealthy cluster"
@@ -60,7 +59,7 @@ struct SimulatedEtcd {
     }
 
     /// Elects another leader if the last one is gone.
-    mutating func settle(where isAlive: (Int) -> Bool) {
+    mutating func electLeader(where isAlive: (Int) -> Bool) {
         guard hasQuorum(where: isAlive) else {
             leader = nil
             return

@@ -1,11 +1,11 @@
 import CorbelAPI
 import Revisions
 
-/// Miniature profiles: revisions that depend on a few variables of a cluster. `os` is the version of the operating
-/// system, `kubernetes` that of Kubernetes, and `web` a value of an add-on layer.
+/// A fake resolver that derives revisions from a cluster's variables. `os` is the version of the operating system,
+/// `kubernetes` that of Kubernetes, and `web` a value of an add-on layer.
 ///
-/// The others are settings of hosts, each with the impact of its change: hosts reboot for `boot`, restart services for
-/// `kubelet`, and reload their configuration for `reconcile`.
+/// Three more are host settings with different impacts: `boot` reboots hosts, `kubelet` restarts their services, and
+/// `reconcile` reloads their configuration.
 struct SimulatedProfiles: RevisionResolver {
     static let firstSystem = "1.0.0"
     static let firstKubernetes = "1.33.6"
@@ -33,22 +33,23 @@ struct SimulatedProfiles: RevisionResolver {
             layer(
                 "web", .addon, version: "1.0.0", values: ["color": .string(web)], manifests: [deployment(web)]),
         ]
-        let image = "registry/os:\(system)@\(Self.digest(ofSystem: system))"
-        return .resolved(
-            ResolvedRevision(spec: [
-                "clusterName": .string(input.cluster.name), "distribution": "kubeadm",
-                "kubernetesVersion": .string(kubernetes),
-                "os": ["pack": "edge-os", "version": .string(system), "image": .string(image)],
-                "layers": .array(layers.map(\.json)),
-            ]))
+        var revision = ClusterRevision(json: [:])
+        revision.clusterName = input.cluster.name
+        revision.distribution = .kubeadm
+        revision.kubernetesVersion = kubernetes
+        revision.osPack = "edge-os"
+        revision.osVersion = system
+        revision.osImage = "registry/os:\(system)@\(Self.digest(ofSystem: system))"
+        revision.layers = layers
+        return .resolved(ResolvedRevision(spec: revision.spec))
     }
 
-    /// Returns the settings of hosts that a cluster requests, by variable.
+    /// Returns the host settings in a cluster's spec, by variable.
     static func settings(of cluster: EdgeCluster) -> [String: JSONValue] {
         cluster.variables.filter { ["boot", "kubelet", "reconcile"].contains($0.key) }
     }
 
-    /// Returns the settings of hosts in a revision, by variable.
+    /// Returns the host settings in a revision, by variable.
     static func settings(of revision: ClusterRevision) -> [String: JSONValue] {
         let layers = revision.layers
         func value(_ type: LayerType, _ path: String...) -> JSONValue? {

@@ -6,21 +6,21 @@ struct SimulatedSite {
     let cluster: String
     /// The indices of its machines in the world, including spares.
     let hosts: Range<Int>
-    var plane: SimulatedPlane
+    var apiServer: SimulatedAPIServer
     var etcd = SimulatedEtcd()
     var linkIsCutUntil = SimulatedWorld.start
-    /// For a link that is rarely up: the period, of which it is up for two minutes, and until when this lasts.
+    /// Until `linkIsIntermittentUntil`, the link is up only for the first two minutes of each `linkPeriod`.
     var linkPeriod = Duration.zero
-    var linkIsRareUntil = SimulatedWorld.start
+    var linkIsIntermittentUntil = SimulatedWorld.start
     /// Whether a user waits for the cluster to be gone, to create it again.
     var awaitsRecreation = false
-    /// When a user tries again what a restored hub has refused.
+    /// When a user retries a request that a restored hub rejected.
     var retriesAt = SimulatedWorld.start
-    /// The number of times that its etcd has been created.
-    private(set) var lives = 1
-    /// Holds back the agents' reports while a pivot carries their machines.
+    /// Incremented whenever the site's etcd cluster is created anew.
+    private(set) var incarnation = 1
+    /// While this is true, agents write no status, because the pivot is moving their HostMachines.
     var isPivoting = false
-    /// The revisions of the planes at which the link had nothing to carry.
+    /// The position at which the link last had nothing to copy.
     var linkIsIdleAt: LinkPosition?
     /// When the containers of each pod started or will start, by the pod's UID.
     var starts: [String: ContainerStart] = [:]
@@ -43,19 +43,19 @@ struct SimulatedSite {
         private let kubelets: [Int?]
 
         /// - Parameter kubelets: The boot of each host, `nil` if its kubelet is unreachable.
-        init(_ plane: SimulatedPlane, kubelets: [Int?]) {
+        init(_ apiServer: SimulatedAPIServer, kubelets: [Int?]) {
             revisions = ([Node.groupKind, Pod.groupKind, PodDisruptionBudget.groupKind] + SimulatedWorld.workloadKinds)
-                .map(plane.revision(of:))
+                .map(apiServer.revision(of:))
             self.kubelets = kubelets
         }
     }
 
-    /// The revisions of the kinds that a link carries.
+    /// The revisions of the kinds that the link copies.
     struct LinkPosition: Hashable {
         private let hub: [Int]
         private let site: [Int]
 
-        init(hub: SimulatedPlane, site: SimulatedPlane) {
+        init(hub: SimulatedAPIServer, site: SimulatedAPIServer) {
             let kinds = [
                 EdgeCluster.groupKind, ClusterRevision.groupKind, ClusterUpdate.groupKind, Secret.groupKind,
             ]
@@ -66,8 +66,8 @@ struct SimulatedSite {
 
     /// Discards everything that etcd stored, once its last member is gone.
     mutating func loseEtcd() {
-        lives += 1
-        plane = SimulatedPlane("\(cluster).\(lives)")
+        incarnation += 1
+        apiServer = SimulatedAPIServer("\(cluster).\(incarnation)")
         etcd = SimulatedEtcd()
         isPivoting = false
         linkIsIdleAt = nil
@@ -80,6 +80,6 @@ struct SimulatedSite {
     init(cluster: String, hosts: Range<Int>) {
         self.cluster = cluster
         self.hosts = hosts
-        plane = SimulatedPlane(cluster)
+        apiServer = SimulatedAPIServer(cluster)
     }
 }

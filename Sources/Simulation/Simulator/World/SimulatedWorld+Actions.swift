@@ -3,7 +3,7 @@ import CorbelAPI
 import HostStateMachine
 import Revisions
 
-/// What agents do to their machines, and what prevents it.
+/// The duration, failures and effects of host actions.
 extension SimulatedWorld {
     mutating func cancel(_ id: HostAction.ID, on host: Int) {
         let isRunning = machines[host].agent.running?.action.id == id
@@ -14,7 +14,7 @@ extension SimulatedWorld {
         feed(host, .failed(id, HostFailure(.cancelled, "the step was cancelled")))
     }
 
-    mutating func beginNextAction(on host: Int) {
+    mutating func startNextAction(on host: Int) {
         guard machines[host].agent.running == nil, let action = machines[host].agent.queue.first else { return }
         machines[host].agent.queue.removeFirst()
         machines[host].agent.performed += 1
@@ -23,8 +23,8 @@ extension SimulatedWorld {
         if case .runSteps(.upgradeKubernetes(_, let state, _)) = action.operation {
             observe(.upgrades(host: host, to: state.kubernetesVersion))
         }
-        let duration = chance.duration(time(for: action.operation, on: host))
-        plan(
+        let duration = rng.duration(time(for: action.operation, on: host))
+        schedule(
             .actionEnds(host, agent: machines[host].agents, number: number),
             in: machines[host].time(forWorkOf: duration, from: now))
     }
@@ -41,11 +41,11 @@ extension SimulatedWorld {
 
     /// Returns the time from the agent's start until the services of a member are up.
     mutating func settlingTime(of host: Int) -> Duration {
-        let probation = HostStateMachine.Configuration().trial
+        let probation = HostStateMachine.Configuration().trialPeriod
         let validate = configuration.durations[.validate, of: machines[host].name]
         let (least, most) = (validate.atLeast - probation, validate.atMost - probation)
-        // In most worlds nothing is left to chance here, and no number is drawn.
-        return least == most ? least : chance.duration(max(.seconds(1), least)...max(.seconds(1), most))
+        // Draw no random number for a fixed duration.
+        return least == most ? least : rng.duration(max(.seconds(1), least)...max(.seconds(1), most))
     }
 
     /// Returns how long an action takes.
@@ -55,14 +55,14 @@ extension SimulatedWorld {
             .milliseconds(2)...(.milliseconds(50))
         case .downloadImage: configuration.durations[.download, of: machines[host].name].range
         case .writeSlot: configuration.durations[.write, of: machines[host].name].range
-        // The duration of a write, as clusters observe it, includes the import.
+        // The observed duration of `.write` already includes this step.
         case .prepareSlot: .milliseconds(100)...(.seconds(1))
         case .reboot: Self.shutdown
         case .applyConfiguration: .milliseconds(100)...(.seconds(2))
         case .restartServices: .seconds(1)...(.seconds(3))
         case .runSteps: configuration.durations[.upgrade, of: machines[host].name].range
-        case .confirmEtcdQuorum, .removeEtcdMember, .moveEtcdLeader: .milliseconds(100)...(.seconds(1))
-        case .snapshotEtcd: .seconds(1)...(.seconds(5))
+        case .confirmQuorum, .removeDatastoreMember, .moveDatastoreLeader: .milliseconds(100)...(.seconds(1))
+        case .snapshotDatastore: .seconds(1)...(.seconds(5))
         case .renewCertificates: .seconds(5)...(.seconds(20))
         case .resetHost: .seconds(5)...(.seconds(10))
         case .report, .scheduleTick, .cancel: .zero...(.zero)
@@ -74,50 +74,50 @@ extension SimulatedWorld {
         else { return }
         machines[host].agent.running = nil
         let operation = running.action.operation
-        if let failure = obstacle(to: operation, on: host) ?? failure(of: operation, on: host) {
+        if let failure = blocker(to: operation, on: host) ?? failure(of: operation, on: host) {
             machines[host].agent.queue = []
             return feed(host, .failed(running.action.id, failure))
         }
         if operation == .reboot { return reboot(host) }
-        takeEffect(of: operation, on: host, isTorn: false)
+        applyEffect(of: operation, on: host, isTorn: false)
         if case .report(let report)? = machines[host].agent.queue.first?.operation {
             machines[host].agent.queue.removeFirst()
-            take(report, from: host)
+            receive(report, from: host)
         }
         feed(host, .finished(running.action.id, HostResult(certificates: certificates(after: operation, on: host))))
-        beginNextAction(on: host)
+        startNextAction(on: host)
     }
 
     /// Returns why an action cannot be done now.
-    private mutating func obstacle(to operation: HostAction.Operation, on host: Int) -> HostFailure? {
+    private mutating func blocker(to operation: HostAction.Operation, on host: Int) -> HostFailure? {
         if now < machines[host].diskIsFullUntil, Self.needsRoom(operation) {
             return HostFailure(.noSpace, "the disk is full")
         }
         switch operation {
         case .downloadImage:
             let isUp = now >= registryIsDownUntil && !isCutOffFromHub(host)
-            return isUp ? nil : HostFailure(.network, "the registry does not answer")
+            return isUp ? nil : HostFailure(.network, "the registry is unreachable")
         case .prepareSlot where !hasNewSystem(host),
             .runSteps(.upgradeKubernetes(_, _, fromNewSlot: true)) where !hasNewSystem(host):
             return HostFailure(.io, "the other slot contains no complete system")
         case .runSteps(.bootstrap):
-            return obstacleToMembership(of: host)
-        case .confirmEtcdQuorum: return etcdDowntimeCheck(of: host).refusal
+            return joinBlocker(of: host)
+        case .confirmQuorum: return etcdDowntimeCheck(of: host).blocker
         case .runSteps(.upgradeKubernetes):
             // kubeadm itself checks etcd before it changes a running member.
-            return memberIsAlive(host) ? etcdDowntimeCheck(of: host).refusal : nil
-        case .removeEtcdMember, .moveEtcdLeader, .snapshotEtcd:
-            // Agents ask the member on their own host.
-            let isServed = siteAnswers(host) && memberIsAlive(host)
-            guard isServed else { return HostFailure(.unavailable, "etcd has no leader") }
-            if case .removeEtcdMember(let id, _) = operation, let member = member(of: id),
+            return memberIsAlive(host) ? etcdDowntimeCheck(of: host).blocker : nil
+        case .removeDatastoreMember, .moveDatastoreLeader, .snapshotDatastore:
+            // Agents use the etcd member on their own host.
+            let isReachable = canReachSite(host) && memberIsAlive(host)
+            guard isReachable else { return HostFailure(.unavailable, "etcd has no leader") }
+            if case .removeDatastoreMember(let id, _) = operation, let member = member(of: id),
                 !sites[machines[host].site].etcd.releases(member, where: memberIsAlive)
             {
                 return HostFailure(.unavailable, "etcdserver: unhealthy cluster")
             }
             return nil
-        case .renewCertificates: return obstacleToRenewal(on: host)
-        case .resetHost: return obstacleToReset(of: host)
+        case .renewCertificates: return renewalBlocker(on: host)
+        case .resetHost: return resetBlocker(of: host)
         default: return nil
         }
     }
@@ -126,28 +126,29 @@ extension SimulatedWorld {
         machines[host].disk.digest(of: machines[host].bootedSlot.other) != nil
     }
 
-    private func etcdDowntimeCheck(of host: Int) -> EtcdDowntimeCheck {
+    private func etcdDowntimeCheck(of host: Int) -> DatastoreDowntimeCheck {
         let members = sites[machines[host].site].etcd.members
-        return EtcdDowntimeCheck(
-            isHealthy: siteAnswers(host) && memberIsAlive(host), uptime: uptime(of: host), voters: members.count,
+        return DatastoreDowntimeCheck(
+            datastore: "etcd", isHealthy: canReachSite(host) && memberIsAlive(host), uptime: uptime(of: host),
+            voters: members.count,
             healthyOthers: members.filter { $0 != host && memberIsAlive($0) }.count)
     }
 
-    /// Whether an action needs free space. Slots and boot variables have their own.
+    /// Whether an action needs free disk space. Slots and boot variables are preallocated.
     private static func needsRoom(_ operation: HostAction.Operation) -> Bool {
         switch operation {
-        case .writeJournal, .rewriteJournal, .downloadImage, .prepareSlot, .snapshotEtcd: true
+        case .writeJournal, .rewriteJournal, .downloadImage, .prepareSlot, .snapshotDatastore: true
         default: false
         }
     }
 
-    /// Whether the host is told to initialise the cluster.
-    func isFirst(_ host: Int) -> Bool {
-        machines[host].agent.seen?.task?.parameters["mode"] == "Init"
+    /// Whether the host's task is to initialise the cluster.
+    func initialisesCluster(_ host: Int) -> Bool {
+        machines[host].agent.seen?.task?.parameters.mode == .initialize
     }
 
-    /// Applies what an action changes; a torn one leaves half of it.
-    mutating func takeEffect(of operation: HostAction.Operation, on host: Int, isTorn: Bool) {
+    /// Applies an action's effect; only a part of it if `isTorn`.
+    mutating func applyEffect(of operation: HostAction.Operation, on host: Int, isTorn: Bool) {
         switch operation {
         case .writeJournal(let entry): machines[host].disk.append(entry, isTorn: isTorn)
         case .rewriteJournal(let entries): if !isTorn { machines[host].disk.journal = HostJournal.encode(entries) }
@@ -162,11 +163,11 @@ extension SimulatedWorld {
             observe(.writesVariables(host: host, write, isCommit: true))
             machines[host].disk.apply(write, isTorn: isTorn)
         case .runSteps(.bootstrap) where isTorn: leaveLearnerBehind(host)
-        default: if !isTorn { takeEffectOnSite(of: operation, from: host) }
+        default: if !isTorn { applySiteEffect(of: operation, from: host) }
         }
     }
 
-    private mutating func takeEffectOnSite(of operation: HostAction.Operation, from host: Int) {
+    private mutating func applySiteEffect(of operation: HostAction.Operation, from host: Int) {
         let site = machines[host].site
         switch operation {
         case .runSteps(.bootstrap(let state)):
@@ -176,20 +177,20 @@ extension SimulatedWorld {
             machines[host].disk.setUp(state)
             interruptServices(of: host)
         case .applyConfiguration(let state, let occasion):
-            // An agent that starts during an upgrade leaves the rest to the upgrade.
+            // An agent that starts during an upgrade leaves the configuration to that upgrade.
             let isOwn = occasion != .start || state.osDigest == machines[host].digest
             if isOwn {
                 machines[host].disk.kubernetes = state.kubernetesVersion
-                // It also replaces what an upgrade has left behind, and starts the kubelet.
+                // Applying the configuration also repairs a partial upgrade and starts the kubelet.
                 machines[host].disk.hasPartialUpgrade = false
             }
         case .restartServices: stopServices(of: host, for: .seconds(2))
-        case .removeEtcdMember(let id, _):
+        case .removeDatastoreMember(let id, _):
             guard let member = member(of: id) else { return }
             observe(.removesMember(member))
-            tell("\(machines[host].name) removes the member of \(machines[member].name)")
+            log("\(machines[host].name) removes the member of \(machines[member].name)")
             sites[site].etcd.remove(member)
-        case .moveEtcdLeader(let wanted):
+        case .moveDatastoreLeader(let wanted):
             var etcd = sites[site].etcd
             etcd.moveLeader(to: wanted.flatMap(index), where: memberIsAlive)
             sites[site].etcd = etcd
@@ -207,9 +208,9 @@ extension SimulatedWorld {
     }
 
     private mutating func stopServices(of host: Int, for duration: Duration) {
-        timeline?.note(.down, of: host, at: now)
+        timeline?.record(.down, of: host, at: now)
         machines[host].servicesDownUntil = now + duration
-        timeline?.note(.up, of: host, at: now + duration)
+        timeline?.record(.up, of: host, at: now + duration)
         applyRehearsedPowerLoss(host)
     }
 

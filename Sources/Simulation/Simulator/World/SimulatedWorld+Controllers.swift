@@ -1,31 +1,15 @@
+import ClusterControllers
 import ControlLoop
 import CorbelAPI
-import ClusterControllers
+import EdgeClusterController
 
-/// A `ControllerStateMachine` while its process lives, and the positions of its watches.
-struct ControllerProcess: Sendable {
-    let life: Int
-    var machine: ControllerStateMachine
-    /// The revision up to which each kind has been delivered.
-    var cursors: [GroupKind: Int] = [:]
-    /// Whether a delivery is planned. No further one is needed until then.
-    var isAwaitingNews = false
-    var tick: Timestamp?
-
-    /// Whether a plane has changed one of these kinds since the last delivery.
-    func isBehind(_ plane: SimulatedPlane, _ kinds: [GroupKind]) -> Bool {
-        kinds.contains { kind in cursors[kind].map { $0 < plane.revision(of: kind) } ?? false }
-    }
-}
-
-/// The shell around the reconcilers: requests take time, and may get lost.
+/// The I/O of controller processes: requests take time, and may be lost.
 extension SimulatedWorld {
     private static let requestTime = Duration.milliseconds(2)...Duration.milliseconds(20)
     private static let watchTime = Duration.milliseconds(5)...Duration.milliseconds(50)
-    /// How long the shell waits for an answer.
-    private static let patience = Duration.seconds(10)
+    private static let requestTimeout = Duration.seconds(10)
 
-    func isCurrent(_ id: ProcessID, _ life: Int) -> Bool { self[id]?.life == life }
+    func isCurrent(_ id: ProcessID, _ incarnation: Int) -> Bool { self[id]?.incarnation == incarnation }
 
     private subscript(id: ProcessID) -> ControllerProcess? {
         _read {
@@ -42,7 +26,7 @@ extension SimulatedWorld {
         }
     }
 
-    private func plane(of id: ProcessID) -> PlaneID {
+    private func server(of id: ProcessID) -> APIServerID {
         switch id {
         case .hub: .hub
         case .site(let host): .site(machines[host].site)
@@ -50,9 +34,9 @@ extension SimulatedWorld {
     }
 
     mutating func start(_ id: ProcessID, _ reconcilers: [any Reconciler]) {
-        lives += 1
+        processCount += 1
         let machine = ControllerStateMachine(reconcilers: reconcilers)
-        self[id] = ControllerProcess(life: lives, machine: machine)
+        self[id] = ControllerProcess(incarnation: processCount, machine: machine)
         for action in machine.start() { send(action, from: id) }
     }
 
@@ -61,179 +45,181 @@ extension SimulatedWorld {
     mutating func feed(_ id: ProcessID, _ events: ControllerStateMachine.Event...) { feed(id, events) }
 
     private mutating func feed(_ id: ProcessID, _ events: [ControllerStateMachine.Event]) {
-        let draw = chance.fraction()
+        let draw = rng.fraction()
         let (now, clock) = (now, wallClock(of: id.host))
         guard let actions = self[id]?.machine.handle(events, now: now, wallClock: clock, random: draw) else {
             return
         }
         for action in actions { send(action, from: id) }
-        planTick(of: id)
+        scheduleTick(of: id)
     }
 
-    private mutating func planTick(of id: ProcessID) {
+    private mutating func scheduleTick(of id: ProcessID) {
         guard let process = self[id], let wake = process.machine.nextWake(now: now) else { return }
-        if let planned = process.tick, planned <= wake { return }
+        if let scheduled = process.tick, scheduled <= wake { return }
         self[id]?.tick = wake
-        eventQueue.plan(.tick(id, life: process.life), at: max(wake, now))
+        eventQueue.schedule(.tick(id, incarnation: process.incarnation), at: max(wake, now))
     }
 
-    mutating func handleTick(_ id: ProcessID, _ life: Int) {
-        guard isCurrent(id, life), let tick = self[id]?.tick, tick <= now else { return }
+    mutating func handleTick(_ id: ProcessID, _ incarnation: Int) {
+        guard isCurrent(id, incarnation), let tick = self[id]?.tick, tick <= now else { return }
         self[id]?.tick = nil
         feed(id, .tick)
     }
 
     private mutating func send(_ action: ControllerStateMachine.Action, from id: ProcessID) {
-        guard let life = self[id]?.life else { return }
-        let delay = chance.duration(Self.requestTime)
+        guard let incarnation = self[id]?.incarnation else { return }
+        let delay = rng.duration(Self.requestTime)
         switch action {
         case .list(let kind):
             self[id]?.cursors[kind] = nil
-            plan(.request(id, life: life, .list(kind)), in: delay)
-        case .read(let key): plan(.request(id, life: life, .read(key)), in: delay)
-        case .perform(let work): plan(.request(id, life: life, .perform(work, results: [])), in: delay)
+            schedule(.request(id, incarnation: incarnation, .list(kind)), in: delay)
+        case .read(let key): schedule(.request(id, incarnation: incarnation, .read(key)), in: delay)
+        case .perform(let work):
+            schedule(.request(id, incarnation: incarnation, .perform(work, results: [])), in: delay)
         case .waits(let key, let waits): observe(.waits(key, waits))
         }
     }
 
-    /// Whether the plane currently answers a process.
-    private func answers(_ id: ProcessID) -> Bool {
+    private func canReachServer(_ id: ProcessID) -> Bool {
         switch id {
         case .hub: hubIsUp
-        case .site(let host): siteAnswers(host) && certificatesAreValid(on: host)
+        case .site(let host): canReachSite(host) && certificatesAreValid(on: host)
         }
     }
 
     private mutating func isLost() -> Bool {
-        now < networkIsLossyUntil && chance.chance(Double(lossPercent) / 100)
+        now < networkIsLossyUntil && rng.bool(probability: Double(lossPercent) / 100)
     }
 
-    mutating func carryOut(_ request: ControllerRequest, of id: ProcessID, _ life: Int) {
-        guard isCurrent(id, life) else { return }
+    mutating func execute(_ request: ControllerRequest, of id: ProcessID, _ incarnation: Int) {
+        guard isCurrent(id, incarnation) else { return }
         switch request {
         case .list(let kind):
-            guard answers(id), !isLost() else { return repeatLater(request, of: id, life) }
-            let plane = self[plane(of: id)]
-            self[id]?.cursors[kind] = plane.revision
-            feed(id, .listed(kind, plane.snapshot.list(kind), resourceVersion: String(plane.revision)))
+            guard canReachServer(id), !isLost() else { return retryLater(request, of: id, incarnation) }
+            let server = self[server(of: id)]
+            self[id]?.cursors[kind] = server.revision
+            feed(id, .listed(kind, server.snapshot.list(kind), resourceVersion: String(server.revision)))
         case .read(let key):
-            guard answers(id), !isLost() else { return repeatLater(request, of: id, life) }
-            feed(id, .read(key, self[plane(of: id)].snapshot[key]))
-        case .perform(let work, let results): carryOut(work, results, of: id, life)
+            guard canReachServer(id), !isLost() else { return retryLater(request, of: id, incarnation) }
+            feed(id, .read(key, self[server(of: id)].snapshot[key]))
+        case .perform(let work, let results): execute(work, results, of: id, incarnation)
         }
     }
 
-    private mutating func repeatLater(_ request: ControllerRequest, of id: ProcessID, _ life: Int) {
-        plan(.request(id, life: life, request), in: chance.duration(.milliseconds(500)...(.seconds(5))))
+    private mutating func retryLater(_ request: ControllerRequest, of id: ProcessID, _ incarnation: Int) {
+        schedule(.request(id, incarnation: incarnation, request), in: rng.duration(.milliseconds(500)...(.seconds(5))))
     }
 
-    private mutating func carryOut(
+    private mutating func execute(
         _ work: ControllerStateMachine.Work, _ results: [ControllerStateMachine.WriteResult], of id: ProcessID,
-        _ life: Int
+        _ incarnation: Int
     ) {
-        let intent = work.mutations[results.count]
-        let result = write(intent, by: id, work.key.reconciler)
+        let mutation = work.mutations[results.count]
+        let result = write(mutation, by: id, work.key.reconciler)
         let all = results + [result]
         let isOver = work.next(after: all) == nil
-        let delay = result == .unanswered ? Self.patience : chance.duration(Self.requestTime)
+        let delay = result == .noResponse ? Self.requestTimeout : rng.duration(Self.requestTime)
         if isOver {
-            plan(.answer(id, life: life, .performed(work.key, all)), in: delay)
+            schedule(.response(id, incarnation: incarnation, .performed(work.key, all)), in: delay)
         } else {
-            plan(.request(id, life: life, .perform(work, results: all)), in: delay)
+            schedule(.request(id, incarnation: incarnation, .perform(work, results: all)), in: delay)
         }
     }
 
     private mutating func write(
-        _ intent: Mutation, by id: ProcessID, _ author: String
+        _ mutation: Mutation, by id: ProcessID, _ author: String
     ) -> ControllerStateMachine.WriteResult {
-        guard answers(id) else { return .unanswered }
+        guard canReachServer(id) else { return .noResponse }
         let isLost = isLost()
-        // Half of the lost requests never arrive; of the others, only the answer is lost.
-        if isLost, chance.chance(0.5) { return .unanswered }
+        // In half of the cases the request is lost, and otherwise only the response.
+        if isLost, rng.bool(probability: 0.5) { return .noResponse }
         do {
-            let stored = try perform(intent, on: plane(of: id), author)
-            return isLost ? .unanswered : .done(stored)
+            let stored = try perform(mutation, on: server(of: id), author)
+            return isLost ? .noResponse : .done(stored)
         } catch {
-            return isLost ? .unanswered : .failed(error)
+            return isLost ? .noResponse : .failed(error)
         }
     }
 
     /// Performs a write, after showing it to the invariants.
     mutating func perform(
-        _ intent: Mutation, on plane: PlaneID, _ author: String
+        _ mutation: Mutation, on server: APIServerID, _ author: String
     ) throws(StatusError) -> Unstructured? {
-        observe(.write(intent, plane, author: author))
+        observe(.write(mutation, server, author: author))
         let stored: Unstructured?
-        switch plane {
+        switch server {
         case .hub:
             trace.mix(UInt64(hub.revision))
-            stored = try hub.perform(intent, now: now)
+            stored = try hub.perform(mutation, now: now)
         case .site(let site):
-            trace.mix(UInt64(sites[site].plane.revision))
-            if case .evict(let pod, _) = intent { try throwIfDrainFails(pod, at: site) }
-            stored = try sites[site].plane.perform(intent, now: now)
+            trace.mix(UInt64(sites[site].apiServer.revision))
+            if case .evict(let pod, _) = mutation { try throwIfDrainFails(pod, at: site) }
+            stored = try sites[site].apiServer.perform(mutation, now: now)
         }
-        observe(.wrote(stored, intent, plane, author: author))
+        observe(.wrote(stored, mutation, server, author: author))
         return stored
     }
 
     // MARK: Watches
 
-    /// Plans a delivery for every process whose plane has changed.
-    mutating func announceNews() {
-        announce(hub.takeChangedKinds(), to: .hub)
-        for site in sites.indices where sites[site].plane.hasChanged {
-            let kinds = sites[site].plane.takeChangedKinds()
-            for host in sites[site].hosts where siteProcesses[host] != nil { announce(kinds, to: .site(host: host)) }
+    /// Schedules a watch delivery for every process whose API server has changed.
+    mutating func scheduleWatchDeliveries() {
+        scheduleDelivery(hub.popChangedKinds(), to: .hub)
+        for site in sites.indices where sites[site].apiServer.hasChanged {
+            let kinds = sites[site].apiServer.popChangedKinds()
+            for host in sites[site].hosts where siteProcesses[host] != nil {
+                scheduleDelivery(kinds, to: .site(host: host))
+            }
         }
     }
 
-    private mutating func announce(_ kinds: [GroupKind], to id: ProcessID) {
-        guard !kinds.isEmpty, let life = self[id]?.life, isBehind(id, kinds) else { return }
-        self[id]?.isAwaitingNews = true
+    private mutating func scheduleDelivery(_ kinds: [GroupKind], to id: ProcessID) {
+        guard !kinds.isEmpty, let incarnation = self[id]?.incarnation, isBehind(id, kinds) else { return }
+        self[id]?.hasPendingDelivery = true
         let slow = now < watchesAreSlowUntil ? watchDelay : .zero
-        plan(.watch(id, life: life), in: chance.duration(Self.watchTime) + slow)
+        schedule(.watch(id, incarnation: incarnation), in: rng.duration(Self.watchTime) + slow)
     }
 
-    /// Whether a process has yet to learn of a change of these kinds, and nothing is on its way to it.
+    /// Whether a process has not seen a change of one of `kinds`, and no delivery is scheduled.
     private func isBehind(_ id: ProcessID, _ kinds: [GroupKind]) -> Bool {
-        guard let process = self[id], !process.isAwaitingNews else { return false }
+        guard let process = self[id], !process.hasPendingDelivery else { return false }
         switch id {
         case .hub: return process.isBehind(hub, kinds)
-        case .site(let host): return process.isBehind(sites[machines[host].site].plane, kinds)
+        case .site(let host): return process.isBehind(sites[machines[host].site].apiServer, kinds)
         }
     }
 
-    mutating func deliverNews(to id: ProcessID, _ life: Int) {
-        guard isCurrent(id, life), let cursors = self[id]?.cursors else { return }
-        guard answers(id) else {
-            // The watch is interrupted, and resumes where it was once the plane answers.
-            return plan(.watch(id, life: life), in: .seconds(1))
+    mutating func deliverWatchEvents(to id: ProcessID, _ incarnation: Int) {
+        guard isCurrent(id, incarnation), let cursors = self[id]?.cursors else { return }
+        guard canReachServer(id) else {
+            // The watch resumes from its cursors once the server is reachable.
+            return schedule(.watch(id, incarnation: incarnation), in: .seconds(1))
         }
-        let plane = self[plane(of: id)]
-        var news = plane.changes(after: cursors)
-        self[id]?.isAwaitingNews = false
-        self[id]?.cursors = cursors.mapValues { $0 >= plane.compacted ? plane.revision : $0 }
+        let server = self[server(of: id)]
+        var pending = server.changes(after: cursors)
+        self[id]?.hasPendingDelivery = false
+        self[id]?.cursors = cursors.mapValues { $0 >= server.compacted ? server.revision : $0 }
         // Each kind has a watch of its own, and one of them may fall behind the others.
-        if now < watchesAreSlowUntil, chance.chance(0.5), let late = chance.pick(news)?.kind {
-            news.removeAll { $0.kind == late }
-            self[id]?.isAwaitingNews = true
+        if now < watchesAreSlowUntil, rng.bool(probability: 0.5), let late = rng.pick(pending)?.kind {
+            pending.removeAll { $0.kind == late }
+            self[id]?.hasPendingDelivery = true
             self[id]?.cursors[late] = cursors[late]
-            plan(.watch(id, life: life), in: watchDelay)
+            schedule(.watch(id, incarnation: incarnation), in: watchDelay)
         }
-        for (kind, event) in news {
+        for (kind, event) in pending {
             if case .expired = event { self[id]?.cursors[kind] = nil }
         }
-        guard !news.isEmpty else { return }
-        let events = news.map { ControllerStateMachine.Event.watched($0.kind, $0.event) }
-        feed(id, now < watchesAreDoubledUntil ? events + events : events)
+        guard !pending.isEmpty else { return }
+        let events = pending.map { ControllerStateMachine.Event.watched($0.kind, $0.event) }
+        feed(id, now < watchesAreDuplicatedUntil ? events + events : events)
     }
 
-    /// What reconcilers still want to write, although nothing wakes them any more.
-    var restless: [String] {
+    /// The mutations that reconcilers would return now, although no event has triggered them.
+    var missedReconciles: [String] {
         let ids = [ProcessID.hub] + machines.indices.map { ProcessID.site(host: $0) }
         return ids.flatMap { id in
-            let wanted = self[id]?.machine.wanted(wallClock: wallClock(of: id.host)) ?? []
+            let wanted = self[id]?.machine.pendingMutations(wallClock: wallClock(of: id.host)) ?? []
             return wanted.map { work in
                 let targets = work.mutations.compactMap(\.target).map(\.description).joined(separator: ", ")
                 return "\(work.key.reconciler) was not triggered for \(work.key.key): it would write \(targets)"
@@ -245,7 +231,7 @@ extension SimulatedWorld {
 
     mutating func startHub() {
         hubIsUp = true
-        tell("the hub starts")
+        log("the hub starts")
         startHeartbeatChecks()
         start(
             .hub,
@@ -256,14 +242,14 @@ extension SimulatedWorld {
                 } catch {
                     throw YAMLSyntaxError(line: 1, column: 1)
                 }
-            } + Reconcilers.bootstrapPlane() + configuration.plantedAtHub)
+            } + Reconcilers.bootstrap() + configuration.plantedAtHub)
     }
 
     mutating func killHub(for off: Duration) {
         guard hubIsUp else { return }
-        tell("the hub is killed")
+        log("the hub is killed")
         hubIsUp = false
         stop(.hub)
-        plan(.hubStarts, in: off)
+        schedule(.hubStarts, in: off)
     }
 }

@@ -2,21 +2,21 @@ import ControlLoop
 import CorbelAPI
 import HostStateMachine
 
-/// Steps that fail.
+/// Injected failures of host steps.
 extension SimulatedWorld {
-    /// Whether the kubelet of a host runs properly, as far as that depends on the host itself.
+    /// Whether the host's image and configuration let its kubelet run.
     func kubeletIsHealthy(_ host: Int) -> Bool {
-        behaviour(on: host) != .sick && !machines[host].disk.hasPartialUpgrade
+        behaviour(on: host) != .unhealthy && !machines[host].disk.hasPartialUpgrade
     }
 
-    /// Returns why an action fails that could succeed. Half of those that fail have done their work by then, or part of
-    /// it.
+    /// Returns the injected failure of an action, if any. A failed action takes full effect half of the time, and
+    /// partial effect otherwise.
     mutating func failure(of operation: HostAction.Operation, on host: Int) -> HostFailure? {
         if machines[host].failing.isEmpty { return nil }
         guard let step = FallibleStep(operation), fails(step, on: host) else { return nil }
-        tell("\(machines[host].name)'s \(step.rawValue) fails")
-        if chance.chance(0.5), isRepeatable(operation, on: host) {
-            takeEffect(of: operation, on: host, isTorn: false)
+        log("\(machines[host].name)'s \(step.rawValue) fails")
+        if rng.bool(probability: 0.5), isRepeatable(operation, on: host) {
+            applyEffect(of: operation, on: host, isTorn: false)
         } else {
             leaveHalfDone(operation, on: host)
         }
@@ -29,16 +29,15 @@ extension SimulatedWorld {
             machines[host].failing[step] = nil
             return false
         }
-        coverage.note(Fault.failedStep, during: phase(of: machines[host].site))
+        coverage.record(Fault.failedStep, during: phase(of: machines[host].site))
         return true
     }
 
-    /// Whether an action may be done again after it took effect. A host that has initialised its cluster cannot do so
-    /// again just because the first time was reported as failed.
+    /// Whether an action can be retried after it took effect. Initialising a cluster cannot.
     private func isRepeatable(_ operation: HostAction.Operation, on host: Int) -> Bool {
         switch operation {
         case .reboot: false
-        case .runSteps(.bootstrap): siteAnswers(host)
+        case .runSteps(.bootstrap): canReachSite(host)
         default: true
         }
     }
@@ -46,7 +45,7 @@ extension SimulatedWorld {
     private mutating func leaveHalfDone(_ operation: HostAction.Operation, on host: Int) {
         switch operation {
         case .writeSlot, .setBootVariables, .commit, .runSteps(.bootstrap):
-            takeEffect(of: operation, on: host, isTorn: true)
+            applyEffect(of: operation, on: host, isTorn: true)
         case .runSteps(.upgradeKubernetes), .runSteps(.undoUpgrade):
             machines[host].disk.hasPartialUpgrade = true
             interruptServices(of: host)
@@ -54,9 +53,9 @@ extension SimulatedWorld {
         }
     }
 
-    /// Fails an eviction in the way of a webhook that does not answer, if the host's drain is to fail.
+    /// Fails an eviction as an unreachable webhook would, if a `.drain` failure is active on the pod's host.
     mutating func throwIfDrainFails(_ pod: ObjectKey, at site: Int) throws(StatusError) {
-        guard let node = sites[site].plane.snapshot[pod].flatMap({ Pod($0).nodeName }), let host = index(of: node),
+        guard let node = sites[site].apiServer.snapshot[pod].flatMap({ Pod($0).nodeName }), let host = index(of: node),
             machines[host].failing[.drain] != nil, fails(.drain, on: host)
         else { return }
         throw StatusError(.internalError, FallibleStep.drain.failure.message)

@@ -3,27 +3,24 @@ import CorbelAPI
 
 /// Heartbeats of hosts, and what the hub writes when a host becomes reachable or unreachable.
 extension SimulatedWorld {
-    /// The defaults of the shipped hub and agent.
-    static let heartbeatTimeout = Duration.seconds(300)
-    private static let heartbeatInterval = Duration.seconds(30)
     private static let checkInterval = Duration.seconds(15)
 
     /// Records that an agent reaches the hub, and its heartbeat if one is due.
     mutating func recordHeartbeat(from host: Int) {
         machines[host].reachedHubAt = now
-        guard now - machines[host].lastAgentHeartbeat >= Self.heartbeatInterval else { return }
+        guard now - machines[host].lastAgentHeartbeat >= Defaults.heartbeatInterval else { return }
         machines[host].lastAgentHeartbeat = now
-        let change = heartbeats.heard(machines[host].name, at: now - Self.start)
+        let change = heartbeats.recordHeartbeat(from: machines[host].name, at: now - Self.start)
         if change != nil { write(.reachable, of: machines[host].name) }
     }
 
-    /// Starts the heartbeat checks. A hub that has just started has not heard from any host.
+    /// Starts the heartbeat checks of a hub that has just started and has received no heartbeat yet.
     mutating func startHeartbeatChecks() {
         hubStartedAt = now
-        heartbeats = HeartbeatTracker(timeout: Self.heartbeatTimeout)
+        heartbeats = HeartbeatTracker(timeout: Defaults.heartbeatTimeout)
         for machine in machines { heartbeats.expect(machine.name, at: now - Self.start) }
-        // A host that was reachable may have gone silent during the restart. One that was silent stays so until it is
-        // heard from.
+        // A reachable host may have become unreachable during the restart. An unreachable one stays so until its next
+        // heartbeat.
         for machine in machines where condition(of: machine.name)?.status == .isTrue {
             write(.unknown, of: machine.name)
         }
@@ -36,12 +33,14 @@ extension SimulatedWorld {
     }
 
     private func condition(of host: String) -> Condition? {
-        hub.get(EdgeHost.self, namespace: Self.namespace, name: host)?.condition("Reachable")
+        hub.get(EdgeHost.self, namespace: Self.namespace, name: host)?.condition(.reachable)
     }
 
     private mutating func write(_ state: Reachability, of host: String) {
-        let condition = state.condition(timeout: Self.heartbeatTimeout)
         let now = now
-        hub.change(EdgeHost.self, namespace: Self.namespace, name: host, now: now) { $0.set(condition, now: now) }
+        let age = heartbeats.age(of: host, at: now - Self.start)
+        hub.change(EdgeHost.self, namespace: Self.namespace, name: host, now: now) {
+            $0.record(state, timeout: Defaults.heartbeatTimeout, heartbeatAge: age, now: now)
+        }
     }
 }

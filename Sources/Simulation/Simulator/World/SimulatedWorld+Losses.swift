@@ -1,36 +1,35 @@
+import ClusterControllers
 import ControlLoop
 import CorbelAPI
-import ClusterControllers
+import HubSync
 
 /// Machines that never return, and what users do about them.
 extension SimulatedWorld {
     mutating func lose(_ host: Int) {
-        tell("\(machines[host].name) is lost for good")
+        log("\(machines[host].name) is lost permanently")
         machines[host].isLost = true
         cutPower(host)
-        endEtcdWithoutMembers(of: machines[host].site)
+        discardEtcdWithoutMembers(of: machines[host].site)
     }
 
-    /// Has users revoke lost machines, and put free ones in their place if there are any. If the site cannot recover
-    /// without them, users give it up.
+    /// Revokes lost machines as a user would, and replaces them by free ones. Abandons a site that cannot recover.
     ///
-    /// - Parameter isPatient: Whether users wait for spares that replace failed hosts automatically.
-    mutating func replaceLostHosts(of site: Int, isPatient: Bool) {
+    /// - Parameter waitsForSpares: Whether to leave the replacement to a pool's spares.
+    mutating func replaceLostHosts(of site: Int, waitsForSpares: Bool) {
         let lost = sites[site].hosts.filter { machines[$0].isLost }
         if lost.isEmpty { return }
         for host in lost {
             let name = machines[host].name
             revoke(name)
             let pool = clusterAtHub(site).pools.first { $0.hosts.contains(name) }
-            guard let pool, !isPatient || pool.spares.allSatisfy(isLost) else { continue }
+            guard let pool, !waitsForSpares || pool.spares.allSatisfy(isLost) else { continue }
             replace(name, in: pool, at: site)
         }
-        giveUpIfHopeless(site)
+        abandonIfUnrecoverable(site)
     }
 
-    /// Has users put a free machine in the place of a lost one, or of one that cannot join, or remove that from its
-    /// pool. A control plane keeps an odd number of hosts: one of five loses another one too, and one of three gets a
-    /// worker.
+    /// Replaces a host by a free machine, or else removes it from its pool. A control plane keeps an odd size: with
+    /// five hosts it shrinks to three, and with three it takes a worker.
     mutating func replace(_ name: String, in pool: HostPool, at site: Int) {
         let cluster = clusterAtHub(site)
         if let free = freeHost(of: site) { return perform(.replace(name, by: free), on: cluster.name) }
@@ -46,10 +45,10 @@ extension SimulatedWorld {
         perform(.replace(name, by: worker), on: cluster.name)
     }
 
-    /// Whether a site's etcd has ended, or has lost its quorum for good.
+    /// Whether a site's etcd is gone, or has lost its quorum permanently.
     func isLost(_ site: Int) -> Bool {
         let members = sites[site].etcd.members
-        return members.count { !machines[$0].isLost && machines[$0].disk.hasEtcdMember } <= members.count / 2
+        return members.count { !machines[$0].isLost && machines[$0].disk.hasDatastoreMember } <= members.count / 2
     }
 
     func isLost(_ name: String) -> Bool { index(of: name).map { machines[$0].isLost } ?? false }
@@ -58,18 +57,18 @@ extension SimulatedWorld {
         guard let host = hub.get(EdgeHost.self, namespace: Self.namespace, name: name), !host.isRevoked else {
             return
         }
-        tell("a user revokes \(name)")
+        log("a user revokes \(name)")
         hub.change(EdgeHost.self, namespace: Self.namespace, name: name, now: now) {
-            $0.json["spec", "revoked"] = true
+            $0.isRevoked = true
         }
     }
 
-    /// Returns the name of a spare that does not serve, or of a machine that serves no cluster and that no pool names.
+    /// Returns an unused spare, or else an unclaimed machine that no pool names.
     func freeHost(of site: Int) -> String? {
         let cluster = clusterAtHub(site)
-        let serving = cluster.json["status", "members"]?.stringList ?? []
+        let members = cluster.members
         let spares = cluster.pools.flatMap(\.spares)
-        if let spare = spares.first(where: { !isLost($0) && !serving.contains($0) }) { return spare }
+        if let spare = spares.first(where: { !isLost($0) && !members.contains($0) }) { return spare }
         let named = spares + cluster.pools.flatMap(\.hosts)
         return sites[site].hosts.map { machines[$0].name }.first { name in
             let registered = hub.get(EdgeHost.self, namespace: Self.namespace, name: name)
@@ -77,26 +76,26 @@ extension SimulatedWorld {
         }
     }
 
-    /// Has users give up what cannot recover: a site whose etcd has lost its quorum for good, and before the pivot's
-    /// commit a cluster whose only member is lost.
-    private mutating func giveUpIfHopeless(_ site: Int) {
+    /// Force-detaches a site whose etcd has lost its quorum permanently. Before the pivot's commit, deletes and
+    /// recreates a cluster whose only member is lost.
+    private mutating func abandonIfUnrecoverable(_ site: Int) {
         let cluster = clusterAtHub(site)
         if cluster.isAtSite {
-            // A site that has released its hosts is needed no more.
-            let hosts = cluster.json["status", "members"]?.stringList ?? []
-            guard !hosts.isEmpty, cluster.annotation(Annotation.reclaim) != String(cluster.epoch), isLost(site)
+            // A site that has released all its hosts is no longer needed.
+            guard !cluster.members.isEmpty, cluster.annotation(Annotation.forceDetach) != String(cluster.epoch),
+                isLost(site)
             else { return }
-            perform(.reclaim, on: cluster.name)
+            perform(.forceDetach, on: cluster.name)
         } else if !cluster.isDeleting, !cluster.isRestored, sites[site].hosts.contains(where: isLostMember) {
             perform(.delete, on: cluster.name)
-            perform(.make, on: cluster.name)
+            perform(.create, on: cluster.name)
         }
     }
 
-    /// Whether a lost machine has become a member of a cluster that the hub runs.
+    /// Whether a lost machine had joined a cluster that the hub owns.
     private func isLostMember(_ host: Int) -> Bool {
-        guard machines[host].isLost, let machine = hub.snapshot[machines[host].key] else { return false }
-        let running = HostMachine(json: machine.json).running?.kubernetesVersion ?? ""
-        return machine.json["status", "etcd"] != nil || !running.isEmpty
+        guard machines[host].isLost, let object = hub.snapshot[machines[host].key] else { return false }
+        let machine = HostMachine(object)
+        return machine.datastore != nil || machine.running?.kubernetesVersion.isEmpty == false
     }
 }

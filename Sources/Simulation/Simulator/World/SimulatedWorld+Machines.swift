@@ -8,7 +8,7 @@ extension SimulatedWorld {
 
     mutating func powerOn(_ host: Int) {
         guard machines[host].power == .off, !machines[host].isLost else { return }
-        tell("\(machines[host].name) gets power")
+        log("\(machines[host].name) gets power")
         boot(host)
     }
 
@@ -23,48 +23,49 @@ extension SimulatedWorld {
         machines[host].bootedAt = now
         let boot = machines[host].boots
         let behaviour = behaviour(on: host)
-        tell("\(machines[host].name) boots slot \(choice.slot.rawValue), boot \(boot), \(behaviour.rawValue)")
+        log("\(machines[host].name) boots slot \(choice.slot.rawValue), boot \(boot), \(behaviour.rawValue)")
         observe(.booted(host: host))
-        if let fault = behaviour.fault { coverage.note(fault, during: phase(of: machines[host].site)) }
+        if let fault = behaviour.fault { coverage.record(fault, during: phase(of: machines[host].site)) }
         if let watchdog = behaviour.watchdog {
             machines[host].failedBoots += 1
             if machines[host].failedBoots >= 12 { observe(.bricked(host: host)) }
-            return plan(.watchdog(host, boot: boot), in: watchdog)
+            return schedule(.watchdog(host, boot: boot), in: watchdog)
         }
-        let start = chance.duration(bootTime(of: host))
-        plan(.agentStarts(host, boot: boot), in: start)
-        if behaviour == .dropsDead { plan(.dropsDead(host, boot: boot), in: start + .seconds(45)) }
+        let start = rng.duration(bootTime(of: host))
+        schedule(.agentStarts(host, boot: boot), in: start)
+        if behaviour == .crashes { schedule(.crashes(host, boot: boot), in: start + .seconds(45)) }
     }
 
     /// Cuts the power, whatever the machine is doing.
     mutating func cutPower(_ host: Int) {
         guard machines[host].power != .off else { return }
         interruptAction(on: host)
-        if machines[host].power == .starting, let (write, before) = machines[host].bootWrite, chance.chance(0.5) {
+        if machines[host].power == .starting, let (write, before) = machines[host].bootWrite, rng.bool(probability: 0.5)
+        {
             machines[host].disk.blocks = before
             machines[host].disk.apply(write, isTorn: true)
         }
         goDown(host, isVoluntary: false)
-        tell("\(machines[host].name) loses power")
+        log("\(machines[host].name) loses power")
     }
 
-    /// Leaves the running action undone, done, or half done.
+    /// With equal probability, drops the running action or applies it, fully or torn.
     private mutating func interruptAction(on host: Int) {
-        guard let running = machines[host].agent.running, chance.chance(0.5) else { return }
-        takeEffect(of: running.action.operation, on: host, isTorn: chance.chance(0.5))
+        guard let running = machines[host].agent.running, rng.bool(probability: 0.5) else { return }
+        applyEffect(of: running.action.operation, on: host, isTorn: rng.bool(probability: 0.5))
     }
 
     private mutating func goDown(_ host: Int, isVoluntary: Bool) {
-        let wasServing = machines[host].servesFrom != nil
+        let wasAvailable = machines[host].availableFrom != nil
         machines[host].power = .off
-        if wasServing { timeline?.note(.down, of: host, at: now) }
+        if wasAvailable { timeline?.record(.down, of: host, at: now) }
         machines[host].agentIsUp = false
         machines[host].agent = SimulatedAgent()
-        machines[host].servesFrom = nil
+        machines[host].availableFrom = nil
         machines[host].boots += 1
         stop(.site(host: host))
         machines[host].servicesDownUntil = now
-        if machines[host].downSince == nil, wasServing {
+        if machines[host].downSince == nil, wasAvailable {
             machines[host].downSince = now
             machines[host].wasDisruptedVoluntarily = isVoluntary
         }
@@ -73,23 +74,22 @@ extension SimulatedWorld {
     /// Resets a machine without its agent being involved. The power stays on.
     mutating func reset(_ host: Int) {
         guard machines[host].power != .off else { return }
-        tell("\(machines[host].name) resets itself")
+        log("\(machines[host].name) resets itself")
         goDown(host, isVoluntary: false)
         boot(host)
     }
 
     mutating func reboot(_ host: Int) {
-        tell("\(machines[host].name) reboots")
+        log("\(machines[host].name) reboots")
         let successors = releaseLease(of: host)
         observe(.goesDown(host: host))
         goDown(host, isVoluntary: true)
         applyRehearsedPowerLoss(host)
-        for successor in successors { elect(successor, .vacated) }
+        for successor in successors { elect(successor, .leaseReleased) }
         if lostWhenDisrupted[host] != host { boot(host) }
     }
 
-    /// Cuts the power that a rehearsal wants cut when this host is disrupted: its own, so that it does not come back,
-    /// or another host's.
+    /// Applies `lostWhenDisrupted`: permanently cuts the power of `host` or of another host.
     mutating func applyRehearsedPowerLoss(_ host: Int) {
         guard let lost = lostWhenDisrupted[host] else { return }
         cutPower(lost)
@@ -110,7 +110,7 @@ extension SimulatedWorld {
         guard machines[host].boots == boot, machines[host].power == .starting else { return }
         machines[host].power = .running
         machines[host].failedBoots = 0
-        if machines[host].disk.isMember { machines[host].servesFrom = now + settlingTime(of: host) }
+        if machines[host].disk.isMember { machines[host].availableFrom = now + settlingTime(of: host) }
         runAgent(on: host)
     }
 
@@ -118,11 +118,11 @@ extension SimulatedWorld {
     mutating func killAgent(on host: Int) {
         guard machines[host].agentIsUp else { return }
         interruptAction(on: host)
-        tell("\(machines[host].name)'s agent is killed")
+        log("\(machines[host].name)'s agent is killed")
         machines[host].agentIsUp = false
         machines[host].agent = SimulatedAgent()
         stop(.site(host: host))
-        plan(.agentRestarts(host, boot: machines[host].boots), in: chance.duration(Self.restartTime))
+        schedule(.agentRestarts(host, boot: machines[host].boots), in: rng.duration(Self.restartTime))
     }
 
     mutating func restartAgent(on host: Int, _ boot: Int) {
@@ -132,54 +132,55 @@ extension SimulatedWorld {
     private mutating func runAgent(on host: Int) {
         machines[host].agents += 1
         machines[host].agentIsUp = true
-        machines[host].agent.plan = HostStateMachine(configuration: configuration.hosts)
+        machines[host].agent.stateMachine = HostStateMachine(configuration: configuration.hosts)
         let disk = machines[host].disk
         let facts = HostFacts(
             booted: machines[host].bootedSlot, bootID: bootID(of: host), slots: disk.slots, bootBlocks: disk.blocks,
-            journal: disk.journal, hasEtcdMember: disk.hasEtcdMember)
-        tell("\(machines[host].name)'s agent starts")
+            journal: disk.journal, hasDatastoreMember: disk.hasDatastoreMember)
+        log("\(machines[host].name)'s agent starts")
         feed(host, .started(facts))
         if let check = certificates(of: host) { feed(host, .certificates(check)) }
         let agent = machines[host].agents
-        plan(.agentLooks(host, agent: agent), in: .seconds(1))
-        plan(.agentChecksHealth(host, agent: agent), in: .seconds(2))
-        if machines[host].disk.hasEtcdMember { becomeCandidate(host) }
+        schedule(.agentPolls(host, agent: agent), in: .seconds(1))
+        schedule(.agentChecksHealth(host, agent: agent), in: .seconds(2))
+        if machines[host].disk.hasDatastoreMember { becomeCandidate(host) }
     }
 
     /// Passes an event to the host's state machine, and starts the actions that it requests.
     mutating func feed(_ host: Int, _ event: HostEvent) {
         let moment = moment(of: host)
         guard machines[host].agentIsUp else { return }
-        let actions = machines[host].agent.plan.handle(event, at: moment)
+        let actions = machines[host].agent.stateMachine.handle(event, at: moment)
         if actions.isEmpty { return }
         var batch: [HostAction] = []
         for action in actions {
             switch action.operation {
-            // A report behind a journal entry waits for that, as in the agent: only what is durable is reported.
-            case .report(let report) where batch.isEmpty: take(report, from: host)
+            // As in the agent, a report waits for the journal entries before it, so that only durable state is
+            // reported.
+            case .report(let report) where batch.isEmpty: receive(report, from: host)
             case .scheduleTick(let uptime):
                 machines[host].agent.tick = uptime
                 let delay = max(.zero, uptime - self.uptime(of: host))
-                plan(.agentTick(host, agent: machines[host].agents, at: uptime), in: delay)
+                schedule(.agentTick(host, agent: machines[host].agents, at: uptime), in: delay)
             case .cancel(let id): cancel(id, on: host)
             default: batch.append(action)
             }
         }
         machines[host].agent.queue += batch
-        beginNextAction(on: host)
+        startNextAction(on: host)
     }
 
-    mutating func take(_ report: HostReport, from host: Int) {
+    mutating func receive(_ report: HostReport, from host: Int) {
         let before = machines[host].agent.report?.task
         machines[host].agent.report = report
         machines[host].agent.reports += 1
         observe(.reports(host: host, report))
         if let task = report.task, task.phase != before?.phase {
-            timeline?.note(.phase(task.phase), of: host, at: now)
+            timeline?.record(.phase(task.phase), of: host, at: now)
         }
         if let task = report.task, task.phase != before?.phase || task.id != before?.id {
             let why = [task.reason, task.message].filter { !$0.isEmpty }.joined(separator: ": ")
-            tell("\(machines[host].name) \(task.id) \(task.phase.rawValue)\(why.isEmpty ? "" : " (\(why))")")
+            log("\(machines[host].name) \(task.id) \(task.phase.rawValue)\(why.isEmpty ? "" : " (\(why))")")
         }
     }
 

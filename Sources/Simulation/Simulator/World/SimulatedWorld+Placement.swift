@@ -1,11 +1,11 @@
 import APIMachinery
+import ClusterControllers
 import ControlLoop
 import CorbelAPI
-import ClusterControllers
 
-/// The scheduling of pods, and what nodes report for it.
+/// Node registration and the scheduler.
 extension SimulatedWorld {
-    /// The taint that kubeadm gives a control-plane node unless it is told otherwise.
+    /// kubeadm's default taint for a control-plane node.
     private static let controlPlaneTaint = Taint(WellKnown.controlPlaneNode, .noSchedule)
 
     /// Returns the node of a host as its kubelet registers it, with the labels and taints from its settings.
@@ -22,20 +22,20 @@ extension SimulatedWorld {
         return node
     }
 
-    /// Returns the settings that the host was given for joining.
+    /// Returns the settings in the host's bootstrap Secret.
     private func settings(of host: Int) -> JSONValue? {
         let name = ObjectName.bootstrapSecret(machines[host].key.name)
-        let planes = [PlaneID.site(machines[host].site), .hub]
-        let secret = planes.lazy.compactMap { self[$0].get(Secret.self, namespace: Self.namespace, name: name) }.first
+        let servers = [APIServerID.site(machines[host].site), .hub]
+        let secret = servers.lazy.compactMap { self[$0].get(Secret.self, namespace: Self.namespace, name: name) }.first
         guard let value = secret?.json["data", "value"]?.stringValue.flatMap(Base64.decode) else { return nil }
         return try? JSONValue(parsing: value)
     }
 
-    mutating func schedule(at site: Int) {
-        let all = sites[site].plane.snapshot.list(Pod.self)
+    mutating func schedulePods(at site: Int) {
+        let all = sites[site].apiServer.snapshot.list(Pod.self)
         let waiting = all.filter { $0.nodeName == nil && !$0.isDeleting }
         guard !waiting.isEmpty else { return }
-        let nodes = sites[site].plane.snapshot.list(Node.self)
+        let nodes = sites[site].apiServer.snapshot.list(Node.self)
         let labels = Set(nodes.flatMap { $0.labels.keys })
         var placed = Dictionary(grouping: all.filter { $0.nodeName != nil }) { $0.nodeName ?? "" }
         for pod in waiting {
@@ -43,7 +43,7 @@ extension SimulatedWorld {
             let volumeNode = sites[site].volumeNodes[pod.key]
             let fitting = nodes.filter { node in
                 (volumeNode ?? node.name) == node.name
-                    && placement.obstacle(on: node, beside: placed[node.name] ?? []) == nil
+                    && placement.unschedulableReason(on: node, beside: placed[node.name] ?? []) == nil
             }
             let node = fitting.min { left, right in
                 (placed[left.name]?.count ?? 0, left.name) < (placed[right.name]?.count ?? 0, right.name)
@@ -52,8 +52,8 @@ extension SimulatedWorld {
             var bound = pod
             bound.nodeName = node.name
             placed[node.name, default: []].append(bound)
-            tell("\(pod.name) is scheduled to \(node.name)")
-            sites[site].plane.put(bound, now: now)
+            log("\(pod.name) is scheduled to \(node.name)")
+            sites[site].apiServer.put(bound, now: now)
         }
     }
 }

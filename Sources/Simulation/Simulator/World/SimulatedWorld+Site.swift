@@ -1,23 +1,24 @@
+import ClusterControllers
 import ControlLoop
 import CorbelAPI
-import ClusterControllers
+import HubSync
 import Revisions
 
 /// Kubernetes at the site, the link, and the pivot's importer.
 extension SimulatedWorld {
     private static let kubernetesInterval = Duration.seconds(5)
     private static let linkInterval = Duration.seconds(5)
-    /// How long a kubelet may be silent before its node becomes Unknown.
-    private static let nodeGrace = Duration.seconds(40)
+    /// How long after a kubelet's last heartbeat its Node becomes Unknown.
+    private static let nodeGracePeriod = Duration.seconds(40)
 
     // MARK: Kubernetes
 
     mutating func stepKubernetes(at site: Int) {
-        plan(.kubernetes(site: site), in: Self.kubernetesInterval)
+        schedule(.kubernetes(site: site), in: Self.kubernetesInterval)
         sites[site].etcd = settledEtcd(of: site)
-        for host in sites[site].hosts where machines[host].downSince != nil && serves(host) {
+        for host in sites[site].hosts where machines[host].downSince != nil && isAvailable(host) {
             machines[host].downSince = nil
-            timeline?.note(.up, of: host, at: now)
+            timeline?.record(.up, of: host, at: now)
         }
         guard isUp(site: site) else { return countWorkloads(at: site) }
         for host in sites[site].hosts { stepKubelet(host) }
@@ -29,7 +30,7 @@ extension SimulatedWorld {
     /// Returns the site's etcd after its members have agreed on a leader.
     private func settledEtcd(of site: Int) -> SimulatedEtcd {
         var etcd = sites[site].etcd
-        etcd.settle { memberIsAlive($0) }
+        etcd.electLeader { memberIsAlive($0) }
         return etcd
     }
 
@@ -41,51 +42,50 @@ extension SimulatedWorld {
             rotateKubeletCertificate(of: host)
         }
         let site = machines[host].site
-        let present = sites[site].plane.get(Node.self, name: machines[host].name)
-        // The pods that provide the network go with the node.
+        let present = sites[site].apiServer.get(Node.self, name: machines[host].name)
+        // The CNI pods are deleted with the Node.
         if present == nil { machines[host].networkedBoot = nil }
         guard let ready = readiness(of: host, isHealthy: isHealthy, isReachable: isReachable),
             present != nil || isHealthy
         else { return }
-        // Starting the pods that provide the network takes a step. They need none themselves.
+        // The CNI pods use the host's network, and take one step to start.
         if isHealthy, !machines[host].hasPodNetwork, hasNetworkLayer(site) {
             machines[host].networkedBoot = machines[host].boots
         }
         let isNewBoot = isReachable && machines[host].reportedBoot != machines[host].boots
-        let said = present?.condition("Ready")
-        guard isNewBoot || said?.status != ready.status || said?.message != ready.message else { return }
+        let previous = present?.condition(.ready)
+        guard isNewBoot || previous?.status != ready.status || previous?.message != ready.message else { return }
         var node = present ?? registeredNode(host)
         if isReachable {
             node.json["status", "nodeInfo", "bootID"] = .string(bootID(of: host))
             machines[host].reportedBoot = machines[host].boots
         }
         node.set(ready, now: now)
-        sites[site].plane.put(node, now: now)
+        sites[site].apiServer.put(node, now: now)
     }
 
     /// Returns the Ready condition of a node; `nil` if there is nothing new to report.
     private func readiness(of host: Int, isHealthy: Bool, isReachable: Bool) -> Condition? {
         if isHealthy, !machines[host].hasPodNetwork {
-            return Condition("Ready", .isFalse, reason: "KubeletNotReady", message: "reason:NetworkPluginNotReady")
+            return Condition(.ready, .isFalse, reason: "KubeletNotReady", message: "reason:NetworkPluginNotReady")
         }
         if isReachable {
-            return Condition("Ready", .init(isHealthy), reason: isHealthy ? "KubeletReady" : "KubeletDown")
+            return Condition(.ready, .init(isHealthy), reason: isHealthy ? "KubeletReady" : "KubeletDown")
         }
-        let isSilent = now - machines[host].lastNodeHeartbeat >= Self.nodeGrace
+        let hasTimedOut = now - machines[host].lastNodeHeartbeat >= Self.nodeGracePeriod
         let message = "Kubelet stopped posting node status."
-        return isSilent ? Condition("Ready", .unknown, reason: "NodeStatusUnknown", message: message) : nil
+        return hasTimedOut ? Condition(.ready, .unknown, reason: "NodeStatusUnknown", message: message) : nil
     }
 
-    /// Whether the layer that provides the pods' network is installed. If a revision has none, the network is always
-    /// there.
+    /// Whether the CNI layer is installed; `true` if the revision has none.
     private func hasNetworkLayer(_ site: Int) -> Bool {
-        let (plane, cluster) = (sites[site].plane, sites[site].cluster)
-        let head = plane.get(Cluster.self, namespace: Self.namespace, name: cluster)
+        let (server, cluster) = (sites[site].apiServer, sites[site].cluster)
+        let head = server.get(Cluster.self, namespace: Self.namespace, name: cluster)
         guard let name = head?.annotation(Annotation.revision),
-            let revision = plane.get(ClusterRevision.self, namespace: Self.namespace, name: name)
+            let revision = server.get(ClusterRevision.self, namespace: Self.namespace, name: name)
         else { return false }
         return revision.layers.filter { $0.type == .cni }.flatMap(\.manifests).allSatisfy { manifest in
-            plane.snapshot.list(manifest.groupKind).contains { $0.name == manifest.name }
+            server.snapshot.list(manifest.groupKind).contains { $0.name == manifest.name }
         }
     }
 
@@ -94,63 +94,63 @@ extension SimulatedWorld {
         let cluster = sites[site].cluster
         let name = ObjectName.joinSecret(cluster)
         guard leader(of: site) != nil, clusterAtSite(site) != nil,
-            sites[site].plane.get(Secret.self, namespace: Self.namespace, name: name) == nil
+            sites[site].apiServer.get(Secret.self, namespace: Self.namespace, name: name) == nil
         else { return }
         var secret = Secret(namespace: Self.namespace, name: name)
         secret.labels = [WellKnown.clusterName: cluster]
         secret.type = clusterSecretType
         let material = JSONValue.string(Base64.encode(Array("token".utf8)))
-        secret.json["data"] = ["control-plane": material, "worker": material]
-        sites[site].plane.put(secret, now: now)
+        for role in HostPool.Role.allCases { secret.json["data", role.rawValue] = material }
+        sites[site].apiServer.put(secret, now: now)
     }
 
     // MARK: Link and pivot
 
     mutating func stepLink(to site: Int) {
-        plan(.link(site: site), in: Self.linkInterval)
+        schedule(.link(site: site), in: Self.linkInterval)
         if site == 0 { checkHeartbeats() }
-        observe(.passes(site: site))
+        observe(.timePassed(site: site))
         guard linkIsUp(to: site), isUp(site: site) else { return }
         importPivot(to: site)
         guard let leader = leader(of: site), !isCutOffAtSite(leader), !isCutOffFromHub(leader),
-            speaks(leader, for: site)
+            mayReport(leader, for: site)
         else { return }
         for _ in 0..<4 {
-            let position = SimulatedSite.LinkPosition(hub: hub, site: sites[site].plane)
+            let position = SimulatedSite.LinkPosition(hub: hub, site: sites[site].apiServer)
             if position == sites[site].linkIsIdleAt { return }
-            let exchange = LinkExchange(between: hub.snapshot, and: sites[site].plane.snapshot)
-            let isTold = write(exchange.down, of: exchange, to: .site(site))
-            guard write(exchange.up, of: exchange, to: .hub), isTold else { return }
+            let exchange = LinkExchange(between: hub.snapshot, and: sites[site].apiServer.snapshot)
+            let isSiteUpdated = write(exchange.down, of: exchange, to: .site(site))
+            guard write(exchange.up, of: exchange, to: .hub), isSiteUpdated else { return }
             if exchange.down.isEmpty, exchange.up.isEmpty { sites[site].linkIsIdleAt = position }
             if exchange.down.isEmpty { return }
         }
     }
 
     /// Whether the hub accepts what a host reports for its site.
-    private func speaks(_ host: Int, for site: Int) -> Bool {
+    private func mayReport(_ host: Int, for site: Int) -> Bool {
         let (cluster, name) = (clusterAtHub(site), machines[host].name)
         let registered = hub.get(EdgeHost.self, namespace: Self.namespace, name: name)
         guard let registered, !registered.isRevoked, registered.consumerCluster == cluster.name else { return false }
         return cluster.isRestored ? cluster.mayReport(name) : cluster.isOfControlPlane(name)
     }
 
-    /// Writes in order. After a failed write, continues with what the exchange leaves. Returns whether every write
-    /// succeeded.
-    private mutating func write(_ mutations: [Mutation], of exchange: LinkExchange, to plane: PlaneID) -> Bool {
-        var (news, isWhole) = (mutations[...], true)
-        while let intent = news.popFirst() {
+    /// Performs `mutations` in order. After an error, continues with `LinkExchange.remaining`. Returns whether every
+    /// write succeeded.
+    private mutating func write(_ mutations: [Mutation], of exchange: LinkExchange, to server: APIServerID) -> Bool {
+        var (pending, succeeded) = (mutations[...], true)
+        while let mutation = pending.popFirst() {
             do {
-                _ = try perform(intent, on: plane, "link")
+                _ = try perform(mutation, on: server, "link")
             } catch {
                 trace.mix(2)
-                isWhole = false
-                news = exchange.rest(of: news, after: error, to: intent)
+                succeeded = false
+                pending = exchange.remaining(of: pending, after: error, to: mutation)
             }
         }
-        return isWhole
+        return succeeded
     }
 
-    /// Takes one step of the import, as the agent of a control-plane host does.
+    /// Runs one step of the import, as the agent of a control-plane host does.
     private mutating func importPivot(to site: Int) {
         let cluster = clusterAtHub(site)
         guard let status = PivotStatus(of: cluster) else {
@@ -160,16 +160,16 @@ extension SimulatedWorld {
         sites[site].isPivoting = status.isUnderWay
         guard status.awaitsSite else { return }
         let bundle = PivotBundle(of: cluster, in: hub.snapshot)
-        guard let pivot = PivotImport(bundle: bundle, cluster: cluster, site: sites[site].plane.snapshot) else {
+        guard let pivot = PivotImport(bundle: bundle, cluster: cluster, site: sites[site].apiServer.snapshot) else {
             return
         }
         switch pivot.next {
         case .write(let mutations):
-            for intent in mutations {
-                do { _ = try perform(intent, on: .site(site), "pivot") } catch { return trace.mix(3) }
+            for mutation in mutations {
+                do { _ = try perform(mutation, on: .site(site), "pivot") } catch { return trace.mix(3) }
             }
-        case .report(let digest): report(of: cluster) { try $0.take(importedDigest: digest, epoch: $0.epoch) }
-        case .reportRelease: report(of: cluster) { try $0.takeRelease(epoch: $0.epoch) }
+        case .report(let digest): report(of: cluster) { try $0.recordImport(digest: digest, epoch: $0.epoch) }
+        case .reportRelease: report(of: cluster) { try $0.recordRelease(epoch: $0.epoch) }
         case .wait, .finished: break
         }
     }
@@ -177,9 +177,6 @@ extension SimulatedWorld {
     private mutating func report(of cluster: EdgeCluster, _ body: (inout PivotStatus) throws -> Void) {
         guard var status = PivotStatus(of: cluster) else { return }
         do { try body(&status) } catch { return }
-        let json = status.json
-        hub.change(EdgeCluster.self, namespace: Self.namespace, name: cluster.name, now: now) {
-            $0.json["status", "pivot"] = json
-        }
+        hub.change(EdgeCluster.self, namespace: Self.namespace, name: cluster.name, now: now) { $0.pivot = status }
     }
 }

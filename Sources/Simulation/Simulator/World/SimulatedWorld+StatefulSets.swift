@@ -1,8 +1,7 @@
 import ControlLoop
 import CorbelAPI
 
-/// Kubernetes' controller for StatefulSets: pods with names of their own, one after the other, whose volumes stay on
-/// the host on which they first ran, as local ones do.
+/// A model of the StatefulSet controller. Volumes are local: they stay on the node where their pod first ran.
 extension SimulatedWorld {
     mutating func step(statefulSet set: Unstructured, at site: Int) {
         let own = pods(of: set, at: site)
@@ -15,7 +14,7 @@ extension SimulatedWorld {
         if let name = missingPod(of: set, names, own) {
             create(name, template, of: set, at: site)
         } else if let outdated = surplus ?? outdatedPod(of: set, names, own, template) {
-            sites[site].plane.end(outdated.key, now: now)
+            sites[site].apiServer.delete(outdated.key, now: now)
         }
         var reported = set
         reported.observedGeneration = set.generation
@@ -25,7 +24,7 @@ extension SimulatedWorld {
             "updatedReplicas": active.count { $0.labels[Self.templateLabel] == template },
         ]
         for (field, count) in counts { reported.json["status", field] = JSONValue(count) }
-        if reported != set { sites[site].plane.put(reported, now: now) }
+        if reported != set { sites[site].apiServer.put(reported, now: now) }
     }
 
     /// Returns the next pod to create. Unless the policy is `Parallel`, those before it have to be ready.

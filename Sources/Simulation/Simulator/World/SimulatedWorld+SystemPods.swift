@@ -1,9 +1,9 @@
+import ClusterControllers
 import ControlLoop
 import CorbelAPI
 import HostStateMachine
-import ClusterControllers
 
-/// The pods of kube-proxy, one on each node. They stand for the pods of all system DaemonSets.
+/// One kube-proxy pod on each node, which represents all system DaemonSets.
 extension SimulatedWorld {
     private static let kubeProxy: DaemonSet = {
         var daemonSet = DaemonSet(namespace: "kube-system", name: "kube-proxy")
@@ -17,18 +17,18 @@ extension SimulatedWorld {
 
     /// Creates the pod of each node that has none.
     mutating func createSystemPods(at site: Int) {
-        for node in sites[site].plane.snapshot.list(Node.self) {
+        for node in sites[site].apiServer.snapshot.list(Node.self) {
             let key = Self.kubeProxyKey(on: node.name)
-            guard sites[site].plane.snapshot[key] == nil else { continue }
+            guard sites[site].apiServer.snapshot[key] == nil else { continue }
             var pod = Pod(namespace: key.namespace, name: key.name)
             pod.spec = ["nodeName": .string(node.name), "priorityClassName": "system-node-critical"]
             pod.setController(Self.kubeProxy)
-            sites[site].plane.put(pod, now: now)
+            sites[site].apiServer.put(pod, now: now)
         }
     }
 
-    /// Updates the status of a pod, which restarts with its host and is never evicted. While the kubelet is
-    /// unreachable, the status is as stale as the Node's. Returns whether time alone will change it.
+    /// Updates the status of a system pod, which restarts with its host and is never evicted. While the kubelet is
+    /// unreachable, the status is stale. Returns whether the status will change with time alone.
     mutating func step(systemPod pod: Pod, of node: Node, on host: Int) -> Bool {
         let site = machines[host].site
         let isFailing = now < machines[host].systemPodFailsUntil
@@ -43,7 +43,7 @@ extension SimulatedWorld {
 
     /// Returns the signal that the agent of a host reads from its system pod.
     func healthOfSystemPod(on host: Int) -> HealthSignal {
-        let pod = sites[machines[host].site].plane.snapshot[Self.kubeProxyKey(on: machines[host].name)]
+        let pod = sites[machines[host].site].apiServer.snapshot[Self.kubeProxyKey(on: machines[host].name)]
         let unready = pod.flatMap { UnreadySystemPod.all(among: [Pod($0)]).first }
         return unready.map { .failing($0.message) } ?? .healthy
     }

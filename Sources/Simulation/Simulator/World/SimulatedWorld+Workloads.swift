@@ -2,7 +2,7 @@ import APIMachinery
 import ControlLoop
 import CorbelAPI
 
-/// Kubernetes' own controllers, its scheduler and the kubelets, as far as pods are created, become ready, and go.
+/// Models of the workload controllers and of the kubelets' handling of pods.
 extension SimulatedWorld {
     static let statefulSet = GroupKind(APIGroup.apps, "StatefulSet")
     static let workloadKinds = [
@@ -15,12 +15,12 @@ extension SimulatedWorld {
 
     /// How long the containers of a pod take to start.
     private static let startTime = Duration.seconds(3)...Duration.seconds(20)
-    /// How long a node may be unreachable before its pods are given up.
+    /// How long pods tolerate a node that is not ready before they are deleted.
     private static let toleration = Duration.seconds(300)
 
     /// Whether the kubelet of a host can reach the API server, and is accepted by it.
     func kubeletIsReachable(_ host: Int) -> Bool {
-        machines[host].disk.isMember && serves(host) && !isCutOffAtSite(host) && kubeletCertificateIsValid(host)
+        machines[host].disk.isMember && isAvailable(host) && !isCutOffAtSite(host) && kubeletCertificateIsValid(host)
             && !isOfEarlierCluster(host)
     }
 
@@ -31,64 +31,64 @@ extension SimulatedWorld {
 
     mutating func runWorkloads(at site: Int) {
         let kubelets = kubelets(at: site)
-        let position = SimulatedSite.WorkloadPosition(sites[site].plane, kubelets: kubelets)
+        let position = SimulatedSite.WorkloadPosition(sites[site].apiServer, kubelets: kubelets)
         if position == sites[site].workloadsIdleAt { return }
-        var areMoving = false
+        var isChanging = false
         createSystemPods(at: site)
-        for pod in sites[site].plane.snapshot.list(Pod.self) where step(pod, at: site) { areMoving = true }
-        for deployment in sites[site].plane.snapshot.list(Deployment.self) { step(deployment, at: site) }
-        for set in sites[site].plane.snapshot.list(Self.statefulSet) { step(statefulSet: set, at: site) }
-        schedule(at: site)
-        for budget in sites[site].plane.snapshot.list(PodDisruptionBudget.self) { step(budget, at: site) }
+        for pod in sites[site].apiServer.snapshot.list(Pod.self) where step(pod, at: site) { isChanging = true }
+        for deployment in sites[site].apiServer.snapshot.list(Deployment.self) { step(deployment, at: site) }
+        for set in sites[site].apiServer.snapshot.list(Self.statefulSet) { step(statefulSet: set, at: site) }
+        schedulePods(at: site)
+        for budget in sites[site].apiServer.snapshot.list(PodDisruptionBudget.self) { step(budget, at: site) }
         for kind in Self.workloadKinds.dropFirst(2) {
-            for object in sites[site].plane.snapshot.list(kind) { step(object, at: site) }
+            for object in sites[site].apiServer.snapshot.list(kind) { step(object, at: site) }
         }
-        let now = SimulatedSite.WorkloadPosition(sites[site].plane, kubelets: kubelets)
-        sites[site].workloadsIdleAt = areMoving || now != position ? nil : now
+        let now = SimulatedSite.WorkloadPosition(sites[site].apiServer, kubelets: kubelets)
+        sites[site].workloadsIdleAt = isChanging || now != position ? nil : now
     }
 
     /// Returns the workloads that have pods in this model.
     func workloads(at site: Int) -> [Unstructured] {
-        Self.workloadKinds.prefix(2).flatMap { sites[site].plane.snapshot.list($0) }
+        Self.workloadKinds.prefix(2).flatMap { sites[site].apiServer.snapshot.list($0) }
     }
 
     func pods(of owner: some Resource, at site: Int) -> [Pod] {
         let uid = owner.uid
-        return sites[site].plane.snapshot.list(Pod.self, namespace: owner.namespace).filter {
+        return sites[site].apiServer.snapshot.list(Pod.self, namespace: owner.namespace).filter {
             $0.controllerReference?.uid == uid
         }
     }
 
     // MARK: Kubelets
 
-    /// Takes a pod one step further. Returns whether time alone will change something about it.
+    /// Advances a pod by one step. Returns whether its status will change with time alone.
     private mutating func step(_ pod: Pod, at site: Int) -> Bool {
         guard let name = pod.nodeName else { return false }
-        guard let host = index(of: name), let node = sites[site].plane.get(Node.self, name: name) else {
-            sites[site].plane.finish(pod.key, now: now)
+        guard let host = index(of: name), let node = sites[site].apiServer.get(Node.self, name: name) else {
+            sites[site].apiServer.forceDelete(pod.key, now: now)
             return false
         }
         let isReachable = kubeletIsReachable(host)
         if pod.isDeleting {
             if isReachable {
-                tell("\(pod.name) has left \(name)")
-                sites[site].plane.finish(pod.key, now: now)
+                log("\(pod.name) has left \(name)")
+                sites[site].apiServer.forceDelete(pod.key, now: now)
             }
             return false
         }
         if pod.isFromDaemonSet { return step(systemPod: pod, of: node, on: host) }
         guard node.isReady else {
             report(pod, isReady: false, waiting: nil, at: site)
-            let isGivenUp = now - machines[host].lastNodeHeartbeat >= Self.toleration
-            if isGivenUp { sites[site].plane.end(pod.key, now: now) }
-            return !isGivenUp
+            let isExpired = now - machines[host].lastNodeHeartbeat >= Self.toleration
+            if isExpired { sites[site].apiServer.delete(pod.key, now: now) }
+            return !isExpired
         }
         guard isReachable else { return false }
         let start = sites[site].starts[pod.uid]
         if start?.host != host || start?.boot != machines[host].boots {
-            let begin = SimulatedSite.ContainerStart(
-                host: host, boot: machines[host].boots, at: now + chance.duration(Self.startTime))
-            sites[site].starts[pod.uid] = begin
+            let newStart = SimulatedSite.ContainerStart(
+                host: host, boot: machines[host].boots, at: now + rng.duration(Self.startTime))
+            sites[site].starts[pod.uid] = newStart
             report(pod, isReady: false, waiting: "ContainerCreating", at: site)
             return true
         }
@@ -108,8 +108,8 @@ extension SimulatedWorld {
 
     /// Whether the containers of a pod start at all.
     private func starts(_ pod: Pod) -> Bool {
-        guard !soleTemplates.isEmpty, let owner = pod.controllerReference,
-            let template = soleTemplates["\(pod.namespace)/\(owner.name)"]
+        guard !startableTemplates.isEmpty, let owner = pod.controllerReference,
+            let template = startableTemplates["\(pod.namespace)/\(owner.name)"]
         else { return true }
         return pod.labels[Self.templateLabel] == template
     }
@@ -123,8 +123,8 @@ extension SimulatedWorld {
         reported.json["status", "phase"] = .string(hasRun ? "Running" : "Pending")
         reported.json["status", "containerStatuses"] = .array(containers)
         reported.set(
-            Condition("Ready", .init(isReady), reason: isReady ? "PodReady" : "ContainersNotReady"), now: now)
-        if reported != pod { sites[site].plane.put(reported, now: now) }
+            Condition(.ready, .init(isReady), reason: isReady ? "PodReady" : "ContainersNotReady"), now: now)
+        if reported != pod { sites[site].apiServer.put(reported, now: now) }
     }
 
     // MARK: Controllers
@@ -136,7 +136,7 @@ extension SimulatedWorld {
         for name in freeNames(rollout.missing, of: deployment, template, besides: own) {
             create(name, template, of: deployment, at: site)
         }
-        for pod in rollout.surplus { sites[site].plane.end(pod.key, now: now) }
+        for pod in rollout.surplus { sites[site].apiServer.delete(pod.key, now: now) }
         let active = own.filter { !$0.isDeleting }
         let current = active.count { $0.label(Self.templateLabel) == template }
         report(deployment, active: active, current: current, at: site)
@@ -159,7 +159,7 @@ extension SimulatedWorld {
         pod.labels[Self.templateLabel] = template
         pod.spec = owner.spec["template", "spec"] ?? [:]
         pod.setController(owner)
-        sites[site].plane.put(pod, now: now)
+        sites[site].apiServer.put(pod, now: now)
     }
 
     private mutating func report(_ deployment: Deployment, active: [Pod], current: Int, at site: Int) {
@@ -175,13 +175,13 @@ extension SimulatedWorld {
         let isAvailable = ready >= wanted - DeploymentRollout.maxUnavailable(deployment)
         reported.set(
             Condition(
-                "Available", .init(isAvailable),
+                .available, .init(isAvailable),
                 reason: isAvailable ? "MinimumReplicasAvailable" : "MinimumReplicasUnavailable"), now: now)
-        if reported != deployment { sites[site].plane.put(reported, now: now) }
+        if reported != deployment { sites[site].apiServer.put(reported, now: now) }
     }
 
     private mutating func step(_ budget: PodDisruptionBudget, at site: Int) {
-        let covered = sites[site].plane.snapshot.list(Pod.self, namespace: budget.namespace).filter(budget.covers)
+        let covered = sites[site].apiServer.snapshot.list(Pod.self, namespace: budget.namespace).filter(budget.covers)
         let expected = workloads(at: site).filter { $0.namespace == budget.namespace && $0.isCovered(by: budget) }
             .reduce(0) { $0 + $1.replicas }
         let healthy = covered.filter { $0.isReady && !$0.isDeleting }.count
@@ -193,7 +193,7 @@ extension SimulatedWorld {
             "disruptionsAllowed": max(0, healthy - desired),
         ]
         for (field, count) in counts { reported.json["status", field] = JSONValue(count) }
-        if reported != budget { sites[site].plane.put(reported, now: now) }
+        if reported != budget { sites[site].apiServer.put(reported, now: now) }
     }
 
     /// Updates the status of an object that has no pods in this model.
@@ -202,14 +202,14 @@ extension SimulatedWorld {
         reported.observedGeneration = object.generation
         switch object.kind {
         case "DaemonSet":
-            let nodes = sites[site].plane.snapshot.list(Node.self)
+            let nodes = sites[site].apiServer.snapshot.list(Node.self)
             for field in ["desiredNumberScheduled", "updatedNumberScheduled"] {
                 reported.json["status", field] = JSONValue(nodes.count)
             }
             reported.json["status", "numberReady"] = JSONValue(nodes.filter(\.isReady).count)
-        default: reported.set(Condition("Established", .isTrue, reason: "Served"), now: now)
+        default: reported.set(Condition(.established, .isTrue, reason: "Served"), now: now)
         }
-        if reported != object { sites[site].plane.put(reported, now: now) }
+        if reported != object { sites[site].apiServer.put(reported, now: now) }
     }
 }
 

@@ -1,15 +1,16 @@
-import ControlLoop
-import CorbelAPI
 import ClusterControllers
+import ControlLoop
+import ControllerTestSupport
+import CorbelAPI
 import Revisions
 
 /// The layer reconciler in a real `ControllerStateMachine`, with a running site that accepts or rejects its writes.
 struct LayeredSite {
     private static let key = ControllerStateMachine.WorkKey("layers", Cluster.key(namespace: "site", name: "edge"))
 
-    var plane = TestWorld.running().site
-    /// The API server's objection to a manifest, given the existing objects; `nil` if there is none.
-    var objection: (Unstructured, Snapshot) -> StatusError? = { _, _ in nil }
+    var server = TestWorld.running().site
+    /// Returns the error with which the API server rejects a manifest, given the existing objects; `nil` to accept it.
+    var validate: (Unstructured, Snapshot) -> StatusError? = { _, _ in nil }
     private var machine = ControllerStateMachine(reconcilers: [LayerReconciler()])
     private(set) var now = TestWorld.running().now
 
@@ -29,31 +30,31 @@ struct LayeredSite {
 
     /// Changes the manifests of the layer `web`.
     mutating func change(_ body: ([Unstructured]) -> [Unstructured]) {
-        for var revision in plane.snapshot.list(ClusterRevision.self) {
+        for var revision in server.snapshot.list(ClusterRevision.self) {
             var layers = revision.layers
             for index in layers.indices where layers[index].name == "web" {
                 layers[index].manifests = body(layers[index].manifests)
             }
             revision.json["spec", "layers"] = .array(layers.map(\.json))
-            plane.put(revision)
+            server.put(revision)
         }
     }
 
     /// Renames the layer `web`.
     mutating func renameLayer(to name: String) {
-        for var revision in plane.snapshot.list(ClusterRevision.self) {
+        for var revision in server.snapshot.list(ClusterRevision.self) {
             var layers = revision.layers
             for index in layers.indices where layers[index].name == "web" { layers[index].name = name }
             revision.json["spec", "layers"] = .array(layers.map(\.json))
-            plane.put(revision)
+            server.put(revision)
         }
     }
 
     /// Removes the layer `web`.
     mutating func removeLayer() {
-        for var revision in plane.snapshot.list(ClusterRevision.self) {
+        for var revision in server.snapshot.list(ClusterRevision.self) {
             revision.json["spec", "layers"] = .array(revision.layers.filter { $0.name != "web" }.map(\.json))
-            plane.put(revision)
+            server.put(revision)
         }
     }
 
@@ -61,15 +62,15 @@ struct LayeredSite {
     mutating func run(minutes: Int = 10) {
         for _ in 0..<minutes {
             now = now + .seconds(60)
-            let news = machine.kinds.map { kind in
+            let events = machine.kinds.map { kind in
                 ControllerStateMachine.Event.listed(
-                    kind, plane.snapshot.list(kind), resourceVersion: String(plane.version))
+                    kind, server.snapshot.list(kind), resourceVersion: String(server.version))
             }
-            var actions = machine.handle(news + [.tick], now: now, wallClock: now, random: 0)
+            var actions = machine.handle(events + [.tick], now: now, wallClock: now, random: 0)
             while !actions.isEmpty {
                 guard case .perform(let work) = actions.removeFirst() else { continue }
                 var results: [ControllerStateMachine.WriteResult] = []
-                while let intent = work.next(after: results) { results.append(answer(to: intent)) }
+                while let mutation = work.next(after: results) { results.append(result(of: mutation)) }
                 actions += machine.handle([.performed(work.key, results)], now: now, wallClock: now, random: 0)
             }
         }
@@ -77,21 +78,21 @@ struct LayeredSite {
 
     /// Establishes every CustomResourceDefinition, as an API server does.
     private mutating func serveKinds() {
-        for var definition in plane.snapshot.list(CustomResourceDefinition.groupKind)
-        where !definition.isTrue("Established") {
-            definition.set(Condition("Established", .isTrue, reason: "InitialNamesAccepted"), now: now)
-            plane.put(definition)
+        for var definition in server.snapshot.list(CustomResourceDefinition.groupKind)
+        where !definition.isTrue(.established) {
+            definition.set(Condition(.established, .isTrue, reason: "InitialNamesAccepted"), now: now)
+            server.put(definition)
         }
     }
 
-    private mutating func answer(to intent: Mutation) -> ControllerStateMachine.WriteResult {
-        if case .applyManifest(let manifest, _) = intent, let error = objection(manifest, plane.snapshot) {
+    private mutating func result(of mutation: Mutation) -> ControllerStateMachine.WriteResult {
+        if case .applyManifest(let manifest, _) = mutation, let error = validate(manifest, server.snapshot) {
             return .failed(error)
         }
         do {
-            try plane.perform(intent, now: now)
+            try server.perform(mutation, now: now)
             serveKinds()
-            return .done(intent.target.flatMap { plane.snapshot[$0] })
+            return .done(mutation.target.flatMap { server.snapshot[$0] })
         } catch {
             return .failed(StatusError(.conflict, "\(error)"))
         }

@@ -20,7 +20,7 @@ enum Samples {
         update.clusterName = "site"
         update.fromRevision = "site-1-1-aaaaaaaaaa"
         update.toRevision = "site-1-2-0123456789"
-        update.plan = plan
+        update.plan.json = plan
         return update
     }
 

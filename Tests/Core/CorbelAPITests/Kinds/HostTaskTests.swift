@@ -10,15 +10,16 @@ struct HostTaskTests {
     @Test("A host state survives a round trip")
     func state() {
         #expect(HostState(json: Self.state.json) == Self.state)
-        #expect(HostState(json: [:])?.json.objectValue?.values == Array(repeating: "", count: 5))
-        for json: JSONValue in [.null, "text", []] { #expect(HostState(json: json) == nil) }
+        #expect(HostState(json: [:]).revision == "")
+        for json: JSONValue in [.null, "text", []] { #expect(HostState.decodeField(json) == nil) }
     }
 
     @Test("A task of any type survives a round trip", arguments: HostTask.TaskType.allCases)
     func task(type: HostTask.TaskType) {
         let full = HostTask(
             id: "t1", type: type, target: Self.state, gate: .prepare, epoch: 3, leaseTransitions: 4,
-            validateTimeout: .seconds(60), validateLimit: .seconds(120), parameters: ["member": "m1"])
+            validateTimeout: .seconds(60), validateLimit: .seconds(120), parameters: TaskParameters { $0.member = "m1" }
+        )
         let bare = HostTask(id: "t1", type: type, epoch: 0, leaseTransitions: 0)
         #expect(HostTask(json: full.json) == full)
         #expect(HostTask(json: bare.json) == bare)
@@ -39,7 +40,7 @@ struct HostTaskTests {
     func status(phase: HostTaskStatus.Phase) {
         let full = HostTaskStatus(
             id: "t1", phase: phase, cause: .cluster, reason: "NoQuorum", message: "a sentence",
-            since: Timestamp(seconds: 1_000), progress: 40, result: ["revision": 7])
+            since: Timestamp(seconds: 1_000), progress: 40, result: SnapshotResult { $0.revision = 7 })
         let bare = HostTaskStatus(id: "t1", phase: phase)
         #expect(HostTaskStatus(json: full.json) == full)
         #expect(HostTaskStatus(json: bare.json) == bare)
@@ -72,9 +73,10 @@ struct HostTaskTests {
         let status = HostTaskStatus(
             id: "t1", phase: .failed, cause: .host, reason: "R", message: "m", since: Timestamp(seconds: 0),
             progress: 1,
-            result: [:])
+            result: SnapshotResult())
         let task = HostTask(
-            id: "t1", type: .reset, target: Self.state, epoch: 1, leaseTransitions: 2, parameters: ["a": "b"])
+            id: "t1", type: .reset, target: Self.state, epoch: 1, leaseTransitions: 2,
+            parameters: TaskParameters { $0.member = "m" })
         for (json, path) in [(task.json, ["spec", "task"]), (status.json, ["status", "task"])] {
             for key in json.objectValue?.keys ?? [] {
                 #expect(SchemaPlace(path + [key], in: HostMachine.definition).isThere, "\(key)")

@@ -17,7 +17,7 @@ struct NodeTests {
     func network(status: Condition.Status, message: String, awaits: Bool) {
         var node = Node(name: "host-1")
         #expect(!node.awaitsNetwork)
-        node.set(Condition("Ready", status, reason: "Kubelet", message: message), now: Timestamp(seconds: 0))
+        node.set(Condition(.ready, status, reason: "Kubelet", message: message), now: Timestamp(seconds: 0))
         #expect(node.awaitsNetwork == awaits)
     }
 }

@@ -26,7 +26,7 @@ struct ReadinessProbeTests {
             (["path": "status.none", "condition": ["type": "Ready", "status": "False"]], false),
         ] as [(JSONValue, Bool)])
     func agrees(json: JSONValue, expected: Bool) {
-        #expect(ReadinessProbe(json: json).agrees(Self.object) == expected)
+        #expect(ReadinessProbe(json: json).isSatisfied(by: Self.object) == expected)
     }
 
     @Test("A site's API server keeps the null that a probe expects")
@@ -37,7 +37,7 @@ struct ReadinessProbeTests {
     }
 
     @Test("A missing object never satisfies a probe")
-    func missing() { #expect(!ReadinessProbe(json: [:]).agrees(nil)) }
+    func missing() { #expect(!ReadinessProbe(json: [:]).isSatisfied(by: nil)) }
 
     @Test(
         "Probes in words",
@@ -50,7 +50,7 @@ struct ReadinessProbeTests {
     func question(json: JSONValue, expected: String) {
         var json = json
         json["object"] = ["apiVersion": "v1", "kind": "Node", "name": "a"]
-        #expect(ReadinessProbe(json: json).question == expected)
+        #expect(ReadinessProbe(json: json).expectation == expected)
     }
 
     @Test("A probe names its object")

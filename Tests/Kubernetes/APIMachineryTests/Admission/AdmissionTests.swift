@@ -26,21 +26,21 @@ struct PruningTests {
     ]
 
     @Test("Unknown fields are pruned and reported", arguments: rows)
-    func prunes(_ row: Row) {
+    func prunesUnknownFields(_ row: Row) {
         let pruned = Widget.definition.prune(Widget.object(["spec": row.value.spec]).with(spec: row.value.spec))
         #expect(pruned.object.spec == row.value.pruned)
         #expect(pruned.unknownFields.map(\.path) == row.value.unknown)
     }
 
     @Test("Unknown fields in the root and in the metadata are reported")
-    func rootAndMetadata() {
+    func reportsUnknownRootAndMetadataFields() {
         let pruned = Widget.definition.prune(Widget.object(["extra": 1, "metadata": ["zone": "x"]]))
         #expect(pruned.warnings == ["unknown field \"extra\"", "unknown field \"metadata.zone\""])
         #expect(pruned.object == Widget.object())
     }
 
     @Test("Nulls in the metadata count as missing, except in managed fields")
-    func nullMetadata() {
+    func dropsNullMetadata() {
         var object = Widget.object()
         object.json["metadata", "creationTimestamp"] = .null
         object.json["metadata", "labels"] = .null
@@ -52,8 +52,8 @@ struct PruningTests {
         #expect(Widget.builtIn.prune(object).object.spec == [:])
     }
 
-    @Test("Strict validation refuses unknown fields in Kubernetes' words")
-    func strict() throws {
+    @Test("Strict validation rejects unknown fields with kube-apiserver's message")
+    func strictRejectsUnknownFields() throws {
         let object = Widget.object(["spec": ["foo": 1, "bar": 2]])
         let error = failure { try Widget.definition.admit(object, .strict) }
         #expect(error?.reason == .badRequest)
@@ -66,8 +66,8 @@ struct PruningTests {
         #expect(try Widget.definition.admit(object, .ignore).object.spec == [:])
     }
 
-    @Test("The refusal of an applied field suggests fields with a similar name")
-    func misspelt() {
+    @Test("The error for an unknown applied field suggests fields with a similar name")
+    func suggestsSimilarFields() {
         let object = Widget.object(["spec": ["colour": "red", "foo": 1, "ports": [["nam": "a"]]]])
         let error = failure { try Widget.definition.admitApplied(object, .ignore) }
         #expect(
@@ -79,14 +79,14 @@ struct PruningTests {
     }
 
     @Test("The parameter defaults to Warn and is case-sensitive")
-    func parameter() throws {
+    func parameterDefaultsToWarn() throws {
         #expect(try FieldValidation(parameter: nil) == .warn)
         #expect(try FieldValidation(parameter: "Strict") == .strict)
         #expect(throws: FieldErrors.self) { try FieldValidation(parameter: "strict") }
     }
 
     @Test("An object must have the type that the path names")
-    func type() throws {
+    func requiresMatchingType() throws {
         try Widget.definition.requireType(Widget.object())
         for json: JSONValue in [
             [], ["apiVersion": "v2", "kind": "Widget"], ["apiVersion": "example.dev/v1", "kind": "Other"], [:],
@@ -115,13 +115,13 @@ struct DefaultTests {
     ]
 
     @Test("Missing fields get their defaults", arguments: rows)
-    func fillsIn(_ row: Row) {
+    func appliesDefaults(_ row: Row) {
         let object = Widget.definition.applyDefaults(to: Widget.object().with(spec: row.value.spec))
         #expect(object.spec == row.value.result)
     }
 
     @Test("A missing object gets no defaults")
-    func absent() {
+    func missingObjectGetsNoDefaults() {
         #expect(Widget.definition.applyDefaults(to: Widget.object()) == Widget.object())
     }
 }
@@ -210,7 +210,7 @@ struct SchemaValidationTests {
     ]
 
     @Test("Errors and their messages", arguments: rows)
-    func reports(_ row: Row) {
+    func reportsSchemaErrors(_ row: Row) {
         let errors = Widget.definition.validate(Widget.object().with(spec: row.value.spec))
         #expect(errors.map(\.description) == row.value.errors)
     }
@@ -228,7 +228,7 @@ struct SchemaValidationTests {
     ]
 
     @Test("Immutable fields", arguments: changes)
-    func immutable(_ row: Change) {
+    func checksImmutableFields(_ row: Change) {
         let errors = Widget.definition.validate(
             Widget.object().with(spec: row.value.new), old: Widget.object().with(spec: row.value.old))
         #expect(errors.map(\.description) == row.value.errors)
@@ -258,29 +258,29 @@ struct SchemaValidationTests {
     ]
 
     @Test("Unchanged values stay valid when a rule becomes stricter", arguments: ratchetingRows)
-    func ratcheting(_ row: Change) { immutable(row) }
+    func ratchetsUnchangedValues(_ row: Change) { checksImmutableFields(row) }
 
-    @Test("Text that is too long for a pattern is refused without matching")
-    func patternBound() {
+    @Test("Text that is too long for a pattern is rejected without matching")
+    func limitsPatternInput() {
         let schema = Schema(.string).matching("^(a+)+$", "letters a")
         let errors = schema.validate(.string(String(repeating: "a", count: 65_537)), old: nil, at: "x")
         #expect(errors.map(\.reason) == [.tooLong])
     }
 
     @Test("A pattern does not ignore a trailing newline")
-    func newline() {
+    func patternRejectsTrailingNewline() {
         #expect(Schema.name("").validate("a\n", old: nil, at: "x").count == 1)
     }
 
     @Test("Each pattern is compiled only once", .timeLimit(.minutes(1)))
-    func manyTexts() {
+    func compilesPatternOnce() {
         let many = JSONValue(Array(repeating: "a", count: 200_000) + ["B"])
         let problems = Schema.array("", of: .name("")).validate(many, old: nil, at: "x")
         #expect(problems.map(\.field) == ["x[200000]"])
     }
 
     @Test("The error names the invalid field")
-    func requireValid() {
+    func errorNamesInvalidField() {
         let error = failure { try Widget.definition.requireValid(Widget.object(["spec": ["replicas": 11]])) }
         #expect(error?.reason == .invalid)
         #expect(
@@ -355,13 +355,13 @@ struct MetadataValidationTests {
     ]
 
     @Test("Invalid metadata fields", arguments: rows)
-    func reports(_ row: Row) {
+    func reportsInvalidMetadata(_ row: Row) {
         let errors = Widget.definition.validate(Widget.object(["metadata": row.value.metadata]))
         #expect(errors.map(\.field) == row.value.fields)
     }
 
     @Test("A cluster-scoped object must not have a namespace")
-    func clusterScoped() {
+    func clusterScopedObjectHasNoNamespace() {
         #expect(Widget.clusterScoped.validate(Widget.object()).map(\.reason) == [.forbidden])
         #expect(Widget.clusterScoped.validate(Widget.object(["metadata": ["namespace": .null]])).isEmpty)
     }
@@ -379,7 +379,7 @@ extension Unstructured {
 @Suite("Manifests for other API servers")
 struct ManifestValidationTests {
     @Test(
-        "Only what every API server would refuse is reported",
+        "Only what every API server would reject is reported",
         arguments: [
             (#"{"kind":"ConfigMap","metadata":{"name":"a.b","labels":null,"creationTimestamp":null}}"#, []),
             (#"{"kind":"Widget","metadata":{"name":"a","labels":{"tier":""},"annotations":{"x":"{\"a\": 1}"}}}"#, []),
@@ -398,7 +398,7 @@ struct ManifestValidationTests {
                 ["spec.template.metadata.labels.x"]
             ),
         ] as [(String, [String])])
-    func manifests(text: String, fields: [String]) throws {
+    func reportsOnlyUniversalErrors(text: String, fields: [String]) throws {
         let manifest = Unstructured(json: try JSONValue(parsing: text))
         #expect(ManifestValidation.problems(of: manifest).map(\.field) == fields)
     }

@@ -13,8 +13,8 @@ struct ApplyRuleTests {
             force: force, definition: Widget.definition)
     }
 
-    @Test("A conflict on one field is reported in Kubernetes' words")
-    func oneConflict() throws {
+    @Test("A conflict on one field is reported with kube-apiserver's message")
+    func reportsSingleConflict() throws {
         let live = try Self.apply(Widget.object(["spec": ["color": "red"]]), to: nil)
         let error = failure { try Self.apply(Widget.object(["spec": ["color": "blue"]]), to: live, by: "b") }
         #expect(error?.code == 409)
@@ -25,7 +25,7 @@ struct ApplyRuleTests {
     }
 
     @Test("Conflicts with an updater name its API version")
-    func manyConflicts() throws {
+    func conflictNamesUpdaterAPIVersion() throws {
         let live = ManagedFields.trackUpdate(
             from: nil, to: Widget.object(["spec": ["color": "red", "replicas": 1]]),
             by: FieldWriter(manager: "u", now: moment(0)), definition: Widget.definition)
@@ -37,7 +37,7 @@ struct ApplyRuleTests {
     }
 
     @Test("Fields without a known manager belong to before-first-apply")
-    func beforeFirstApply() throws {
+    func unmanagedFieldsBelongToBeforeFirstApply() throws {
         let live = Widget.stored(["spec": ["color": "red", "replicas": 1]])
         let error = failure { try Self.apply(Widget.object(["spec": ["color": "blue"]]), to: live) }
         #expect(error?.message.contains("\"before-first-apply\"") == true)
@@ -46,7 +46,7 @@ struct ApplyRuleTests {
     }
 
     @Test("Status is applied only through its subresource")
-    func status() throws {
+    func appliesStatusOnlyThroughSubresource() throws {
         let configuration = Widget.object(["spec": ["color": "red"], "status": ["phase": "Up"]])
         let main = try Self.apply(configuration, to: nil)
         #expect(main.json["status"] == nil)
@@ -60,32 +60,32 @@ struct ApplyRuleTests {
         #expect(without.json["status", "phase"] == nil)
     }
 
-    @Test("Fields handed over to an applier cause no conflict and are removed when it omits them")
-    func handOver() throws {
+    @Test("Fields transferred to an applier cause no conflict and are removed when it omits them")
+    func transfersFieldsToApplier() throws {
         let applied = try Self.apply(Widget.object(["spec": ["color": "red", "replicas": 1]]), to: nil)
         let changed = Unstructured(json: MergePatch.apply(["spec": ["color": "blue", "name": "x"]], to: applied.json))
         let updated = ManagedFields.trackUpdate(
             from: applied, to: changed, by: FieldWriter(manager: "u", now: moment(9)), definition: Widget.definition)
         let next = Widget.object(["spec": ["color": "green", "replicas": 1]])
         #expect(failure { try Self.apply(next, to: updated) }?.reason == .conflict)
-        func handOver(_ manager: String, _ field: [String]) -> Unstructured {
-            ManagedFields.handingOver(updatesOf: manager, toApplierOf: field, in: updated)
+        func transfer(_ manager: String, _ field: [String]) -> Unstructured {
+            ManagedFields.transferring(updatesOf: manager, toApplierOf: field, in: updated)
         }
-        let given = handOver("u", ["spec", "replicas"])
-        #expect(ManagedFields.entries(of: given).map(\.manager) == ["a"])
-        #expect(try Self.apply(next, to: given).json["spec"] == ["color": "green", "replicas": 1])
-        #expect(handOver("nobody", ["spec", "replicas"]) == updated)
-        #expect(handOver("u", ["spec", "paused"]) == updated)
+        let transferred = transfer("u", ["spec", "replicas"])
+        #expect(ManagedFields.entries(of: transferred).map(\.manager) == ["a"])
+        #expect(try Self.apply(next, to: transferred).json["spec"] == ["color": "green", "replicas": 1])
+        #expect(transfer("nobody", ["spec", "replicas"]) == updated)
+        #expect(transfer("u", ["spec", "paused"]) == updated)
     }
 
     @Test("A configuration must not contain managed fields")
-    func managedFields() {
+    func rejectsManagedFieldsInConfiguration() {
         let configuration = Widget.object(["metadata": ["managedFields": [["manager": "x"]]]])
         #expect(failure { try Self.apply(configuration, to: nil) }?.reason == .badRequest)
     }
 
     @Test("A resourceVersion or uid in the configuration is a precondition")
-    func preconditions() throws {
+    func checksPreconditions() throws {
         let live = Widget.stored()
         #expect(try Self.apply(Widget.object(["metadata": ["resourceVersion": "7"]]), to: live).resourceVersion == "7")
         #expect(
@@ -99,20 +99,20 @@ struct ApplyRuleTests {
     }
 
     @Test(
-        "List elements without a unique identity are refused",
+        "List elements without a unique identity are rejected",
         arguments: [
             (["ports": [["name": "x"], ["name": "x"]]], "spec.ports[1]"),
             (["ports": [["port": 1]]], "spec.ports[0].name"),
             (["tags": ["x", "x"]], "spec.tags[1]"),
         ] as [(JSONValue, String)])
-    func identity(_ spec: JSONValue, _ field: String) {
+    func rejectsAmbiguousListElements(_ spec: JSONValue, _ field: String) {
         let error = failure { try Self.apply(Widget.object(["spec": spec]), to: nil) }
         #expect(error?.reason == .invalid)
         #expect(error?.causes.map(\.field) == [field])
     }
 
     @Test("Managers own single labels, finalizers and owner references, but no server-set metadata")
-    func metadata() throws {
+    func ownsOnlyUserMetadata() throws {
         let configuration = Widget.object([
             "metadata": [
                 "labels": ["l": "1"], "finalizers": ["x/f"], "creationTimestamp": "2020-01-01T00:00:00Z",
@@ -151,7 +151,7 @@ struct ManagedFieldsTests {
     }
 
     @Test("An entry has the same format as in Kubernetes")
-    func form() {
+    func entryMatchesKubernetesFormat() {
         let object = Self.track(nil, Widget.object(["spec": ["color": "red"]]), subresource: "scale")
         #expect(
             object.json["metadata", "managedFields"] == [
@@ -164,30 +164,30 @@ struct ManagedFieldsTests {
     }
 
     @Test("A write that changes nothing leaves the managed fields unchanged")
-    func unchanged() {
+    func noOpWriteKeepsEntries() {
         let object = Self.track(nil, Widget.object(["spec": ["color": "red"]]))
         #expect(Self.track(object, object, "other", 5) == object)
         #expect(Self.track(object, object, "u", 5) == object)
     }
 
     @Test("Missing or empty managed fields in a request are ignored", arguments: [nil, []] as [JSONValue?])
-    func leftOut(_ brought: JSONValue?) {
+    func ignoresEmptyManagedFields(_ requested: JSONValue?) {
         let object = Self.track(nil, Widget.object(["spec": ["color": "red"]]))
         var new = object
-        new.json["metadata", "managedFields"] = brought
+        new.json["metadata", "managedFields"] = requested
         #expect(Self.track(object, new, "u", 5) == object)
     }
 
     @Test("A single empty entry, or null, resets them", arguments: [[[:]], .null] as [JSONValue])
-    func reset(_ brought: JSONValue) {
+    func resetsManagedFields(_ requested: JSONValue) {
         let object = Self.track(nil, Widget.object(["spec": ["color": "red"]]))
         var new = object
-        new.json["metadata", "managedFields"] = .some(brought)
+        new.json["metadata", "managedFields"] = .some(requested)
         #expect(ManagedFields.entries(of: Self.track(object, new, "u", 5)).isEmpty)
     }
 
     @Test("A request may set managed fields; malformed ones are ignored")
-    func brought() {
+    func acceptsManagedFieldsFromRequest() {
         let object = Self.track(nil, Widget.object(["spec": ["color": "red"]]))
         var new = object
         new.json["metadata", "managedFields"] = Self.track(nil, object, "moved").json["metadata", "managedFields"]
@@ -197,7 +197,7 @@ struct ManagedFieldsTests {
     }
 
     @Test("Updates have at most ten entries, and the oldest updates share one")
-    func ancient() {
+    func capsUpdateEntries() {
         var object = Widget.object()
         for number in 1...14 {
             var next = object
@@ -217,12 +217,12 @@ struct ManagedFieldsTests {
             ("kubectl", "x/1", "kubectl"), (nil, "kubectl/v1.32 (linux)", "kubectl"), ("", "curl", "curl"),
             (nil, nil, "unknown"),
         ] as [(String?, String?, String)])
-    func manager(_ parameter: String?, _ userAgent: String?, _ expected: String) throws {
+    func derivesManagerName(_ parameter: String?, _ userAgent: String?, _ expected: String) throws {
         #expect(try ManagedFields.manager(fieldManager: parameter, userAgent: userAgent) == expected)
     }
 
-    @Test("Invalid names of managers are refused", arguments: [String(repeating: "x", count: 129), "a\nb"])
-    func badManager(_ name: String) {
+    @Test("Invalid names of managers are rejected", arguments: [String(repeating: "x", count: 129), "a\nb"])
+    func rejectsInvalidManagerName(_ name: String) {
         #expect(throws: FieldErrors.self) { try ManagedFields.manager(fieldManager: name, userAgent: nil) }
     }
 }
@@ -238,14 +238,14 @@ struct FieldSetTests {
             ["f:l": ["k:{\"name\":\"x\",\"port\":1}": [".": [:], "f:v": [:]]]],
             ["f:s": ["v:\"x\"": [:], "v:1": [:]]], ["f:i": ["i:0": [:]]],
         ] as [JSONValue])
-    func roundTrip(_ json: JSONValue) throws {
+    func roundTripsThroughJSON(_ json: JSONValue) throws {
         #expect(try Self.set(json).fieldsV1 == json)
     }
 
     @Test(
-        "Malformed field sets are refused",
+        "Malformed field sets are rejected",
         arguments: [["a": [:]], ["f:a": 1], ["k:x": [:]], ["i:x": [:]], 3] as [JSONValue])
-    func refuses(_ json: JSONValue) {
+    func rejectsMalformedSets(_ json: JSONValue) {
         #expect(failure { try Self.set(json) }?.reason == .badRequest)
     }
 
@@ -269,7 +269,7 @@ struct FieldSetTests {
     ]
 
     @Test("Union, intersection and difference", arguments: rows)
-    func operations(_ row: Row) throws {
+    func computesSetOperations(_ row: Row) throws {
         let (left, right) = (try Self.set(row.value.left), try Self.set(row.value.right))
         #expect(left.union(right).fieldsV1 == row.value.union)
         #expect(left.intersection(right).fieldsV1 == row.value.intersection)
@@ -277,7 +277,7 @@ struct FieldSetTests {
     }
 
     @Test("An inserted path belongs to the set, but its parent does not")
-    func paths() {
+    func containsOnlyInsertedPaths() {
         var set = FieldSet()
         set.insert([.field("a"), .key(["n": "x"])])
         set.insert([.field("a"), .value("v")])

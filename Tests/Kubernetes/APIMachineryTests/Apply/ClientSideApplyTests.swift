@@ -16,7 +16,7 @@ struct ClientSideApplyTests {
     }
 
     @Test("kubectl takes over the fields that it has set, and the annotation is updated")
-    func takesOver() throws {
+    func migratesClientSideFields() throws {
         var history = try history()
         try history.run(.apply("kubectl", ["spec": ["color": "blue"]]))
         #expect(history.conflict == nil)
@@ -26,7 +26,7 @@ struct ClientSideApplyTests {
     }
 
     @Test("kubectl does not take over fields changed since, and other managers take over none")
-    func conflicts() throws {
+    func changedFieldsConflict() throws {
         var changed = try history()
         try changed.run(.patch("other", ["spec": ["color": "green"]]))
         try changed.run(.apply("kubectl", ["spec": ["color": "blue", "size": 2]]))

@@ -358,7 +358,7 @@ struct ServerSideApplyTests {
     ]
 
     @Test("Values, owners and conflicts after several writes", arguments: scalars + updates + keyedLists + otherForms)
-    func history(_ row: Row) throws {
+    func tracksValuesOwnersAndConflicts(_ row: Row) throws {
         let history = try ApplyHistory(row.value.steps)
         #expect(history.parts["spec"] == row.value.spec)
         #expect(history.owners == row.value.owners)
@@ -366,7 +366,7 @@ struct ServerSideApplyTests {
     }
 
     @Test("Applying the same again changes nothing, not even times", arguments: scalars + keyedLists + otherForms)
-    func noOperation(_ row: Row) throws {
+    func repeatedApplyChangesNothing(_ row: Row) throws {
         guard row.value.conflicts.isEmpty, let last = row.value.steps.last else { return }
         var history = try ApplyHistory(row.value.steps)
         let before = history.object
@@ -375,7 +375,7 @@ struct ServerSideApplyTests {
     }
 
     @Test("Only the entry of a manager that changes something gets a new time")
-    func times() throws {
+    func updatesTimeOnlyOnChange() throws {
         let history = try ApplyHistory([
             .apply("a", Self.spec(["color": "red"])), .apply("b", Self.spec(["replicas": 1])),
             .apply("a", Self.spec(["color": "red"])), .apply("b", Self.spec(["replicas": 2])), .patch("u", [:]),

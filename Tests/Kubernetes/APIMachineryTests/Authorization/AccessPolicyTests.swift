@@ -42,7 +42,7 @@ struct AccessPolicyTests {
             (PolicyRule(["get"], of: ["pods"], in: []), "get pods", false),
             (PolicyRule(["*"], paths: ["*"]), "get pods", false),
         ])
-    func rules(rule: PolicyRule, access: String, isAllowed: Bool) {
+    func matchesResourceRules(rule: PolicyRule, access: String, isAllowed: Bool) {
         #expect(rule.allows(Self.access(access)) == isAllowed)
     }
 
@@ -53,7 +53,7 @@ struct AccessPolicyTests {
             ("/healthz/*", "/healthz", false), ("*", "/anything", true), ("/api*", "/apis/apps", true),
             ("/a/*/c", "/a/b/c", false), ("/a/*/c", "/a/*/c", true),
         ])
-    func paths(rule: String, path: String, isAllowed: Bool) {
+    func matchesPathRules(rule: String, path: String, isAllowed: Bool) {
         #expect(PolicyRule(["get"], paths: [rule]).allows(verb: "get", path: path) == isAllowed)
         #expect(!PolicyRule(["get"], paths: [rule]).allows(verb: "post", path: path))
     }
@@ -100,14 +100,14 @@ struct AccessPolicyTests {
             ([all], [PolicyRule(["get"], paths: ["/a"])], false),
             ([], [PolicyRule([], of: ["pods"], in: [""])], true),
         ] as [([PolicyRule], [PolicyRule], Bool)])
-    func escalation(held: [PolicyRule], granted: [PolicyRule], isCovered: Bool) {
+    func findsMissingPermissions(held: [PolicyRule], granted: [PolicyRule], isCovered: Bool) {
         #expect(PolicyRule.missing(from: held, of: granted).isEmpty == isCovered)
     }
 
     // MARK: Size
 
-    @Test("Rules that are too many or too large to compare are refused with their size")
-    func sizes() {
+    @Test("Rules that are too many or too large to compare are rejected with their size")
+    func rejectsOversizedRules() {
         func problems(_ rules: [PolicyRule]) -> [FieldError] {
             var role = ClusterRole(name: "r")
             role.rules = rules
@@ -158,7 +158,7 @@ struct AccessPolicyTests {
     private static func local(_ name: String) -> RoleReference { RoleReference(kind: "Role", name: name) }
 
     /// Returns the namespaces in which a user may get pods. An empty one stands for cluster-wide access.
-    private func places(_ objects: [Unstructured], user: String, groups: [String] = []) -> [String] {
+    private func allowedNamespaces(_ objects: [Unstructured], user: String, groups: [String] = []) -> [String] {
         let policy = AccessPolicy(objects)
         return ["", "a", "b"].filter { namespace in
             let access = ResourceAccess(verb: "get", group: "", resource: "pods", namespace: namespace, name: "p")
@@ -167,22 +167,22 @@ struct AccessPolicyTests {
     }
 
     @Test("A ClusterRoleBinding grants access everywhere, a RoleBinding only in its namespace")
-    func scopes() {
+    func bindingsGrantInTheirScope() {
         let ada = RoleSubject(.user, "ada")
         let role = Self.role("reader", [Self.pods])
         let everywhere = [role, Self.binding(Self.cluster("reader"), to: ada)]
-        #expect(places(everywhere, user: "ada") == ["", "a", "b"])
+        #expect(allowedNamespaces(everywhere, user: "ada") == ["", "a", "b"])
         let within = [role, Self.binding(Self.cluster("reader"), in: "a", to: ada)]
-        #expect(places(within, user: "ada") == ["a"])
+        #expect(allowedNamespaces(within, user: "ada") == ["a"])
         let local = [
             Self.role("reader", in: "a", [Self.pods]), Self.binding(Self.local("reader"), in: "a", to: ada),
         ]
-        #expect(places(local, user: "ada") == ["a"])
-        #expect(places(everywhere, user: "Ada").isEmpty)
+        #expect(allowedNamespaces(local, user: "ada") == ["a"])
+        #expect(allowedNamespaces(everywhere, user: "Ada").isEmpty)
     }
 
     @Test("Access to one namespace is found fast although a group has access to very many", .timeLimit(.minutes(1)))
-    func manyBindings() {
+    func lookupScalesWithManyBindings() {
         let tills = RoleSubject(.group, "tills")
         let bindings = (0..<50_000).map { Self.binding(Self.cluster("reader"), in: "shop-\($0)", to: tills) }
         let policy = AccessPolicy([Self.role("reader", [Self.pods])] + bindings)
@@ -192,35 +192,35 @@ struct AccessPolicyTests {
     }
 
     @Test("A binding to a role that is missing or in another namespace grants nothing")
-    func danglingRoles() {
+    func danglingBindingGrantsNothing() {
         let ada = RoleSubject(.user, "ada")
         let role = Self.role("reader", in: "a", [Self.pods])
-        #expect(places([role, Self.binding(Self.local("reader"), in: "b", to: ada)], user: "ada").isEmpty)
-        #expect(places([role, Self.binding(Self.cluster("reader"), in: "a", to: ada)], user: "ada").isEmpty)
-        #expect(places([role, Self.binding(Self.local("reader"), to: ada)], user: "ada").isEmpty)
-        #expect(places([Self.binding(Self.cluster("gone"), to: ada)], user: "ada").isEmpty)
+        #expect(allowedNamespaces([role, Self.binding(Self.local("reader"), in: "b", to: ada)], user: "ada").isEmpty)
+        #expect(allowedNamespaces([role, Self.binding(Self.cluster("reader"), in: "a", to: ada)], user: "ada").isEmpty)
+        #expect(allowedNamespaces([role, Self.binding(Self.local("reader"), to: ada)], user: "ada").isEmpty)
+        #expect(allowedNamespaces([Self.binding(Self.cluster("gone"), to: ada)], user: "ada").isEmpty)
     }
 
     @Test("Users, groups and service accounts of the same name are distinct subjects")
-    func subjects() {
+    func subjectKindsAreDistinct() {
         let role = Self.role("reader", [Self.pods])
         let group = [role, Self.binding(Self.cluster("reader"), to: RoleSubject(.group, "devs"))]
-        #expect(places(group, user: "ada", groups: ["ops", "devs"]).count == 3)
-        #expect(places(group, user: "devs").isEmpty)
+        #expect(allowedNamespaces(group, user: "ada", groups: ["ops", "devs"]).count == 3)
+        #expect(allowedNamespaces(group, user: "devs").isEmpty)
         let account = [
             role,
             Self.binding(Self.cluster("reader"), in: "a", to: RoleSubject(.serviceAccount, "bot", namespace: "b")),
         ]
-        #expect(places(account, user: "system:serviceaccount:b:bot") == ["a"])
-        #expect(places(account, user: "system:serviceaccount:a:bot").isEmpty)
+        #expect(allowedNamespaces(account, user: "system:serviceaccount:b:bot") == ["a"])
+        #expect(allowedNamespaces(account, user: "system:serviceaccount:a:bot").isEmpty)
         let here = [role, Self.binding(Self.cluster("reader"), in: "a", to: RoleSubject(.serviceAccount, "bot"))]
-        #expect(places(here, user: "system:serviceaccount:a:bot") == ["a"])
+        #expect(allowedNamespaces(here, user: "system:serviceaccount:a:bot") == ["a"])
         let nowhere = [role, Self.binding(Self.cluster("reader"), to: RoleSubject(.serviceAccount, "bot"))]
-        #expect(places(nowhere, user: "system:serviceaccount::bot").isEmpty)
+        #expect(allowedNamespaces(nowhere, user: "system:serviceaccount::bot").isEmpty)
     }
 
     @Test("Users and groups whose names only look the same are distinct")
-    func normalization() {
+    func comparesNamesByBytes() {
         let (composed, decomposed) = ("jos\u{E9}", "jose\u{301}")
         for kind in [RoleSubject.Kind.user, .group] {
             let objects = [
@@ -228,7 +228,8 @@ struct AccessPolicyTests {
                 Self.binding(Self.cluster("reader"), in: "a", to: RoleSubject(kind, composed)),
             ]
             func allowed(_ name: String) -> [String] {
-                kind == .user ? places(objects, user: name) : places(objects, user: "ada", groups: [name])
+                kind == .user
+                    ? allowedNamespaces(objects, user: name) : allowedNamespaces(objects, user: "ada", groups: [name])
             }
             #expect(allowed(composed) == ["a"])
             #expect(allowed(decomposed).isEmpty)
@@ -236,7 +237,7 @@ struct AccessPolicyTests {
     }
 
     @Test("Only ClusterRoleBindings grant access to paths")
-    func pathBindings() {
+    func onlyClusterBindingsGrantPaths() {
         let role = Self.role("paths", [PolicyRule(["get"], paths: ["/metrics"])])
         func allows(_ binding: Unstructured) -> Bool {
             AccessPolicy([role, binding]).reason(
@@ -247,7 +248,7 @@ struct AccessPolicyTests {
     }
 
     @Test("The reason names the binding, the role and the subject as in Kubernetes")
-    func reason() {
+    func reasonNamesBindingRoleAndSubject() {
         let policy = AccessPolicy([
             Self.role("reader", [Self.pods]),
             Self.binding(Self.cluster("reader"), in: "a", to: RoleSubject(.group, "devs")),

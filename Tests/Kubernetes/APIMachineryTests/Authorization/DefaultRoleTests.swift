@@ -7,10 +7,10 @@ struct DefaultRoleTests {
     private let defaults = DefaultRoles(for: .hub)
 
     /// The roles with their aggregated rules.
-    private var settled: [String: ClusterRole] {
+    private var aggregatedRoles: [String: ClusterRole] {
         var roles = defaults.roles
-        while case let due = RoleAggregation.due(roles), !due.isEmpty {
-            for role in due { roles = roles.filter { $0.name != role.name } + [role] }
+        while case let outdated = RoleAggregation.outdated(roles), !outdated.isEmpty {
+            for role in outdated { roles = roles.filter { $0.name != role.name } + [role] }
         }
         return Dictionary(roles.map { ($0.name, $0) }) { $1 }
     }
@@ -47,17 +47,17 @@ struct DefaultRoleTests {
             ("site-access", "admin", "corbel.dev", "edgeclusters/kubeconfig", false),
             ("cluster-admin", "escalate", "any", "thing/part", true),
         ])
-    func userRoles(role: String, verb: String, group: String, resource: String, isAllowed: Bool) throws {
+    func userRolesMatchKubernetes(role: String, verb: String, group: String, resource: String, isAllowed: Bool) throws {
         let parts = resource.split(separator: "/").map(String.init)
         let access = ResourceAccess(
             verb: verb, group: group, resource: parts[0], subresource: parts.count > 1 ? parts[1] : "",
             namespace: "a", name: "x")
-        let rules = try #require(settled[role]).rules
+        let rules = try #require(aggregatedRoles[role]).rules
         #expect(rules.contains { $0.allows(access) } == isAllowed)
     }
 
-    @Test("Every default has Kubernetes' marks, and every binding refers to an existing role")
-    func marks() {
+    @Test("Every default has Kubernetes' label and annotation, and every binding refers to an existing role")
+    func defaultsAreLabelledAndBound() {
         for object in defaults.roles.map({ Unstructured($0) }) + defaults.bindings.map({ Unstructured($0) }) {
             #expect(object.annotations["rbac.authorization.kubernetes.io/autoupdate"] == "true")
             #expect(object.labels["kubernetes.io/bootstrapping"] == "rbac-defaults")
@@ -76,7 +76,7 @@ struct DefaultRoleTests {
     }
 
     @Test("Missing rules are added and others kept, unless auto-update is off")
-    func roles() {
+    func restoresMissingRules() {
         let get = PolicyRule(["get"], of: ["a"], in: [""])
         let list = PolicyRule(["list"], of: ["a"], in: [""])
         let expected = Self.role([get])
@@ -91,7 +91,7 @@ struct DefaultRoleTests {
     }
 
     @Test("An aggregated role keeps its rules and regains missing selectors")
-    func gathering() {
+    func restoresMissingSelectors() {
         var expected = Self.role([])
         expected.aggregationSelectors = [["matchLabels": ["x": "true"]]]
         var existing = Self.role([PolicyRule(["get"], of: ["a"], in: [""])])
@@ -102,7 +102,7 @@ struct DefaultRoleTests {
     }
 
     @Test("A binding regains missing subjects; one to another role is replaced")
-    func bindings() {
+    func restoresOrReplacesBindings() {
         var expected = ClusterRoleBinding(name: "b")
         expected.role = RoleReference(kind: "ClusterRole", name: "r")
         expected.subjects = [RoleSubject(.group, "g")]
@@ -117,7 +117,7 @@ struct DefaultRoleTests {
     }
 
     @Test("An aggregated role has the rules of all selected roles once each, but never its own")
-    func aggregation() {
+    func aggregatesSelectedRoles() {
         func role(_ name: String, _ labels: [String: String], _ verbs: String...) -> ClusterRole {
             var role = ClusterRole(name: name)
             role.labels = labels
@@ -129,35 +129,35 @@ struct DefaultRoleTests {
         let roles = [
             all, role("c", ["x": "true"], "get", "list"), role("b", ["x": "true"], "get"), role("d", [:], "no"),
         ]
-        #expect(RoleAggregation.due(roles).map(\.rules) == [role("", [:], "get", "list").rules])
+        #expect(RoleAggregation.outdated(roles).map(\.rules) == [role("", [:], "get", "list").rules])
         #expect(RoleAggregation.rules(of: roles[1], among: roles) == nil)
     }
 
     @Test("Roles that aggregate each other converge, and the order of rules does not matter")
-    func circle() {
+    func cyclicAggregationConverges() {
         func rule(_ verb: String) -> PolicyRule { PolicyRule([verb], of: ["a"], in: [""]) }
-        func role(_ name: String, gathering: [String] = [], _ verbs: String...) -> ClusterRole {
+        func role(_ name: String, aggregating: [String] = [], _ verbs: String...) -> ClusterRole {
             var role = ClusterRole(name: name)
             role.labels = ["name": name]
             role.rules = verbs.map(rule)
-            if !gathering.isEmpty {
-                role.aggregationSelectors = gathering.map { other -> JSONValue in
+            if !aggregating.isEmpty {
+                role.aggregationSelectors = aggregating.map { other -> JSONValue in
                     ["matchLabels": ["name": .string(other)]]
                 }
             }
             return role
         }
         let sources = [role("c", "get"), role("d", "list")]
-        let roles = [role("a", gathering: ["b", "c"], "old"), role("b", gathering: ["a", "d"])] + sources
-        let due = RoleAggregation.due(roles)
-        #expect(due.map(\.name) == ["a", "b"])
-        #expect(due.allSatisfy { Set($0.rules) == [rule("get"), rule("list")] })
-        #expect(RoleAggregation.due(due + sources).isEmpty)
-        let turned = due.map { role in
+        let roles = [role("a", aggregating: ["b", "c"], "old"), role("b", aggregating: ["a", "d"])] + sources
+        let outdated = RoleAggregation.outdated(roles)
+        #expect(outdated.map(\.name) == ["a", "b"])
+        #expect(outdated.allSatisfy { Set($0.rules) == [rule("get"), rule("list")] })
+        #expect(RoleAggregation.outdated(outdated + sources).isEmpty)
+        let reversed = outdated.map { role in
             var role = role
             role.rules = role.rules.reversed()
             return role
         }
-        #expect(RoleAggregation.due(turned + sources).isEmpty)
+        #expect(RoleAggregation.outdated(reversed + sources).isEmpty)
     }
 }

@@ -22,7 +22,7 @@ struct GarbageCollectionTests {
             }, finalizers: finalizers, isDeleting: deleting)
     }
 
-    typealias Row = Case<(nodes: [OwnershipNode], actions: [CollectionAction])>
+    typealias Row = Case<(nodes: [OwnershipNode], actions: [GarbageCollectorAction])>
 
     static let foreground = ["foregroundDeletion"]
 
@@ -54,7 +54,7 @@ struct GarbageCollectionTests {
                 ], [.delete(key("b"), uid: "b", .foreground)]
             )),
         Row(
-            "foreground: owners in a circle do not wait for each other",
+            "foreground: owners in a cycle do not wait for each other",
             (
                 [
                     node("a", owners: ["c"], blocking: true, finalizers: foreground, deleting: true),
@@ -84,7 +84,7 @@ struct GarbageCollectionTests {
                 [.removeFinalizer(key("a"), uid: "a", "foregroundDeletion")]
             )),
         Row(
-            "foreground: waits for a dependent that is held",
+            "foreground: waits for a dependent with a finalizer",
             (
                 [
                     node("a", finalizers: foreground, deleting: true),
@@ -106,30 +106,30 @@ struct GarbageCollectionTests {
     ]
 
     /// Returns all actions that are due among these objects.
-    static func actions(for nodes: [OwnershipNode], servedKinds: Set<GroupKind>) -> [CollectionAction] {
+    static func actions(for nodes: [OwnershipNode], servedKinds: Set<GroupKind>) -> [GarbageCollectorAction] {
         var index = OwnershipIndex(servedKinds: servedKinds)
         for node in nodes { index.update(node) }
-        return index.takeActions()
+        return index.drainActions()
     }
 
     @Test("Actions, whatever the order of the objects", arguments: rows)
-    func decides(_ row: Row) {
+    func computesActionsInAnyOrder(_ row: Row) {
         #expect(Self.actions(for: row.value.nodes, servedKinds: [Self.kind]) == row.value.actions)
         #expect(
             Self.actions(for: row.value.nodes.reversed(), servedKinds: [Self.kind]) == row.value.actions)
     }
 
     @Test("An owner of a kind that is not served counts as present")
-    func unknownKind() {
+    func unservedOwnerCountsAsPresent() {
         #expect(Self.actions(for: [Self.node("b", owners: ["a"])], servedKinds: []).isEmpty)
     }
 
     @Test("An owner reference matches no object in another namespace or with another name")
-    func wrongCoordinates() {
+    func mismatchedOwnerCountsAsGone() {
         var elsewhere = Self.node("a")
         elsewhere.key = Self.key("a", "other")
         let dependent = Self.node("b", owners: ["a"])
-        let gone: [CollectionAction] = [.delete(Self.key("b"), uid: "b", .background)]
+        let gone: [GarbageCollectorAction] = [.delete(Self.key("b"), uid: "b", .background)]
         #expect(Self.actions(for: [elsewhere, dependent], servedKinds: [Self.kind]) == gone)
         elsewhere.key = Self.key("renamed")
         #expect(Self.actions(for: [elsewhere, dependent], servedKinds: [Self.kind]) == gone)
@@ -142,7 +142,7 @@ struct GarbageCollectionTests {
             (["f/f"], .orphan, ["f/f", "orphan"]), (["orphan", "f/f"], .background, ["f/f"]),
             (["orphan"], .foreground, ["foregroundDeletion"]), (["orphan"], .orphan, ["orphan"]),
         ] as [([String], PropagationPolicy, [String])])
-    func finalizers(_ present: [String], _ policy: PropagationPolicy, _ expected: [String]) {
+    func policySetsFinalizers(_ present: [String], _ policy: PropagationPolicy, _ expected: [String]) {
         #expect(PropagationPolicy.finalizers(present, for: policy) == expected)
     }
 }

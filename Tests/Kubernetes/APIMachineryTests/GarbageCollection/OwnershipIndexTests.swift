@@ -29,17 +29,17 @@ struct OwnershipIndexTests {
     }
 
     @Test("After each change, the index finds the same new actions as a full scan", arguments: 1...40)
-    func agrees(seed: UInt64) {
+    func matchesFullScan(seed: UInt64) {
         var world = World(random: SeededGenerator(seed: seed))
         var index = OwnershipIndex(servedKinds: [GarbageCollectionTests.kind])
-        var before: Set<CollectionAction> = []
+        var before: Set<GarbageCollectorAction> = []
         for step in 0..<200 {
             let change = world.change()
             if let node = change.node { index.update(node) } else { index.remove(uid: change.uid) }
             let whole = Set(
                 GarbageCollectionTests.actions(
                     for: Array(world.nodes.values), servedKinds: [GarbageCollectionTests.kind]))
-            let found = Set(index.takeActions())
+            let found = Set(index.drainActions())
             #expect(found.isSubset(of: whole), "step \(step)")
             #expect(found.isSuperset(of: whole.subtracting(before)), "step \(step)")
             before = whole
@@ -48,23 +48,23 @@ struct OwnershipIndexTests {
     }
 
     @Test("An update that does not concern ownership causes no work")
-    func unconcerned() {
+    func unrelatedUpdateCausesNoWork() {
         var index = OwnershipIndex(servedKinds: [GarbageCollectionTests.kind])
         index.update(GarbageCollectionTests.node("a"))
-        _ = index.takeActions()
+        _ = index.drainActions()
         index.update(GarbageCollectionTests.node("a"))
         #expect(!index.hasWork)
     }
 
     @Test("No owner counts as deleted while an object of its kind cannot be read")
-    func unreadable() {
+    func unreadableObjectBlocksCollection() {
         var index = OwnershipIndex(servedKinds: [GarbageCollectionTests.kind])
         let broken = GarbageCollectionTests.key("a")
         index.markUnreadable(broken)
         index.update(GarbageCollectionTests.node("b", owners: ["a"]))
-        #expect(index.takeActions().isEmpty)
-        #expect(index.holdsUnreadable("ns") && !index.holdsUnreadable("other"))
-        index.forgetUnreadable(broken)
-        #expect(index.takeActions() == [.delete(GarbageCollectionTests.key("b"), uid: "b", .background)])
+        #expect(index.drainActions().isEmpty)
+        #expect(index.containsUnreadable("ns") && !index.containsUnreadable("other"))
+        index.unmarkUnreadable(broken)
+        #expect(index.drainActions() == [.delete(GarbageCollectionTests.key("b"), uid: "b", .background)])
     }
 }

@@ -15,7 +15,7 @@ struct OpenAPI2Tests {
     }
 
     @Test("A model has its group, version and kind, and the merge strategies of its lists")
-    func model() {
+    func modelHasKindAndMergeStrategies() {
         #expect(
             Self.model?["x-kubernetes-group-version-kind"] == [
                 ["group": "example.dev", "version": "v1", "kind": "Widget"]
@@ -30,13 +30,13 @@ struct OpenAPI2Tests {
     }
 
     @Test("Fields that older clients would misread have no type", arguments: ["size", "note", "extra"])
-    func untyped(name: String) {
+    func ambiguousFieldsHaveNoType(name: String) {
         #expect(property(name) != nil && property(name)?["type"] == nil)
         #expect(property(name)?["anyOf"] == nil && property(name)?["nullable"] == nil)
     }
 
     @Test("The patch operation itself lists its parameters and body, where kubectl looks for dryRun")
-    func patch() {
+    func patchListsItsParameters() {
         let patch = Self.document["paths", OpenAPITests.object, "patch"]
         let parameters = patch?["parameters"]?.arrayValue ?? []
         #expect(parameters.first { $0["name"] == "dryRun" }?["type"] == "string")
@@ -46,7 +46,7 @@ struct OpenAPI2Tests {
     }
 
     @Test("Protobuf fields have the numbers that their message defines")
-    func protobuf() {
+    func encodesProtobufFieldNumbers() {
         let document: JSONValue = [
             "swagger": "2.0", "info": ["title": "T", "version": "v1"], "definitions": ["A": ["type": "string"]],
         ]

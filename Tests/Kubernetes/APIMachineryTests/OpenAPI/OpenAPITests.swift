@@ -13,7 +13,7 @@ struct OpenAPITests {
     static let collection = "/apis/example.dev/v1/namespaces/{namespace}/widgets"
 
     @Test("A document has the paths of its group version and no others")
-    func paths() {
+    func hasOnlyOwnPaths() {
         #expect(
             Self.document["paths"]?.objectValue?.keys == [
                 Self.collection, Self.object, Self.object + "/scale", Self.object + "/status",
@@ -30,7 +30,7 @@ struct OpenAPITests {
             (object + "/status", "patch", "patch"),
             ("/apis/example.dev/v1/widgets", "get", "list"),
         ])
-    func actions(_ path: String, _ method: String, _ action: String) {
+    func operationsHaveActionAndKind(_ path: String, _ method: String, _ action: String) {
         let operation = Self.operation(path, method)
         #expect(operation?["x-kubernetes-action"] == .string(action))
         #expect(
@@ -40,7 +40,7 @@ struct OpenAPITests {
     }
 
     @Test("The scale subresource has the kind Scale")
-    func scale() {
+    func scaleHasKindScale() {
         let operation = Self.operation(Self.object + "/scale", "put")
         #expect(operation?["x-kubernetes-group-version-kind", "kind"] == "Scale")
     }
@@ -48,7 +48,7 @@ struct OpenAPITests {
     @Test(
         "Writes have the parameters that kubectl looks for",
         arguments: [(collection, "post"), (object, "put"), (object, "patch")])
-    func parameters(_ path: String, _ method: String) {
+    func writesHaveKubectlParameters(_ path: String, _ method: String) {
         let names =
             Self.operation(path, method)?["parameters"]?.arrayValue?.compactMap { $0["name"]?.stringValue } ?? []
         #expect(Set(names).isSuperset(of: ["fieldValidation", "dryRun", "fieldManager"]))
@@ -56,7 +56,7 @@ struct OpenAPITests {
     }
 
     @Test("Operation identifiers are unique")
-    func identifiers() {
+    func operationIDsAreUnique() {
         let operations = (Self.document["paths"]?.objectValue?.values ?? []).flatMap { $0.objectValue?.values ?? [] }
         let identifiers = operations.compactMap { $0["operationId"]?.stringValue }
         #expect(identifiers.count == 14)
@@ -64,7 +64,7 @@ struct OpenAPITests {
     }
 
     @Test("Only built-in kinds accept strategic merge patches")
-    func patchTypes() {
+    func strategicMergeOnlyForBuiltInKinds() {
         func types(_ definition: ResourceDefinition) -> [String]? {
             OpenAPI.document(for: definition.groupVersion, definitions: [definition])["paths", Self.object, "patch"]?[
                 "requestBody"]?["content"]?.objectValue?.keys
@@ -75,7 +75,7 @@ struct OpenAPITests {
     }
 
     @Test("Every reference resolves to a schema")
-    func references() {
+    func referencesResolve() {
         let schemas = Self.document["components", "schemas"]?.objectValue ?? [:]
         let found = Self.references(in: Self.document)
         #expect(found.count > 20)
@@ -94,7 +94,7 @@ struct OpenAPITests {
     }
 
     @Test("Models are named as in Kubernetes")
-    func names() {
+    func namesModelsLikeKubernetes() {
         var secret = Widget.builtIn
         secret.group = ""
         #expect(OpenAPI.modelName(of: Widget.definition) == "dev.example.v1.Widget")
@@ -165,12 +165,12 @@ struct OpenAPITests {
     ]
 
     @Test("Schemas and their OpenAPI form", arguments: rows)
-    func describes(_ row: Row) {
+    func convertsSchemas(_ row: Row) {
         #expect(OpenAPI.schema(row.value.schema) == row.value.json)
     }
 
     @Test("The index lists every document with its hash")
-    func index() {
+    func indexListsHashes() {
         let index = OpenAPI.index([(GroupVersion("", "v1"), "A"), (GroupVersion("example.dev", "v1"), "B")])
         #expect(
             index == [
@@ -189,7 +189,7 @@ struct CustomResourceDefinitionTests {
     static var version: JSONValue { object.spec["versions"]?.arrayValue?.first ?? [:] }
 
     @Test("Names and scope")
-    func names() {
+    func hasNamesAndScope() {
         #expect(Self.object.name == "widgets.example.dev")
         #expect(Self.object.labels.isEmpty)
         #expect(Cluster.definition.customResourceDefinition.labels == ["cluster.x-k8s.io/v1beta2": "v1beta2"])
@@ -203,7 +203,7 @@ struct CustomResourceDefinitionTests {
     }
 
     @Test("Subresources, columns and selectable fields")
-    func version() {
+    func hasSubresourcesAndColumns() {
         #expect(
             Self.version["subresources"] == [
                 "status": [:],
@@ -220,7 +220,7 @@ struct CustomResourceDefinitionTests {
     }
 
     @Test("The schema leaves metadata to the server")
-    func schema() {
+    func schemaOmitsMetadata() {
         let schema = Self.version["schema", "openAPIV3Schema"]
         #expect(schema?["properties", "metadata"] == ["type": "object"])
         #expect(schema?["properties", "spec", "properties", "ports", "x-kubernetes-list-map-keys"] == ["name"])

@@ -38,41 +38,41 @@ struct JSONPatchTests {
     ]
 
     @Test("Valid patches", arguments: rows)
-    func applies(_ row: Row) throws {
+    func appliesValidPatches(_ row: Row) throws {
         #expect(try JSONPatch.apply(row.value.patch, to: row.value.document) == row.value.result)
     }
 
-    typealias Refusal = Case<(patch: JSONValue, reason: StatusError.Reason)>
+    typealias InvalidPatch = Case<(patch: JSONValue, reason: StatusError.Reason)>
 
-    static let refusals: [Refusal] = [
-        Refusal("no array", (["op": "add"], .badRequest)),
-        Refusal("unknown op", ([["op": "merge", "path": "/a"]], .badRequest)),
-        Refusal("no path", ([["op": "remove"]], .badRequest)),
-        Refusal("no value", ([["op": "add", "path": "/a"]], .badRequest)),
-        Refusal("no from", ([["op": "copy", "path": "/a"]], .badRequest)),
-        Refusal("pointer without slash", ([["op": "remove", "path": "a"]], .badRequest)),
-        Refusal("bad escape", ([["op": "remove", "path": "/~2"]], .badRequest)),
-        Refusal("failed test", ([["op": "test", "path": "/a", "value": 2]], .invalid)),
-        Refusal("test of a missing value", ([["op": "test", "path": "/x", "value": 2]], .invalid)),
-        Refusal("remove a missing value", ([["op": "remove", "path": "/x"]], .invalid)),
-        Refusal("remove the document", ([["op": "remove", "path": ""]], .invalid)),
-        Refusal("replace a missing value", ([["op": "replace", "path": "/x", "value": 1]], .invalid)),
-        Refusal("add below a missing value", ([["op": "add", "path": "/x/y", "value": 1]], .invalid)),
-        Refusal("add below a number", ([["op": "add", "path": "/a/y", "value": 1]], .invalid)),
-        Refusal("index out of range", ([["op": "add", "path": "/l/3", "value": 1]], .invalid)),
-        Refusal("leading zero", ([["op": "add", "path": "/l/01", "value": 1]], .invalid)),
-        Refusal("dash refers to no element", ([["op": "remove", "path": "/l/-"]], .invalid)),
-        Refusal("move into itself", ([["op": "move", "from": "/o", "path": "/o/p"]], .invalid)),
+    static let invalidPatches: [InvalidPatch] = [
+        InvalidPatch("no array", (["op": "add"], .badRequest)),
+        InvalidPatch("unknown op", ([["op": "merge", "path": "/a"]], .badRequest)),
+        InvalidPatch("no path", ([["op": "remove"]], .badRequest)),
+        InvalidPatch("no value", ([["op": "add", "path": "/a"]], .badRequest)),
+        InvalidPatch("no from", ([["op": "copy", "path": "/a"]], .badRequest)),
+        InvalidPatch("pointer without slash", ([["op": "remove", "path": "a"]], .badRequest)),
+        InvalidPatch("bad escape", ([["op": "remove", "path": "/~2"]], .badRequest)),
+        InvalidPatch("failed test", ([["op": "test", "path": "/a", "value": 2]], .invalid)),
+        InvalidPatch("test of a missing value", ([["op": "test", "path": "/x", "value": 2]], .invalid)),
+        InvalidPatch("remove a missing value", ([["op": "remove", "path": "/x"]], .invalid)),
+        InvalidPatch("remove the document", ([["op": "remove", "path": ""]], .invalid)),
+        InvalidPatch("replace a missing value", ([["op": "replace", "path": "/x", "value": 1]], .invalid)),
+        InvalidPatch("add below a missing value", ([["op": "add", "path": "/x/y", "value": 1]], .invalid)),
+        InvalidPatch("add below a number", ([["op": "add", "path": "/a/y", "value": 1]], .invalid)),
+        InvalidPatch("index out of range", ([["op": "add", "path": "/l/3", "value": 1]], .invalid)),
+        InvalidPatch("leading zero", ([["op": "add", "path": "/l/01", "value": 1]], .invalid)),
+        InvalidPatch("dash refers to no element", ([["op": "remove", "path": "/l/-"]], .invalid)),
+        InvalidPatch("move into itself", ([["op": "move", "from": "/o", "path": "/o/p"]], .invalid)),
     ]
 
-    @Test("Refused patches", arguments: refusals)
-    func refuses(_ row: Refusal) {
+    @Test("Rejected patches", arguments: invalidPatches)
+    func rejectsInvalidPatches(_ row: InvalidPatch) {
         let document: JSONValue = ["a": 1, "l": [1, 2], "o": ["p": 1]]
         #expect(failure { try JSONPatch.apply(row.value.patch, to: document) }?.reason == row.value.reason)
     }
 
     @Test("An error names the operation and its path")
-    func namesTheOperation() {
+    func errorNamesOperation() {
         let patch: JSONValue = [["op": "add", "path": "/a", "value": 1], ["op": "test", "path": "/a", "value": 2]]
         #expect(
             failure { try JSONPatch.apply(patch, to: [:]) }?.message
@@ -81,8 +81,8 @@ struct JSONPatchTests {
         )
     }
 
-    @Test("More than 10,000 operations are refused")
-    func tooManyOperations() throws {
+    @Test("More than 10,000 operations are rejected")
+    func limitsOperationCount() throws {
         let operation: JSONValue = ["op": "test", "path": "/a", "value": 1]
         let most = JSONValue.array(Array(repeating: operation, count: JSONPatch.operationLimit))
         #expect(try JSONPatch.apply(most, to: ["a": 1]) == ["a": 1])
@@ -91,7 +91,7 @@ struct JSONPatchTests {
     }
 
     @Test("Copies cannot grow a document without limit")
-    func copyBomb() {
+    func limitsCopiedBytes() {
         let copy: JSONValue = ["op": "copy", "from": "", "path": "/x"]
         let patch = JSONValue.array(Array(repeating: copy, count: 40))
         let document: JSONValue = ["a": .string(String(repeating: "a", count: 200_000))]
@@ -99,7 +99,7 @@ struct JSONPatchTests {
     }
 
     @Test("Copies and moves cannot nest a document without limit", arguments: ["copy", "move"])
-    func depthBomb(verb: String) {
+    func limitsRepeatedNesting(verb: String) {
         // Each copy puts the whole document below its own deepest leaf. Each move adds one chain to the end of
         // the previous ones.
         var path = ""
@@ -122,12 +122,12 @@ struct JSONPatchTests {
     }
 
     @Test("A pointer survives a round trip through text", arguments: ["", "/", "/a", "/a~1b/~0/0"])
-    func pointer(_ text: String) throws {
+    func pointerRoundTrips(_ text: String) throws {
         #expect(try JSONPointer(text).description == text)
     }
 
     @Test("No operation can nest a document deeper than the parser accepts")
-    func depth() throws {
+    func limitsDepthOfEveryOperation() throws {
         /// Returns nested objects and a pointer to the innermost one.
         func nested(_ count: Int) -> (document: JSONValue, pointer: String) {
             ((0..<count).reduce([:]) { inner, _ in ["a": inner] }, String(repeating: "/a", count: count))

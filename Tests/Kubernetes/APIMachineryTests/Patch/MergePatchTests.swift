@@ -26,7 +26,7 @@ struct MergePatchTests {
     ]
 
     @Test("Examples from RFC 7386", arguments: rows)
-    func applies(_ row: Row) {
+    func matchesRFCExamples(_ row: Row) {
         #expect(MergePatch.apply(row.patch, to: row.document) == row.result)
     }
 
@@ -41,7 +41,7 @@ struct MergePatchTests {
     ]
 
     @Test("The patch between two documents", arguments: differences)
-    func makes(_ row: Row) {
+    func computesPatchBetweenDocuments(_ row: Row) {
         #expect(MergePatch.make(from: row.document, to: row.result) == row.patch)
         #expect(MergePatch.apply(row.patch, to: row.document) == row.result)
     }

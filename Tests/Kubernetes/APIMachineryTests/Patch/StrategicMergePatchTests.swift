@@ -46,7 +46,7 @@ struct StrategicMergePatchTests {
                 ["ports": [["name": "b", "port": 2], ["name": "a", "port": 1]]]
             )),
         Row(
-            "$setElementOrder leaves strangers in place",
+            "$setElementOrder leaves unlisted elements in place",
             (["tags": ["x", "new", "y"]], ["$setElementOrder/tags": ["y", "x"]], ["tags": ["y", "new", "x"]])),
         Row(
             "$retainKeys",
@@ -58,27 +58,27 @@ struct StrategicMergePatchTests {
     ]
 
     @Test("Valid patches", arguments: rows)
-    func applies(_ row: Row) throws {
+    func appliesValidPatches(_ row: Row) throws {
         let result = try StrategicMergePatch.apply(
             ["spec": row.value.patch], to: ["spec": row.value.live], schema: Widget.definition.objectSchema)
         #expect(result == ["spec": row.value.result])
     }
 
     @Test(
-        "Malformed patches are refused",
+        "Malformed patches are rejected",
         arguments: [
             ["spec": ["ports": [["port": 1]]]], ["spec": ["$patch": "explode"]],
             ["spec": ["$retainKeys": ["a"], "color": "red"]],
             ["spec": ["$setElementOrder/tags": "x"]], [],
         ] as [JSONValue])
-    func refuses(_ patch: JSONValue) {
+    func rejectsMalformedPatches(_ patch: JSONValue) {
         #expect(
             failure { try StrategicMergePatch.apply(patch, to: [:], schema: Widget.definition.objectSchema) }?.reason
                 == .badRequest)
     }
 
     @Test("Finalizers and owner references merge by the schema of the metadata")
-    func metadata() throws {
+    func mergesMetadataLists() throws {
         let live: JSONValue = ["metadata": ["finalizers": ["a"], "ownerReferences": [["uid": "1", "name": "x"]]]]
         let patch: JSONValue = [
             "metadata": ["finalizers": ["b"], "ownerReferences": [["uid": "1", "controller": true]]]
@@ -92,23 +92,23 @@ struct StrategicMergePatchTests {
 @Suite("Patch types")
 struct PatchTypeTests {
     @Test("A media type may have parameters")
-    func mediaType() {
+    func ignoresMediaTypeParameters() {
         #expect(PatchType(mediaType: "application/merge-patch+json; charset=utf-8") == .merge)
         #expect(PatchType(mediaType: "application/json") == nil)
     }
 
     @Test("Only built-in kinds accept strategic merge patches")
-    func strategic() throws {
+    func strategicMergeOnlyForBuiltInKinds() throws {
         let object = Widget.object(["spec": ["color": "red"]])
         let patch: JSONValue = ["spec": ["replicas": 2]]
-        let refused = failure { try PatchType.strategicMerge.patch(object, with: patch, definition: Widget.definition) }
-        #expect(refused?.reason == .unsupportedMediaType)
+        let error = failure { try PatchType.strategicMerge.patch(object, with: patch, definition: Widget.definition) }
+        #expect(error?.reason == .unsupportedMediaType)
         let patched = try PatchType.strategicMerge.patch(object, with: patch, definition: Widget.builtIn)
         #expect(patched.spec == ["color": "red", "replicas": 2])
     }
 
     @Test("The result of a patch must be an object")
-    func notAnObject() {
+    func resultMustBeObject() {
         let patch: JSONValue = [["op": "replace", "path": "", "value": 1]]
         #expect(
             failure { try PatchType.json.patch(Widget.object(), with: patch, definition: Widget.definition) } != nil)

@@ -15,12 +15,12 @@ struct HumanDurationTests {
             (63_071_999, "729d"),
             (63_072_000, "2y"), (63_936_000, "2y10d"), (252_288_000, "8y"), (300_000_000, "9y"),
         ] as [(Int64, String)])
-    func prints(_ seconds: Int64, _ text: String) {
+    func printsLikeKubectl(_ seconds: Int64, _ text: String) {
         #expect(HumanDuration.text(.seconds(seconds)) == text)
     }
 
     @Test("Less than two seconds in the future counts as now")
-    func future() {
+    func toleratesClockSkew() {
         #expect(HumanDuration.text(.milliseconds(-1500)) == "0s")
         #expect(HumanDuration.text(.milliseconds(-500)) == "0s")
     }
@@ -39,25 +39,25 @@ struct TableTests {
     }
 
     @Test("Cells of every type of column")
-    func cells() {
+    func printsEveryColumnType() {
         let table = Self.printer().table(of: [Self.object])
         #expect(table["rows"]?.arrayValue?.first?["cells"] == ["w", "red", 3, "True", 2, "2/3", "x,y", "5m12s"])
     }
 
     @Test("Missing values are null or zero")
-    func missing() {
+    func printsMissingValues() {
         let table = Self.printer().table(of: [Widget.object()])
         #expect(table["rows"]?.arrayValue?.first?["cells"] == ["w", .null, .null, .null, 0, "0/0", .null, .null])
     }
 
     @Test("A time that cannot be parsed is shown as invalid")
-    func invalidAge() {
+    func printsInvalidAge() {
         let table = Self.printer().table(of: [Widget.object(["metadata": ["creationTimestamp": "x"]])])
         #expect(table["rows"]?.arrayValue?.first?["cells"]?.arrayValue?.last == "<invalid>")
     }
 
     @Test("The first column is the name")
-    func columns() {
+    func firstColumnIsName() {
         let table = Self.printer().table(of: [], listMetadata: ["resourceVersion": "5"])
         let columns = table["columnDefinitions"]?.arrayValue ?? []
         #expect(columns.map { $0["name"] } == ["Name", "Color", "Replicas", "Ready", "Ports", "Up", "Tags", "Age"])
@@ -70,7 +70,7 @@ struct TableTests {
     }
 
     @Test("Rows contain the requested part of the object")
-    func includeObject() throws {
+    func includesRequestedPart() throws {
         func object(_ include: IncludeObject) -> JSONValue? {
             Self.printer(include).table(of: [Self.object])["rows"]?.arrayValue?.first?["object"]
         }
@@ -98,7 +98,7 @@ struct TableTests {
                 ], "12s", "5m", 7
             ), ([:], "<unknown>", "<unknown>", 1),
         ] as [(JSONValue, String, String, Int)])
-    func events(times: JSONValue, last: String, first: String, count: Int) {
+    func printsEventsLikeKubernetes(times: JSONValue, last: String, first: String, count: Int) {
         let now = Timestamp(rfc3339: "2026-01-01T00:05:12Z") ?? moment(0)
         var event = Event(namespace: "default", name: "e")
         event.json["involvedObject"] = ["kind": "EdgeHost", "name": "h", "fieldPath": "spec.x"]
@@ -126,7 +126,7 @@ struct TableTests {
     }
 
     @Test("A list of partial metadata")
-    func partialList() {
+    func buildsPartialMetadataList() {
         let list = PartialObjectMetadata.list(
             [PartialObjectMetadata.object(Self.object)], metadata: ["resourceVersion": "9"])
         #expect(list["kind"] == "PartialObjectMetadataList")
@@ -142,7 +142,7 @@ struct TableTests {
     }
 
     @Test("A new cluster shows the number of hosts that it requests")
-    func cluster() {
+    func printsDesiredHosts() {
         var cluster = EdgeCluster(namespace: "default", name: "shop")
         cluster.spec = [
             "pools": [
@@ -155,7 +155,7 @@ struct TableTests {
     }
 
     @Test("A registration token shows how many hosts have registered with it, and how many may")
-    func token() {
+    func printsTokenUses() {
         var token = RegistrationToken(namespace: "default", name: "abc123")
         token.spec = ["expires": "2026-01-01T00:00:00Z"]
         #expect(cells(of: token)["Uses"] == 0 && cells(of: token)["MaxUses"] == .null)
@@ -165,7 +165,7 @@ struct TableTests {
     }
 
     @Test("An update without a reported phase is pending approval")
-    func update() {
+    func printsDefaultUpdatePhase() {
         let update = Unstructured(ClusterUpdate(namespace: "default", name: "u"))
         let printer = TablePrinter(definition: ClusterUpdate.definition, now: moment(0), includeObject: .metadata)
         let table = printer.table(of: [update])

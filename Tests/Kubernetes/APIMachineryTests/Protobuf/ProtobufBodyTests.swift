@@ -20,14 +20,14 @@ struct ProtobufBodyTests {
     }
 
     @Test("A namespace from kubectl, without its empty fields")
-    func namespace() throws {
+    func decodesNamespace() throws {
         let metadata = Message().text(1, "edge").text(2, "").text(3, "").text(5, "").number(7, 0).message(8, Message())
         let object = Message().message(1, metadata).message(2, Message()).message(3, Message().text(1, ""))
         #expect(try decoded("v1", "Namespace", object) == ["metadata": ["name": "edge"]])
     }
 
     @Test("A namespace's conditions, one of them empty")
-    func conditions() throws {
+    func decodesConditions() throws {
         let condition = Message().text(1, "Odd").text(2, "True").message(4, Message()).text(5, "E2E").text(6, "m")
         let status = Message().text(1, "Active").message(2, condition).message(2, Message())
         let expected: JSONValue = [
@@ -40,7 +40,7 @@ struct ProtobufBodyTests {
     }
 
     @Test("A Scale, and a user's extra attributes in a SubjectAccessReview")
-    func scaleAndExtra() throws {
+    func decodesScaleAndExtra() throws {
         let scale = Message().message(1, Message().text(1, "m")).message(2, Message().number(1, 3))
         #expect(try decoded("autoscaling/v1", "Scale", scale) == ["metadata": ["name": "m"], "spec": ["replicas": 3]])
         let extra = Message().text(1, "scopes").message(2, Message().text(1, "a").text(1, "b"))
@@ -51,7 +51,7 @@ struct ProtobufBodyTests {
     }
 
     @Test("A Service with a numeric and a named target port, and a round trip of the API's own Service")
-    func service() throws {
+    func decodesService() throws {
         let number = Message().number(1, 0).number(2, 443).text(3, "")
         let name = Message().number(1, 1).number(2, 0).text(3, "web")
         let ports = [Message().number(3, 443).message(4, number), Message().number(3, 80).message(4, name)]
@@ -69,7 +69,7 @@ struct ProtobufBodyTests {
     }
 
     @Test("A Secret whose entries become base64, and whose explicit false stays")
-    func secret() throws {
+    func decodesSecret() throws {
         let object = Message()
             .message(1, Message().text(1, "s").message(11, Message().text(1, "app").text(2, "x")))
             .message(2, Message().text(1, "key").data(2, [0, 255])).message(2, Message().text(1, "empty"))
@@ -82,7 +82,7 @@ struct ProtobufBodyTests {
     }
 
     @Test("A ConfigMap with text, bytes and all metadata")
-    func configMap() throws {
+    func decodesConfigMap() throws {
         let owner = Message().text(1, "Cluster").text(3, "c").text(4, "u1").text(5, "cluster.x-k8s.io/v1beta2").number(
             6, 1
         )
@@ -123,7 +123,7 @@ struct ProtobufBodyTests {
     }
 
     @Test("A Lease with times to the microsecond and an explicit zero")
-    func lease() throws {
+    func decodesLease() throws {
         let spec = Message().text(1, "").number(2, 15).message(4, Message().number(1, 1).number(2, 2_500_000)).number(
             5, 0)
         let object = Message().message(1, Message().text(1, "l")).message(2, spec)
@@ -138,7 +138,7 @@ struct ProtobufBodyTests {
     }
 
     @Test("An Event")
-    func event() throws {
+    func decodesEvent() throws {
         let object = Message().message(1, Message().text(2, "e-"))
             .message(
                 2,
@@ -161,7 +161,7 @@ struct ProtobufBodyTests {
     }
 
     @Test("Delete options")
-    func deletion() throws {
+    func decodesDeleteOptions() throws {
         let options = Message().number(1, 0).message(2, Message().text(1, "u1")).text(4, "Foreground").text(5, "All")
         let expected: JSONValue = [
             "gracePeriodSeconds": 0, "preconditions": ["uid": "u1"], "propagationPolicy": "Foreground",
@@ -171,15 +171,15 @@ struct ProtobufBodyTests {
     }
 
     @Test("Unknown fields of any type are skipped")
-    func unknownFields() throws {
+    func skipsUnknownFields() throws {
         let object = Message().number(100, 5).message(1, Message().text(1, "n").text(99, "x")).text(101, "y")
             .raw([0x99, 0x06, 1, 2, 3, 4, 5, 6, 7, 8]).raw([0x9D, 0x06, 1, 2, 3, 4])
         #expect(try decoded("v1", "Namespace", object) == ["metadata": ["name": "n"]])
     }
 
     @Test(
-        "Malformed bodies are refused", arguments: malformedBodies)
-    func malformed(_ test: Case<[UInt8]>) {
+        "Malformed bodies are rejected", arguments: malformedBodies)
+    func rejectsMalformedBodies(_ test: Case<[UInt8]>) {
         #expect(failure { try ProtobufBody.decode(test.value) }?.reason == .badRequest)
     }
 
@@ -194,7 +194,7 @@ struct ProtobufBodyTests {
     private static func enveloped(_ bytes: [UInt8]) -> [UInt8] { Array("k8s\0".utf8) + bytes }
 
     @Test(
-        "Fields whose content does not match their type are refused",
+        "Fields whose content does not match their type are rejected",
         arguments: [
             Case("a number instead of a string", Message().message(1, Message().number(1, 5))),
             Case("a string instead of a number", Message().message(1, Message().text(7, "x"))),
@@ -204,15 +204,15 @@ struct ProtobufBodyTests {
             ),
             Case("fields that are not JSON", managedFieldsWithoutJSON),
         ])
-    func contradictions(_ test: Case<Message>) {
+    func rejectsMistypedFields(_ test: Case<Message>) {
         #expect(failure { try ProtobufBody.decode(body("v1", "Namespace", test.value)) }?.reason == .badRequest)
     }
 
     private static let managedFieldsWithoutJSON = Message().message(
         1, Message().message(17, Message().message(7, Message().text(1, "{"))))
 
-    @Test("Kinds that are only supported as JSON, and compressed objects, are refused as unsupported")
-    func unsupported() {
+    @Test("Kinds that are only supported as JSON, and compressed objects, are rejected as unsupported")
+    func rejectsUnsupportedKindsAndEncodings() {
         let pod = failure { try ProtobufBody.decode(body("v1", "Pod", Message())) }
         #expect(pod?.reason == .unsupportedMediaType)
         #expect(pod?.message.contains("Pod in version \"v1\"") == true)

@@ -18,22 +18,22 @@ struct LabelSelectorTests {
             ("a=b,c!=d,e in (x,y),c notin (z),g,!h", true), ("a=b,!g", false), ("example.dev/k=v", true),
             ("in", false), ("notin in (x)", false),
         ])
-    func matches(_ text: String, _ expected: Bool) throws {
+    func matchesTextSelectors(_ text: String, _ expected: Bool) throws {
         #expect(try LabelSelector(parsing: text).matches(Self.labels) == expected)
     }
 
     @Test(
-        "Malformed selectors are refused",
+        "Malformed selectors are rejected",
         arguments: [
             "a=b=c", "a b", "=b", "a in", "a in x", "a in (x", "a,", "!", "a>1", "a=b,,c", "-a=b", "a=-b", "a/b/c=d",
             "/a=b", "a=" + String(repeating: "x", count: 64),
         ])
-    func refuses(_ text: String) {
+    func rejectsMalformedText(_ text: String) {
         #expect(failure { try LabelSelector(parsing: text) }?.reason == .badRequest)
     }
 
     @Test("A selector prints as it was parsed", arguments: ["a=b,c!=d", "e in (x,y),f notin (y,z)", "g,!h"])
-    func prints(_ text: String) throws {
+    func roundTripsThroughText(_ text: String) throws {
         #expect(try LabelSelector(parsing: text).description == text)
     }
 
@@ -53,14 +53,14 @@ struct LabelSelectorTests {
     ]
 
     @Test("Selectors in object form", arguments: rows)
-    func matchesObjects(_ row: Row) throws {
+    func matchesObjectSelectors(_ row: Row) throws {
         #expect(
             try LabelSelector(object: row.value.selector, at: "spec.selector").matches(Self.labels)
                 == row.value.expected)
     }
 
     @Test(
-        "Malformed selectors in object form are refused",
+        "Malformed selectors in object form are rejected",
         arguments: [
             (["matchLabels": ["a": 1]], "spec.selector.matchLabels[a]"),
             ([], "spec.selector"), (["matchLabels": []], "spec.selector.matchLabels"),
@@ -74,13 +74,13 @@ struct LabelSelectorTests {
                 "spec.selector.matchExpressions[0].values"
             ),
         ] as [(JSONValue, String)])
-    func refusesObjects(_ selector: JSONValue, _ field: String) {
+    func rejectsMalformedObjects(_ selector: JSONValue, _ field: String) {
         let error = #expect(throws: FieldErrors.self) { try LabelSelector(object: selector, at: "spec.selector") }
         #expect(error?.errors.map(\.field) == [field])
     }
 
     @Test("The selector for everything")
-    func everything() {
+    func everythingMatchesNoLabels() {
         #expect(LabelSelector.everything.matches([:]))
     }
 }
@@ -96,37 +96,37 @@ struct FieldSelectorTests {
             ("metadata.name=w,metadata.namespace=other", false), ("spec.color=red", true), ("spec.replicas=3", true),
             ("spec.color!=blue,spec.replicas!=3", false), ("metadata.name=", false), (#"metadata.name!=a\,b"#, true),
         ])
-    func matches(_ text: String, _ expected: Bool) throws {
+    func matchesFields(_ text: String, _ expected: Bool) throws {
         #expect(try FieldSelector(parsing: text, for: Widget.definition).matches(Self.object) == expected)
     }
 
     @Test("A missing field counts as empty")
-    func missing() throws {
+    func missingFieldIsEmpty() throws {
         #expect(try FieldSelector(parsing: "spec.color=", for: Widget.definition).matches(Widget.object()))
     }
 
     @Test("Escaped characters in values")
-    func escapes() throws {
+    func unescapesValues() throws {
         let selector = try FieldSelector(parsing: #"spec.color=a\,b\=c\\d"#, for: Widget.definition)
         #expect(selector.exactValue(of: ["spec", "color"]) == #"a,b=c\d"#)
     }
 
     @Test("A name is selected as it is", arguments: ["w", "a,b=c", #"a\b"#])
-    func name(_ name: String) {
+    func selectsNameLiterally(_ name: String) {
         let selector = FieldSelector(name: name)
         #expect(selector.exactValue(of: ["metadata", "name"]) == name)
         #expect(selector.matches(Self.object) == (name == "w"))
     }
 
     @Test("A selector returns the exact value that it requires of a field")
-    func exactValue() throws {
+    func returnsExactValue() throws {
         let selector = try FieldSelector(parsing: "metadata.name=w,spec.color!=red", for: Widget.definition)
         #expect(selector.exactValue(of: ["metadata", "name"]) == "w")
         #expect(selector.exactValue(of: ["spec", "color"]) == nil)
     }
 
-    @Test("Fields that the kind does not support are refused")
-    func unsupported() {
+    @Test("Fields that the kind does not support are rejected")
+    func rejectsUnsupportedFields() {
         let error = failure { try FieldSelector(parsing: "spec.foo=1", for: Widget.definition) }
         #expect(error?.reason == .badRequest)
         #expect(error?.message == "field label not supported: spec.foo")
@@ -135,7 +135,7 @@ struct FieldSelectorTests {
 
     @Test(
         "Malformed selectors", arguments: ["metadata.name", "=x", "metadata.name=a=b", #"metadata.name=a\b"#])
-    func malformed(_ text: String) {
+    func rejectsMalformedSelectors(_ text: String) {
         #expect(failure { try FieldSelector(parsing: text, for: Widget.definition) }?.reason == .badRequest)
     }
 }

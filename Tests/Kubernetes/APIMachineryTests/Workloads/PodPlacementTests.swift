@@ -7,7 +7,7 @@ struct PodPlacementTests {
     private static func node(_ labels: [String: String] = [:]) -> Node {
         var node = Node(name: "n1")
         node.labels = labels
-        node.set(Condition("Ready", .isTrue, reason: "KubeletReady"), now: Timestamp(seconds: 0))
+        node.set(Condition(.ready, .isTrue, reason: "KubeletReady"), now: Timestamp(seconds: 0))
         return node
     }
 
@@ -41,14 +41,16 @@ struct PodPlacementTests {
             (affinity("Exists", []), [:], nil, false),
             (affinity("Exists", []), [:], ["color"], true),
         ] as [(JSONValue, [String: String], Set<String>?, Bool)])
-    func labels(spec: JSONValue, labels: [String: String], known: Set<String>?, isTaken: Bool) {
+    func requiresSelectorAndAffinity(
+        spec: JSONValue, labels: [String: String], known: Set<String>?, isSchedulable: Bool
+    ) {
         let placement = PodPlacement(of: Self.pod("a", spec), knownLabels: known)
-        #expect((placement.obstacle(on: Self.node(labels)) == nil) == isTaken)
+        #expect((placement.unschedulableReason(on: Self.node(labels)) == nil) == isSchedulable)
         #expect(placement.requiredLabels == ["disk"])
     }
 
     private static let port: JSONValue = ["containers": [["ports": [["containerPort": 80, "hostPort": 8080]]]]]
-    private static let alone: JSONValue = [
+    private static let antiAffinity: JSONValue = [
         "affinity": [
             "podAntiAffinity": [
                 "requiredDuringSchedulingIgnoredDuringExecution": [
@@ -59,15 +61,15 @@ struct PodPlacementTests {
     ]
 
     @Test("Pods cannot share a host port, nor a host if one has anti-affinity to the other")
-    func neighbours() {
-        for spec in [Self.port, Self.alone] {
+    func respectsHostPortsAndAntiAffinity() {
+        for spec in [Self.port, Self.antiAffinity] {
             let placement = PodPlacement(of: Self.pod("a", spec))
-            #expect(placement.obstacle(on: Self.node()) == nil)
-            #expect(placement.obstacle(on: Self.node(), beside: [Self.pod("b", spec)]) != nil)
+            #expect(placement.unschedulableReason(on: Self.node()) == nil)
+            #expect(placement.unschedulableReason(on: Self.node(), beside: [Self.pod("b", spec)]) != nil)
         }
         let other = Self.pod("b", ["containers": [["ports": [["containerPort": 8080]]]]])
-        #expect(PodPlacement(of: Self.pod("a", Self.port)).obstacle(on: Self.node(), beside: [other]) == nil)
+        #expect(PodPlacement(of: Self.pod("a", Self.port)).unschedulableReason(on: Self.node(), beside: [other]) == nil)
         let host = Self.pod("b", ["hostNetwork": true, "containers": [["ports": [["containerPort": 8080]]]]])
-        #expect(PodPlacement(of: Self.pod("a", Self.port)).obstacle(on: Self.node(), beside: [host]) != nil)
+        #expect(PodPlacement(of: Self.pod("a", Self.port)).unschedulableReason(on: Self.node(), beside: [host]) != nil)
     }
 }

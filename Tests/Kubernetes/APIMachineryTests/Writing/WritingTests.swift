@@ -12,7 +12,7 @@ struct CreationTests {
     }
 
     @Test("The server sets its own metadata, whatever the request contains")
-    func metadata() throws {
+    func setsServerMetadata() throws {
         let object = try Self.create(
             Widget.object([
                 "metadata": [
@@ -31,7 +31,7 @@ struct CreationTests {
     }
 
     @Test("An object keeps its status if its kind has no status subresource")
-    func status() throws {
+    func keepsStatusWithoutSubresource() throws {
         var definition = Widget.definition
         definition.hasStatus = false
         #expect(
@@ -45,21 +45,21 @@ struct CreationTests {
         arguments: [
             ("job-", "job-x7k2p"), (String(repeating: "a", count: 80), String(repeating: "a", count: 58) + "x7k2p"),
         ])
-    func generateName(_ prefix: String, _ name: String) throws {
+    func generatesName(_ prefix: String, _ name: String) throws {
         let object = Widget.object(["metadata": ["name": .null, "generateName": .string(prefix)]])
         #expect(try Self.create(object).name == name)
         #expect(try Self.create(Widget.object(["metadata": ["generateName": .string(prefix)]])).name == "w")
     }
 
     @Test("The namespace is that of the request")
-    func namespace() throws {
+    func usesNamespaceOfRequest() throws {
         #expect(
             try Self.create(Widget.object(["metadata": ["namespace": .null]]), namespace: "other").namespace == "other")
         #expect(failure { try Self.create(Widget.object(), namespace: "other") }?.reason == .badRequest)
     }
 
-    @Test("An object with a resourceVersion is refused")
-    func resourceVersion() {
+    @Test("An object with a resourceVersion is rejected")
+    func rejectsResourceVersion() {
         #expect(failure { try Self.create(Widget.stored()) }?.reason == .badRequest)
     }
 }
@@ -83,13 +83,13 @@ struct UpdateTests {
     ]
 
     @Test("The generation counts changes outside metadata and status", arguments: rows)
-    func generation(_ row: Row) throws {
+    func generationCountsSpecChanges(_ row: Row) throws {
         let old = Widget.stored(["spec": ["color": "red"], "status": ["phase": "Up"]])
         #expect(try Self.update(old, row.value.patch).generation == row.value.generation)
     }
 
     @Test("An update changes the status only if the kind has no status subresource")
-    func status() throws {
+    func ignoresStatusWithSubresource() throws {
         let old = Widget.stored(["status": ["phase": "Up"]])
         #expect(try Self.update(old, ["status": ["phase": "Down"]]) == old)
         #expect(try Self.update(old, ["status": .null]) == old)
@@ -101,7 +101,7 @@ struct UpdateTests {
     }
 
     @Test("An update cannot change the server's metadata")
-    func metadata() throws {
+    func keepsServerMetadata() throws {
         let old = Widget.stored()
         let patch: JSONValue = [
             "metadata": [
@@ -113,7 +113,7 @@ struct UpdateTests {
     }
 
     @Test("A stale resourceVersion or a different UID is a conflict")
-    func conflict() {
+    func staleUpdateConflicts() {
         let error = failure { try Self.update(Widget.stored(), ["metadata": ["resourceVersion": "6"]]) }
         #expect(error?.code == 409)
         #expect(
@@ -127,12 +127,12 @@ struct UpdateTests {
     @Test(
         "The name and the namespace cannot change",
         arguments: [["metadata": ["name": "v"]], ["metadata": ["namespace": "other"]]] as [JSONValue])
-    func identity(_ patch: JSONValue) {
+    func nameAndNamespaceAreImmutable(_ patch: JSONValue) {
         #expect(failure { try Self.update(Widget.stored(), patch) }?.reason == .badRequest)
     }
 
     @Test("Finalizers can be removed, but not added, while an object is being deleted")
-    func finalizers() throws {
+    func rejectsNewFinalizersWhileDeleting() throws {
         let old = Widget.stored([
             "metadata": ["deletionTimestamp": "2026-01-02T00:00:00Z", "finalizers": ["a/a", "b/b"]]
         ])
@@ -143,7 +143,7 @@ struct UpdateTests {
     }
 
     @Test("Removing the last finalizer removes the object")
-    func outcome() throws {
+    func lastFinalizerRemovesObject() throws {
         let old = Widget.stored(["metadata": ["deletionTimestamp": "2026-01-02T00:00:00Z", "finalizers": ["a/a"]]])
         let last = try Self.update(old, ["metadata": ["finalizers": []]])
         #expect(ObjectWriting.outcome(of: old) == .store(old))
@@ -152,7 +152,7 @@ struct UpdateTests {
     }
 
     @Test("A namespace is also kept by the finalizers in its spec")
-    func namespaceFinalizers() {
+    func specFinalizersKeepNamespace() {
         let json: JSONValue = [
             "apiVersion": "v1", "kind": "Namespace",
             "metadata": ["name": "n", "deletionTimestamp": "2026-01-02T00:00:00Z"],
@@ -162,7 +162,7 @@ struct UpdateTests {
     }
 
     @Test("A status update changes only the status")
-    func statusUpdate() throws {
+    func statusUpdateChangesOnlyStatus() throws {
         let old = Widget.stored(["spec": ["color": "red"], "status": ["phase": "Up"]])
         let new = Widget.stored([
             "metadata": ["labels": ["a": "b"]], "spec": ["color": "blue"], "status": ["phase": "Down"],
@@ -183,12 +183,12 @@ struct DeletionTests {
     }
 
     @Test("An object without finalizers is removed at once")
-    func free() throws {
+    func removesObjectWithoutFinalizers() throws {
         #expect(try Self.delete(Widget.stored()) == .remove(Widget.stored()))
     }
 
     @Test("An object with finalizers is marked for deletion")
-    func held() throws {
+    func marksObjectWithFinalizers() throws {
         let old = Widget.stored(["metadata": ["finalizers": ["a/a"]]])
         guard case .store(let marked) = try Self.delete(old) else {
             Issue.record("the object is gone")
@@ -201,7 +201,7 @@ struct DeletionTests {
     }
 
     @Test("The propagation policy adds or removes its finalizer")
-    func policy() throws {
+    func policyUpdatesFinalizers() throws {
         var options = DeleteOptions()
         options.propagationPolicy = .foreground
         guard case .store(let marked) = try Self.delete(Widget.stored(), options) else {
@@ -211,7 +211,7 @@ struct DeletionTests {
         #expect(marked.finalizers == ["foregroundDeletion"])
         options.propagationPolicy = .background
         guard case .remove(let last) = try Self.delete(marked, options) else {
-            Issue.record("the object is held")
+            Issue.record("the object still exists")
             return
         }
         #expect(last.json["metadata", "finalizers"] == nil)
@@ -223,14 +223,14 @@ struct DeletionTests {
             (Preconditions(uid: "u1", resourceVersion: "7"), true), (Preconditions(uid: "u2"), false),
             (Preconditions(resourceVersion: "8"), false),
         ])
-    func preconditions(_ preconditions: Preconditions, _ holds: Bool) {
+    func checksPreconditions(_ preconditions: Preconditions, _ holds: Bool) {
         var options = DeleteOptions()
         options.preconditions = preconditions
         #expect(failure { try Self.delete(Widget.stored(), options) }?.reason == (holds ? nil : .conflict))
     }
 
     @Test("Options in JSON")
-    func options() throws {
+    func parsesOptions() throws {
         let options = try DeleteOptions(json: [
             "gracePeriodSeconds": 5, "propagationPolicy": "Foreground", "preconditions": ["uid": "u"],
             "dryRun": ["All"],
@@ -244,12 +244,12 @@ struct DeletionTests {
     }
 
     @Test(
-        "Invalid options are refused",
+        "Invalid options are rejected",
         arguments: [
             ["propagationPolicy": "Now"], ["dryRun": ["Some"]], ["gracePeriodSeconds": -1],
             ["orphanDependents": true, "propagationPolicy": "Orphan"],
         ] as [JSONValue])
-    func badOptions(_ json: JSONValue) {
+    func rejectsInvalidOptions(_ json: JSONValue) {
         #expect(failure { try DeleteOptions(json: json) }?.reason == .invalid)
     }
 }
@@ -259,7 +259,7 @@ struct ScaleTests {
     static let object = Widget.stored(["spec": ["replicas": 3], "status": ["replicas": 2, "selector": "a=b"]])
 
     @Test("The subresource shows the replicas and the selector")
-    func read() {
+    func readsReplicasAndSelector() {
         #expect(
             ScaleSubresource.scale(of: Self.object, definition: Widget.definition) == [
                 "apiVersion": "autoscaling/v1", "kind": "Scale",
@@ -272,7 +272,7 @@ struct ScaleTests {
     }
 
     @Test("The subresource sets the replicas")
-    func write() throws {
+    func setsReplicas() throws {
         func set(_ scale: JSONValue) throws -> Unstructured {
             try ScaleSubresource.setting(scale, in: Self.object, definition: Widget.definition)
         }
@@ -284,7 +284,7 @@ struct ScaleTests {
     }
 
     @Test("A kind without replicas has no scale subresource")
-    func none() {
+    func kindWithoutReplicasHasNoScale() {
         var definition = Widget.definition
         definition.scale = nil
         #expect(ScaleSubresource.scale(of: Self.object, definition: definition) == nil)

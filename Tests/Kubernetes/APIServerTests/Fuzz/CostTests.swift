@@ -14,27 +14,27 @@ struct CostTests {
     }
 
     @Test("180,000 unknown fields")
-    func unknownFields() async throws {
+    func manyUnknownFields() async throws {
         let server = try await Server()
         var body = Self.fields("x", 180_000, 1)
         for (key, value) in configMap("a").objectValue ?? [:] { body[key] = value }
-        let answer = await server.send("POST", Server.configMaps, body)
-        #expect((answer.status, answer.warnings.count) == (201, 100))
+        let response = await server.send("POST", Server.configMaps, body)
+        #expect((response.status, response.warnings.count) == (201, 100))
         let strict = await server.send("POST", Server.configMaps + "?fieldValidation=Strict", body)
         #expect(strict.status == 400 && strict.body.count < 100_000)
     }
 
     @Test("150,000 invalid labels")
-    func wrongLabels() async throws {
+    func manyInvalidLabels() async throws {
         let server = try await Server()
         let body: JSONValue = ["metadata": ["name": "a", "labels": Self.fields("/", 150_000, "b c")]]
-        let answer = await server.send("POST", Server.configMaps, body)
-        #expect((answer.status, answer.causes.count) == (422, 100))
-        #expect(answer.body.count < 100_000)
+        let response = await server.send("POST", Server.configMaps, body)
+        #expect((response.status, response.causes.count) == (422, 100))
+        #expect(response.body.count < 100_000)
     }
 
     @Test("Patches that insert many fields before many others, and that remove many")
-    func patches() async throws {
+    func largeMergePatches() async throws {
         let server = try await Server()
         let body: JSONValue = ["metadata": ["name": "a"], "data": Self.fields("m", 35_000, "")]
         #expect(await server.send("POST", Server.configMaps, body).status == 201)
@@ -48,11 +48,11 @@ struct CostTests {
     }
 
     @Test("JSON patches with too many operations, and with too much work per operation")
-    func operations() async throws {
+    func expensiveJSONPatches() async throws {
         let server = try await Server()
         await server.createConfigMap("a")
         let type = "application/json-patch+json"
-        func patch(_ operations: [JSONValue]) async -> Answer {
+        func patch(_ operations: [JSONValue]) async -> Response {
             await server.send("PATCH", Server.configMaps + "/a", .array(operations), type: type)
         }
         let many = await patch(Array(repeating: ["op": "test", "path": "/kind", "value": "ConfigMap"], count: 100_000))
@@ -65,7 +65,7 @@ struct CostTests {
     }
 
     @Test("A protobuf map with its entries in reverse order")
-    func protobuf() async throws {
+    func reversedProtobufMap() async throws {
         let server = try await Server()
         let entries = (0..<160_000).reversed().flatMap { index -> [UInt8] in
             let key = Array(String(100_000 + index).utf8)
@@ -75,35 +75,35 @@ struct CostTests {
         let size = [UInt8(length & 0x7F | 0x80), UInt8(length >> 7 & 0x7F | 0x80), UInt8(length >> 14)]
         let type: [UInt8] = [0x0A, 15, 0x0A, 2] + Array("v1".utf8) + [0x12, 9] + Array("ConfigMap".utf8)
         let body = Array("k8s\0".utf8) + type + [0x12] + size + [0x0A, 3, 0x0A, 1, UInt8(ascii: "a")] + entries
-        let answer = await server.send("POST", Server.configMaps, bytes: body, type: ProtobufBody.mediaType)
-        #expect((answer.status, answer.reason) == (413, "RequestEntityTooLarge"))
+        let response = await server.send("POST", Server.configMaps, bytes: body, type: ProtobufBody.mediaType)
+        #expect((response.status, response.reason) == (413, "RequestEntityTooLarge"))
     }
 
     @Test("A long list under a long key")
-    func longNames() async throws {
+    func longListUnderLongKey() async throws {
         let server = try await Server()
         let extra: JSONValue = [
             String(repeating: "k", count: 1_000_000): .array(Array(repeating: "", count: 300_000)), "b": [1],
         ]
         let review: JSONValue = ["spec": ["user": "ada", "extra": extra]]
-        let answer = await server.send("POST", "/apis/authorization.k8s.io/v1/subjectaccessreviews", review)
-        #expect((answer.status, answer.causes) == (422, ["spec.extra.b[0]"]))
+        let response = await server.send("POST", "/apis/authorization.k8s.io/v1/subjectaccessreviews", review)
+        #expect((response.status, response.causes) == (422, ["spec.extra.b[0]"]))
     }
 
     @Test("Thousands of finalizers on an object that is being deleted")
-    func finalizers() async throws {
+    func manyFinalizers() async throws {
         let server = try await Server()
         let finalizers = JSONValue((10_000..<38_000).map { "a/\($0)" })
         let body: JSONValue = ["metadata": ["name": "a", "finalizers": finalizers]]
         #expect(await server.send("POST", Server.configMaps, body).status == 201)
         #expect(await server.send("DELETE", Server.configMaps + "/a").status == 200)
         let patch: JSONValue = ["metadata": ["finalizers": JSONValue(["a/1"] + (finalizers.stringList ?? []))]]
-        let answer = await server.send("PATCH", Server.configMaps + "/a", patch, type: Self.merge)
-        #expect((answer.status, answer.causes) == (422, ["metadata.finalizers"]))
+        let response = await server.send("PATCH", Server.configMaps + "/a", patch, type: Self.merge)
+        #expect((response.status, response.causes) == (422, ["metadata.finalizers"]))
     }
 
     @Test("A hundred thousand levels of nesting", arguments: [UInt8(ascii: "["), UInt8(ascii: "{")])
-    func nesting(opening: UInt8) async throws {
+    func deepNesting(opening: UInt8) async throws {
         let server = try await Server()
         let level = opening == UInt8(ascii: "{") ? Array(#"{"a":"#.utf8) : [opening]
         let body = Array(repeating: level, count: 100_000).flatMap { $0 }
@@ -111,8 +111,8 @@ struct CostTests {
             ("POST", Server.configMaps, "application/json"), ("PATCH", Server.configMaps + "/a", Self.merge),
             ("DELETE", Server.configMaps + "/a", "application/json"),
         ] {
-            let answer = await server.send(method, path, bytes: body, type: type)
-            #expect((answer.status, answer.reason) == (400, "BadRequest"))
+            let response = await server.send(method, path, bytes: body, type: type)
+            #expect((response.status, response.reason) == (400, "BadRequest"))
         }
     }
 }

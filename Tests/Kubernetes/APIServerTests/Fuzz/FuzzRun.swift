@@ -13,8 +13,8 @@ enum FuzzRun {
     /// Runs `body` for every seed, until one returns a finding.
     static func run(_ body: (inout SeededGenerator) async throws -> String?) async throws {
         for seed in firstSeed..<firstSeed + rounds {
-            var chance = SeededGenerator(seed: seed)
-            guard let finding = try await body(&chance) else { continue }
+            var rng = SeededGenerator(seed: seed)
+            guard let finding = try await body(&rng) else { continue }
             Issue.record("seed \(seed): \(finding)")
             return
         }

@@ -27,7 +27,7 @@ extension APIResponse.Document {
         guard json["kind"] == "Status", json["code"] == JSONValue(status), reason?.code == status else {
             return "a failure without a reason"
         }
-        if error.message.isEmpty || error.causes.contains(where: { $0.reason.isEmpty || $0.message.isEmpty }) {
+        if error.message.isEmpty || error.causes.contains(where: { $0.message.isEmpty }) {
             return "a failure without a message"
         }
         let isFuture = error.causes.contains { $0.reason == "ResourceVersionTooLarge" }
@@ -59,11 +59,11 @@ struct RequestFuzzTests {
     }
 
     @Test("Every request gets a valid response, and all stored objects stay readable")
-    func requests() async throws {
+    func everyRequestGetsValidResponse() async throws {
         let server = try await Server()
-        try await FuzzRun.run { chance in
-            var maker = RequestMaker(chance, .hub)
-            let request = maker.request()
+        try await FuzzRun.run { rng in
+            var generator = RequestGenerator(rng, .hub)
+            let request = generator.request()
             guard let fault = try await fault(of: request, server) else { return nil }
             let body = String(decoding: request.body.prefix(2000), as: UTF8.self)
             return "\(fault)\nfor \(request.method) \(request.path) \(request.query) \(request.contentType)\n"

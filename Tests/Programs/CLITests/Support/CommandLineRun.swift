@@ -2,6 +2,7 @@ import ArgumentParser
 import CorbelAPI
 import Effects
 import EffectsLinux
+import Reports
 
 @testable import CLI
 
@@ -24,9 +25,9 @@ struct CommandLineRun: Sendable {
     /// Runs the arguments of `corbel` as a shell would, without a process.
     init(
         _ words: [String], in directory: String, environment: [String: String] = [:], input: String = "",
-        canAsk: Bool = false, time: any TimeSource = SystemClock()
+        isInteractive: Bool = false, time: any TimeSource = SystemClock()
     ) async throws {
-        let terminal = RecordingTerminal(input: input, canAsk: canAsk)
+        let terminal = RecordingTerminal(input: input, isInteractive: isInteractive)
         let context = CommandContext(
             environment: environment, directory: directory, files: LinuxFiles(), time: time, random: SystemRandom(),
             terminal: terminal)
@@ -37,7 +38,7 @@ struct CommandLineRun: Sendable {
             code = await context.exitCode(of: command)
         } catch {
             code = 1
-            terminal.writeProgress(CommandFailure(diagnosing: error).text)
+            terminal.writeProgress(UserFacingError(diagnosing: error).text)
         }
         results = terminal.results
         progress = terminal.progress

@@ -9,24 +9,24 @@ final class RecordingTerminal: Terminal {
         var progress = ""
     }
 
-    let isLive: Bool
-    let canAsk: Bool
+    let isTTY: Bool
+    let isInteractive: Bool
     let columns = 80
     private let input: String
-    private let losesReader: Bool
+    private let closesOutput: Bool
     private let written = Mutex(Written())
 
     /// - Parameters:
-    ///   - input: The answer to a question if the terminal can ask, and otherwise standard input.
-    ///   - losesReader: Whether the reader of the results leaves after the first ones.
-    init(input: String = "", isLive: Bool = false, canAsk: Bool = false, losesReader: Bool = false) {
+    ///   - input: Standard input, which is also the reply to a prompt.
+    ///   - closesOutput: Whether standard output is closed after the first write.
+    init(input: String = "", isTTY: Bool = false, isInteractive: Bool = false, closesOutput: Bool = false) {
         self.input = input
-        self.losesReader = losesReader
-        self.isLive = isLive
-        self.canAsk = canAsk
+        self.closesOutput = closesOutput
+        self.isTTY = isTTY
+        self.isInteractive = isInteractive
     }
 
-    var hasLostReader: Bool { losesReader && !results.isEmpty }
+    var isOutputClosed: Bool { closesOutput && !results.isEmpty }
     var results: String { written.withLock { $0.results } }
     var progress: String { written.withLock { $0.progress } }
 

@@ -83,12 +83,12 @@ enum Samples {
 
         """
 
-    /// Returns the cluster with the status of one whose hosts run the intended revision.
+    /// Returns the cluster with the status of one whose hosts run the desired revision.
     static func healthy(_ cluster: EdgeCluster) -> EdgeCluster {
         var cluster = cluster
         cluster.json["status"] = [
             "phase": "Running", "observedGeneration": JSONValue(cluster.generation), "hosts": 1, "readyHosts": 1,
-            "health": ["level": "Green"], "plane": "Hub",
+            "health": ["level": "Green"], "owner": "Hub",
         ]
         return cluster
     }
@@ -98,7 +98,7 @@ enum Samples {
         update.clusterName = "site"
         update.fromRevision = "site-1-1-aaaaaaaaaa"
         update.toRevision = "site-1-2-0123456789"
-        update.plan = plan
+        update.plan.json = plan
         return update
     }
 

@@ -1,11 +1,11 @@
 import APIServer
-import Hub
 import CorbelAPI
 import Effects
 import EffectsLinux
-import Networking
+import Hub
 import KubeClient
 import Logging
+import Networking
 import ResourceClient
 import ResourceStore
 import TestSupport
@@ -24,13 +24,13 @@ struct TestHub: Sendable {
     /// Runs a hub for the duration of `body`.
     ///
     /// - Parameters:
-    ///   - hasControllers: Whether the reconcilers work. If not, the test plays their part.
-    ///   - plugins: Further checks of what is written.
+    ///   - hasControllers: Whether the controllers run. If not, the test writes their results.
+    ///   - plugins: Additional admission plugins.
     ///   - names: Further names in the server's certificate.
-    static func run<Answer: Sendable>(
+    static func run<Value: Sendable>(
         hasControllers: Bool = false, plugins: [any AdmissionPlugin] = [], names: [String] = [],
-        _ body: @escaping @Sendable (TestHub) async throws -> Answer
-    ) async throws -> Answer {
+        _ body: @escaping @Sendable (TestHub) async throws -> Value
+    ) async throws -> Value {
         try await ScratchDirectory.with { directory in
             let server = HubServer(
                 .init(
@@ -41,7 +41,7 @@ struct TestHub: Sendable {
             let store = MemoryStore()
             if !hasControllers { try await holdLease(in: store) }
             let (ready, continuation) = AsyncStream.makeStream(of: String.self)
-            return try await withThrowingTaskGroup(of: Answer?.self) { group in
+            return try await withThrowingTaskGroup(of: Value?.self) { group in
                 group.addTask {
                     try await server.run(store: store) { readiness in
                         continuation.yield(readiness.url)
@@ -58,8 +58,8 @@ struct TestHub: Sendable {
                     return try await use(url, directory, body)
                 }
                 defer { group.cancelAll() }
-                while let answer = try await group.next() {
-                    if let answer { return answer }
+                while let result = try await group.next() {
+                    if let result { return result }
                 }
                 throw StatusError(.serviceUnavailable, "the hub ended")
             }
@@ -81,13 +81,13 @@ struct TestHub: Sendable {
         _ = try await client.create(lease, by: "test")
     }
 
-    private static func use<Answer>(
-        _ url: String, _ directory: String, _ body: (TestHub) async throws -> Answer
-    ) async throws -> Answer {
+    private static func use<Value>(
+        _ url: String, _ directory: String, _ body: (TestHub) async throws -> Value
+    ) async throws -> Value {
         let files = LinuxFiles()
         let httpClient = try TLSHTTPClient(
             .init(
-                authorities: try await files.read("\(directory)/pki/ca.pem", limit: 1 << 20),
+                caBundle: try await files.read("\(directory)/pki/ca.pem", limit: 1 << 20),
                 certificate: try await files.read("\(directory)/pki/admin.pem", limit: 1 << 20),
                 privateKey: try await files.read("\(directory)/pki/admin.key", limit: 1 << 20)))
         let reconciler = ImpersonatingHTTPClient(httpClient, user: HubServer.systemUser.name)

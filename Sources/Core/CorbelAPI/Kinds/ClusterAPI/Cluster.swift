@@ -1,95 +1,72 @@
 /// Cluster API's Cluster (contract v1beta2): the root of a cluster's objects.
-public struct Cluster: TypedResource {
+public struct Cluster: TypedResource, JSONView {
+    public final class Fields: Sendable {
+        private let spec = FieldSchema("spec", "The desired state of the cluster.")
+        public let isPaused = Field<Bool>("spec.paused", "Whether reconciliation is paused.", .omitEmpty)
+        private let network = FieldSchema(
+            "spec.clusterNetwork", "The address ranges of pods and services.", .extensible)
+        private let pods = FieldSchema("spec.clusterNetwork.pods", "The network of the pods.")
+        public let podCIDRs = Field<[String]>("spec.clusterNetwork.pods.cidrBlocks", "The address ranges of the pods.")
+        private let services = FieldSchema("spec.clusterNetwork.services", "The network of the services.")
+        public let serviceCIDRs = Field<[String]>(
+            "spec.clusterNetwork.services.cidrBlocks", "The address ranges of the services.")
+        public let controlPlaneEndpoint = Field<APIEndpoint?>(
+            "spec.controlPlaneEndpoint", "The endpoint at which clients reach the API server.")
+        public let controlPlaneRef = Field<ContractReference?>("spec.controlPlaneRef", "The control plane.")
+        public let infrastructureRef = Field<ContractReference?>("spec.infrastructureRef", "The infrastructure.")
+        private let availabilityGates = FieldSchema(
+            "spec.availabilityGates",
+            schema: UpstreamSchemas.gates("Additional conditions for the cluster's availability."), .extensible)
+
+        private let status = FieldSchema("status", "The observed state of the cluster.")
+        private let conditions = FieldSchema.conditions
+        private let observedGeneration = FieldSchema.observedGeneration
+        private let initialization = FieldSchema.initialization
+        public let infrastructureProvisioned = Field<Bool>(
+            "status.initialization.infrastructureProvisioned", "Whether the infrastructure has been provisioned.")
+        public let controlPlaneInitialized = Field<Bool>(
+            "status.initialization.controlPlaneInitialized", "Whether the API server has responded to a request.")
+        public let controlPlaneCounts = Field<Counts?>(
+            "status.controlPlane", "The replica counts of the control plane.", .extensible)
+        public let workerCounts = Field<Counts?>("status.workers", "The replica counts of the workers.", .extensible)
+        public let phase = Field<Phase>("status.phase", "A summary of the state.", ifAbsent: .pending)
+    }
+
+    public static let fields = Fields()
     public var json: JSONValue
     public init(json: JSONValue) { self.json = json }
 
     public static let definition = ResourceDefinition(
         group: APIGroup.cluster, version: "v1beta2", kind: "Cluster", plural: "clusters", shortNames: ["cl"],
-        categories: ["cluster-api"],
-        schema: .object(
-            "The top-level object of a cluster in Cluster API.",
-            [
-                "spec": .object(
-                    "The desired state of the cluster.",
-                    [
-                        "paused": .boolean("Whether reconciliation is paused."),
-                        "clusterNetwork": .anyObject("The address ranges of pods and services."),
-                        "controlPlaneEndpoint": .endpoint,
-                        "controlPlaneRef": .contractReference("The control plane."),
-                        "infrastructureRef": .contractReference("The infrastructure."),
-                        "availabilityGates": .array(
-                            "Additional conditions that determine whether the cluster is available.",
-                            of: .anyObject("A gate.")),
-                    ]),
-                "status": .object(
-                    "The observed state of the cluster.",
-                    [
-                        "conditions": .conditions,
-                        "initialization": .object(
-                            "The milestones of provisioning that have been reached.",
-                            [
-                                "infrastructureProvisioned": .boolean(
-                                    "Whether the infrastructure has been provisioned."),
-                                "controlPlaneInitialized": .boolean("Whether the API server has answered a request."),
-                            ]),
-                        "controlPlane": .anyObject("The replica counts of the control plane."),
-                        "workers": .anyObject("The replica counts of the workers."),
-                        "phase": .string(
-                            "A summary of the state.",
-                            oneOf: ["Pending", "Provisioning", "Provisioned", "Deleting", "Failed", "Unknown"]),
-                        "observedGeneration": .integer("The latest generation that the controller has observed."),
-                    ]),
-            ]),
+        categories: ["cluster-api"], schema: schema("The top-level object of a cluster in Cluster API."),
         columns: [
-            .init("Available", .condition("Available"), "Whether the cluster can be used."),
-            .init("Phase", .field(["status", "phase"]), "A summary of the state."),
-            .init("Paused", "boolean", .field(["spec", "paused"]), "Whether reconciliation is paused."),
+            .init("Available", .condition(.available), "Whether the cluster can be used."),
+            .init("Phase", field: fields.phase),
+            .init("Paused", field: fields.isPaused),
             .age,
         ])
 
-    public var isPaused: Bool {
-        get { json["spec", "paused"]?.boolValue ?? false }
-        set { json["spec", "paused"] = newValue ? true : nil }
+    public enum Phase: String, CaseIterable, FieldValue {
+        case pending = "Pending"
+        case provisioning = "Provisioning"
+        case provisioned = "Provisioned"
+        case deleting = "Deleting"
+        case failed = "Failed"
+        case unknown = "Unknown"
     }
 
-    public var infrastructureProvisioned: Bool {
-        get { json["status", "initialization", "infrastructureProvisioned"]?.boolValue ?? false }
-        set { json["status", "initialization", "infrastructureProvisioned"] = .bool(newValue) }
+    /// The replica counts of the control plane or of all workers.
+    public struct Counts: NestedObject {
+        public final class Fields: Sendable {
+            public let desiredReplicas = Field<Int>("desiredReplicas", "The desired number of machines.")
+            public let replicas = ReplicaStatus.fields.replicas
+            public let readyReplicas = ReplicaStatus.fields.readyReplicas
+            public let availableReplicas = ReplicaStatus.fields.availableReplicas
+            public let upToDateReplicas = ReplicaStatus.fields.upToDateReplicas
+        }
+
+        public static let fields = Fields()
+        public var json: JSONValue
+        public init(json: JSONValue) { self.json = json }
     }
-
-    public var controlPlaneInitialized: Bool {
-        get { json["status", "initialization", "controlPlaneInitialized"]?.boolValue ?? false }
-        set { json["status", "initialization", "controlPlaneInitialized"] = .bool(newValue) }
-    }
-}
-
-extension Schema {
-    static let endpoint = Schema.object(
-        "The endpoint at which clients reach the API server.",
-        ["host": .string("The host name or IP address."), "port": .integer("The port.", 0...65535)])
-
-    /// `ContractVersionedObjectReference` of Cluster API v1beta2: no version, no namespace.
-    static func contractReference(_ description: String) -> Schema {
-        .object(
-            description,
-            ["apiGroup": .string("The group."), "kind": .string("The kind."), "name": .string("The name.")])
-    }
-
-    static let labelSelector = Schema.object(
-        "Selects objects by their labels (metav1 LabelSelector).",
-        [
-            "matchLabels": .strings("The required labels and their values."),
-            "matchExpressions": .array(
-                "Further requirements, all of which must be met.",
-                of: .object(
-                    "A requirement.", required: ["key", "operator"],
-                    [
-                        "key": .string("The label's key."),
-                        "operator": .string(
-                            "The relation between the label and the values.",
-                            oneOf: ["In", "NotIn", "Exists", "DoesNotExist"]),
-                        "values": .array("The values.", of: Schema(.string)),
-                    ])),
-        ]
-    ).atomic
 }

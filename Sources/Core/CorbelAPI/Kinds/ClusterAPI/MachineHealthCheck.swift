@@ -1,51 +1,56 @@
 /// Cluster API's MachineHealthCheck: when a machine counts as failed and has to be replaced.
-public struct MachineHealthCheck: TypedResource {
+public struct MachineHealthCheck: TypedResource, JSONView {
+    public final class Fields: Sendable {
+        private let spec = FieldSchema("spec", "The desired behaviour of the health check.", .required)
+        public let clusterName = Machine.fields.clusterName
+        public let selector = MachineSet.fields.selector
+        private let checks = FieldSchema("spec.checks", "The conditions under which a machine counts as failed.")
+        public let nodeStartupTimeoutSeconds = Field<Int>(
+            "spec.checks.nodeStartupTimeoutSeconds", "How long a node may take to appear, in seconds.", ifAbsent: 1200)
+        public let unhealthyNodeConditions = Field<[Rule]>(
+            "spec.checks.unhealthyNodeConditions", "The node conditions that mark a machine as failed.", .extensible)
+        public let unhealthyMachineConditions = Field<[Rule]>(
+            "spec.checks.unhealthyMachineConditions", "The machine conditions that mark a machine as failed.",
+            .extensible)
+        private let remediation = FieldSchema(
+            "spec.remediation", schema: UpstreamSchemas.healthCheckRemediation, .extensible)
+
+        private let status = FieldSchema("status", "The observed state of the machines.")
+        private let conditions = FieldSchema.conditions
+        private let observedGeneration = FieldSchema.observedGeneration
+        public let expectedMachines = Field<Int>("status.expectedMachines", "The number of machines that are checked.")
+        public let currentHealthy = Field<Int>("status.currentHealthy", "The number of healthy machines.")
+        public let remediationsAllowed = Field<Int>(
+            "status.remediationsAllowed", "The number of machines that may be replaced at the same time.")
+        public let targets = Field<[String]>("status.targets", "The names of the machines that are checked.")
+    }
+
+    public static let fields = Fields()
     public var json: JSONValue
     public init(json: JSONValue) { self.json = json }
 
     public static let definition = ResourceDefinition(
         group: APIGroup.cluster, version: "v1beta2", kind: "MachineHealthCheck", plural: "machinehealthchecks",
         shortNames: ["mhc", "mhcs"], categories: ["cluster-api"],
-        schema: .object(
-            "Determines when a machine counts as failed and is replaced.", required: ["spec"],
-            [
-                "spec": .object(
-                    "The desired behaviour of the health check.", required: ["clusterName", "selector"],
-                    [
-                        "clusterName": .name("The name of the Cluster.").immutable,
-                        "selector": .labelSelector,
-                        "checks": .object(
-                            "The conditions under which a machine counts as failed.",
-                            [
-                                "nodeStartupTimeoutSeconds": .integer(
-                                    "How long a node may take to appear, in seconds."),
-                                "unhealthyNodeConditions": .array(
-                                    "The node conditions that mark a machine as failed.", of: .anyObject("A condition.")
-                                ),
-                                "unhealthyMachineConditions": .array(
-                                    "The machine conditions that mark a machine as failed.",
-                                    of: .anyObject("A condition.")),
-                            ]),
-                        "remediation": .anyObject("When failed machines are replaced."),
-                    ]),
-                "status": .object(
-                    "The observed state of the machines.",
-                    [
-                        "conditions": .conditions,
-                        "expectedMachines": .integer("The number of machines that are checked."),
-                        "currentHealthy": .integer("The number of healthy machines."),
-                        "remediationsAllowed": .integer(
-                            "The number of machines that may be replaced at the same time."),
-                        "targets": .array("The names of the machines that are checked.", of: Schema(.string)),
-                        "observedGeneration": .integer("The latest generation that the controller has observed."),
-                    ]),
-            ]),
+        schema: schema("Determines when a machine counts as failed and is replaced."),
         columns: [
-            .init("Cluster", .field(["spec", "clusterName"]), "The cluster."),
-            .init(
-                "Expected", "integer", .field(["status", "expectedMachines"]),
-                "The number of machines that are checked."),
-            .init("Healthy", "integer", .field(["status", "currentHealthy"]), "The number of healthy machines."),
+            .init("Cluster", field: fields.clusterName),
+            .init("Expected", field: fields.expectedMachines),
+            .init("Healthy", field: fields.currentHealthy),
             .age,
         ])
+
+    /// A condition that marks a machine as failed once it has lasted long enough.
+    public struct Rule: NestedObject {
+        public final class Fields: Sendable {
+            public let type = Field<String>("type", "The condition's type.")
+            public let status = Field<Condition.Status?>("status", "The condition's status.")
+            public let timeoutSeconds = Field<Int>(
+                "timeoutSeconds", "How long the condition must have that status, in seconds.", ifAbsent: 300)
+        }
+
+        public static let fields = Fields()
+        public var json: JSONValue
+        public init(json: JSONValue) { self.json = json }
+    }
 }

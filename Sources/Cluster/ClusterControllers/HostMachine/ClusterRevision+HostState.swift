@@ -1,0 +1,11 @@
+public import CorbelAPI
+
+extension ClusterRevision {
+    /// The state of a host that runs the revision.
+    public var hostState: HostState {
+        HostState(
+            revision: name, osVersion: self.osVersion, osImage: self.osImage,
+            osDigest: ImageDigest.of(reference: self.osImage) ?? "",
+            kubernetesVersion: self.kubernetesVersion)
+    }
+}

@@ -1,0 +1,9 @@
+public import CorbelAPI
+
+extension EdgeCluster {
+    /// Whether a host is in `pendingReset` and not yet in `resetCompleted`.
+    func awaitsReset(_ host: String) -> Bool { self.pendingReset.contains(host) && !self.resetCompleted.contains(host) }
+
+    /// The hosts that are in `pendingReset` and not yet in `resetCompleted`.
+    public var awaitingReset: Set<String> { Set(self.pendingReset).subtracting(self.resetCompleted) }
+}

@@ -1,0 +1,162 @@
+import ControlLoop
+import CorbelAPI
+import Revisions
+
+/// A Machine together with its HostMachine and its Node.
+struct MachineView {
+    let machine: Machine
+    let hostMachine: HostMachine?
+    let node: Node?
+    private let scope: ClusterScope
+
+    init(_ machine: Machine, in scope: ClusterScope) {
+        self.machine = machine
+        self.scope = scope
+        hostMachine = scope.hostMachine(of: machine)
+        node = scope.node(ofHost: machine.hostName)
+    }
+
+    var host: String { machine.hostName }
+
+    /// Whether the host has ever become a member of the cluster.
+    var hasBootstrapped: Bool { hostMachine?.hasBootstrapped ?? false }
+
+    /// Whether the host has finished joining the cluster.
+    var hasJoined: Bool { hostMachine?.hasJoined ?? false }
+
+    /// Whether the host has joined, its Node is ready, and no task is disrupting it.
+    var isAvailable: Bool { hasJoined && node?.isReady == true && hostMachine?.canTakeUpdateTask == true }
+
+    /// Whether the host may be joining the cluster, or is a member.
+    var hasStartedJoining: Bool { hostMachine?.hasStartedJoining ?? false }
+
+    /// Whether the host's last attempt to become a member has failed.
+    var hasFailedToJoin: Bool {
+        !hasBootstrapped && !machine.isDeleting && hostMachine?.currentTaskStatus?.phase.isFailure == true
+    }
+
+    var isInMaintenance: Bool { scope.edgeCluster?.hostsInMaintenance[host] != nil }
+
+    /// Whether a spare should replace the host. The `remediate` annotation may be stale: the Node may be ready again,
+    /// or the pool may have turned `replaceFailedHosts` off.
+    var awaitsReplacement: Bool {
+        machine.annotation(Annotation.remediate) != nil && node?.isReady != true
+            && scope.pool(of: machine)?.replacesFailedHosts == true
+    }
+
+    /// Whether the agent has accepted its HostMachine, and the host could start to join if it were admitted.
+    var canStartJoining: Bool {
+        guard let hostMachine, !machine.isDeleting, !hostMachine.isDeleting, !isInMaintenance else { return false }
+        return hostMachine.isProvisioned && !hasStartedJoining
+    }
+
+    /// Returns how much longer an unavailable host that is leaving its pool may take to return before its Machine is
+    /// deleted; `nil` while it is available. Without this grace period, a brief network failure would remove all
+    /// leaving hosts at once, regardless of `maxUnavailable`.
+    func gracePeriod(of limit: Duration, now: Timestamp) -> Duration? {
+        if isAvailable { return nil }
+        return hasJoined && node?.isReady == false ? timeToReturn(within: limit, now: now) : .zero
+    }
+
+    /// Returns how much longer a host whose node is not ready may take to come back.
+    func timeToReturn(within limit: Duration, now: Timestamp) -> Duration {
+        // Count from the start or end of an update, if later: the Node may have been unready before the update began.
+        let update = machine.condition(.updating)?.lastTransitionTime
+        return readinessSince(now: now)?.notBefore(update, now: now).nextCheck(of: limit, now: now) ?? .zero
+    }
+
+    /// The node's readiness as the Machine shows it.
+    var nodeCondition: Condition {
+        let ready = node?.condition(.ready)
+        return Condition(
+            .nodeReady, ready?.status ?? .unknown, reason: ready?.reason ?? .nodeMissing,
+            message: ready?.message ?? "")
+    }
+
+    /// Returns when the Node's Ready condition last changed, but no earlier than this controller could have observed
+    /// it.
+    func readinessSince(now: Timestamp) -> Timestamp? {
+        guard let ready = node?.condition(.ready),
+            let since = ready.lastTransitionTime?.notBefore(scope.snapshot.watchedSince, now: now)
+        else { return nil }
+        guard let shown = machine.condition(.nodeReady) else { return since }
+        // If the Machine still shows the previous status, the change is being observed right now.
+        return since.notBefore(shown.status == ready.status ? shown.lastTransitionTime : now, now: now)
+    }
+
+    /// Why the Machine is not ready; `nil` if it is.
+    var blocker: Wait? {
+        if machine.isDeleting {
+            return Wait(
+                .machineDeleting, "the machine \(machine.name) is being deleted", on: machine.key,
+                since: machine.deletionTimestamp, unblockedBy: "the deletion of \(machine.name) ends")
+        }
+        guard hasBootstrapped else { return bootstrapWait }
+        guard let node else { return hasJoined ? missingNodeWait : bootstrapWait }
+        guard node.isReady else {
+            if node.awaitsNetwork { return networkWait(node) }
+            return Wait(
+                .nodeNotReady,
+                "the node \(host) is not ready: \(node.condition(.ready)?.message ?? "it has not reported")",
+                on: node.key, since: node.condition(.ready)?.lastTransitionTime,
+                unblockedBy: "the node \(host) becomes ready"
+                    + (canBeReplaced ? ", or the pool \(machine.pool) names another host in its place" : ""))
+        }
+        return datastoreWait
+    }
+
+    /// Whether the host may leave while it is unhealthy: not if etcd would lose its quorum or its only member.
+    private var canBeReplaced: Bool { !machine.isControlPlane || scope.quorum.survivesRemoval(of: host) }
+
+    private func networkWait(_ node: Node) -> Wait {
+        let layer = scope.revision?.layers.first { $0.type == .cni }?.name ?? "cni"
+        return Wait(
+            .nodeNotReady, "the node \(host) has no network for its pods until the layer \(layer) runs there",
+            on: node.key,
+            since: node.condition(.ready)?.lastTransitionTime,
+            unblockedBy: "the pods of the layer \(layer) run on \(host)")
+    }
+
+    /// The wait for the node of a host that has joined.
+    private var missingNodeWait: Wait {
+        guard scope.hasWorkloadAPI else {
+            return Wait(
+                .waitingForPivot, "the node \(host) becomes visible after the pivot",
+                on: scope.edgeCluster?.key, unblockedBy: "the pivot commits")
+        }
+        return Wait(
+            .nodeMissing, "the node \(host) has not appeared", on: machine.key,
+            unblockedBy: "the kubelet of \(host) registers its node")
+    }
+
+    private var bootstrapWait: Wait {
+        hostMachine.map(scope.joinWait)
+            ?? Wait(
+                .hostBooting, "\(host) has not started to join", on: machine.key,
+                unblockedBy: "its HostMachine is created")
+    }
+
+    /// Whether the host's etcd member is healthy and votes.
+    var isHealthyVoter: Bool {
+        guard let member = hostMachine?.datastoreMember else { return false }
+        return member.isHealthy && !member.isLearner
+    }
+
+    private var datastoreWait: Wait? {
+        guard machine.isControlPlane, let hostMachine, !isHealthyVoter else { return nil }
+        let member = hostMachine.datastoreMember
+        let state =
+            member == nil ? "has not been reported" : member?.isLearner == true ? "is still a learner" : "is unhealthy"
+        return Wait(
+            .datastoreMemberUnhealthy, "the etcd member of \(host) \(state)", on: hostMachine.key,
+            unblockedBy: "the etcd member of \(host) becomes a healthy voter")
+    }
+}
+
+extension Machine {
+    var hostName: String { annotation(Annotation.host) ?? "" }
+    var pool: String { label(WellKnown.poolName) ?? "" }
+    var bootstrapMode: HostConfig.Mode { annotation(Annotation.bootstrapMode).flatMap(HostConfig.Mode.init) ?? .join }
+    /// Whether the host is marked as dead, so that nothing waits for its agent.
+    var hostIsDead: Bool { annotation(Annotation.hostIsDead) != nil }
+}

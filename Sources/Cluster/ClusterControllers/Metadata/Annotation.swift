@@ -1,0 +1,48 @@
+public import CorbelAPI
+
+/// Annotations and labels that the reconcilers write for each other.
+public enum Annotation {
+    /// On a Cluster: the revision whose layers run. On a Machine: the revision that it starts with.
+    public static let revision = "corbel.dev/revision"
+    /// On a Machine: the name of its EdgeHost.
+    public static let host = "corbel.dev/host"
+    /// On a Machine: `Init` for the host that initialises the cluster, `Join` for all others.
+    public static let bootstrapMode = "corbel.dev/bootstrap-mode"
+    /// On an EdgeControlPlane or a MachineSet: which spare replaced which failed host, as a JSON object of names.
+    public static let replacements = "corbel.dev/replacements"
+    /// On a MachineDeployment or an EdgeControlPlane whose pool sets no replicas: the number of active hosts.
+    public static let activeReplicas = "corbel.dev/active-replicas"
+    /// On the same: the number that a user scaled it to, unless that is all of the pool's hosts.
+    public static let scaledTo = "corbel.dev/scaled-to"
+    /// On a Machine: its host is dead, and nothing waits for its agent.
+    public static let hostIsDead = "corbel.dev/host-is-dead"
+    /// On a control-plane HostMachine: when it was allowed to join.
+    public static let admitted = "corbel.dev/admitted"
+    /// On a HostMachine: when it last got a `RetriedTask`, by the controller's clock.
+    public static let retriedTaskSince = "corbel.dev/retried-task-since"
+    /// On a control-plane HostMachine: its last `RenewalAttempt`, as JSON.
+    public static let certificateRenewal = "corbel.dev/certificate-renewal"
+    /// On a Machine: a MachineHealthCheck has marked it for replacement (Cluster API).
+    public static let remediate = "cluster.x-k8s.io/remediate-machine"
+    /// On a Node: the ClusterUpdate or the deleted Machine that cordoned it. Only that object uncordons it.
+    public static let cordonedBy = "corbel.dev/cordoned-by"
+    /// On a Node: a user had cordoned it before, and it stays cordoned.
+    public static let cordonedBefore = "corbel.dev/cordoned-before"
+    /// On a Node: the keys of the labels that its pool has set, separated by commas (Cluster API).
+    public static let labelsFromMachine = "cluster.x-k8s.io/labels-from-machine"
+    /// On a Node: the taints that its pool has set, as `key:effect`, separated by commas (Cluster API).
+    public static let taintsFromMachine = "cluster.x-k8s.io/taints-from-machine"
+    /// On a site's copy of an EdgeCluster: the original is being deleted, and the site deletes its cluster.
+    public static let deleting = "corbel.dev/deleting"
+    /// On an EdgeCluster and its ClusterUpdates at a restored hub: the time of the backup. The hub leaves them
+    /// alone until the site has reported its state.
+    public static let restored = "corbel.dev/restored"
+    /// On a ClusterUpdate: the number of the attempt that a user allows after a halt. On a HostMachine: the number of
+    /// the attempt to join that a user requests.
+    public static let retry = "corbel.dev/retry"
+}
+
+extension Resource {
+    /// Whether the object comes from a backup and may be outdated. To the cluster controllers, this is a pause.
+    public var isRestored: Bool { annotation(Annotation.restored) != nil }
+}

@@ -1,0 +1,23 @@
+import ControlLoop
+import CorbelAPI
+
+/// Replaces a failed host with a spare. The replacement is recorded in an annotation of the pool's EdgeControlPlane or
+/// MachineSet, so that it survives a restart of the controller.
+struct HostReplacement {
+    let machine: Machine
+    let spare: String
+    let membership: PoolMembership
+
+    func decide<Owner: Resource>(for owner: Owner, _ decision: inout Decision) {
+        var changed = owner
+        changed.annotations[Annotation.replacements] = membership.replacing(machine.hostName, with: spare)
+        decision.update(changed, from: owner)
+        var dead = machine
+        dead.annotations[Annotation.hostIsDead] = ""
+        decision.update(dead, from: machine)
+        decision.recordEvent(
+            EventDraft(
+                about: owner, .warning, reason: "HostReplaced",
+                message: "\(spare) replaces \(machine.hostName), which has failed"))
+    }
+}

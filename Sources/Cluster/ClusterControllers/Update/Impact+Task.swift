@@ -1,0 +1,16 @@
+import CorbelAPI
+
+extension Impact {
+    /// Creates the impact that a task of an update has on its host.
+    init(of task: HostTask.TaskType) {
+        self =
+            switch task {
+            case .reloadConfiguration: .configReload
+            case .restartServices: .serviceRestart
+            case .upgradeKubernetes: .rollingUpgrade
+            case .reboot: .reboot
+            case .repave: .repave
+            default: .noOp
+            }
+    }
+}

@@ -1,0 +1,137 @@
+import ControlLoop
+import CorbelAPI
+import Revisions
+
+/// The context that all hosts of an update share.
+struct RolloutContext {
+    let update: ClusterUpdate
+    let scope: ClusterScope
+    let target: ClusterRevision
+    let term: LeadershipTerm
+    let now: Timestamp
+    let taskID: String
+    /// What hosts run after the update.
+    let targetState: HostState
+    /// The system pods that the update waits for. An aborted update waits for none, because only the next update may be
+    /// able to repair them.
+    let unreadySystemPods: [UnreadySystemPod]
+
+    init(update: ClusterUpdate, scope: ClusterScope, target: ClusterRevision, term: LeadershipTerm, now: Timestamp) {
+        self.update = update
+        self.scope = scope
+        self.target = target
+        self.term = term
+        self.now = now
+        taskID = update.taskID
+        targetState = target.hostState
+        unreadySystemPods = update.approval.ignoresSystemPods || update.isAborted ? [] : scope.unreadySystemPods
+    }
+
+    var attempt: Int { update.attempt }
+
+    /// Returns the wait for a system pod.
+    ///
+    /// - Parameter consequence: What cannot happen meanwhile.
+    func wait(for unready: UnreadySystemPod, so consequence: String) -> Wait {
+        Wait(
+            .systemPodNotReady, "\(consequence): \(unready.message)", on: unready.pod.key,
+            unblockedBy: "the pod becomes ready or is replaced by one that is; or, if only this update can repair it, "
+                + "the update is approved with `corbel approve \(update.name) -n \(update.namespace) "
+                + "--ignore-system-pods`")
+    }
+
+    /// Whether the host runs the update's target, under this revision's name or that of another with the same content.
+    func isAtTarget(_ machine: HostMachine) -> Bool {
+        guard let running = machine.running else { return false }
+        if running.revision == target.name { return true }
+        let revision: ClusterRevision? = scope.find(running.revision)
+        return revision?.digest == target.digest
+    }
+
+    /// The hosts in the order of the rollout. The current etcd leader comes last of the control plane, because
+    /// leadership may have moved since the plan was made.
+    var hosts: [HostRollout] {
+        let planned = Dictionary(
+            update.plan.hosts.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
+        let leaving = Set(scope.machines.filter(\.isDeleting).map(\.name))
+        let machines = scope.hostMachines.filter {
+            !$0.isDeleting && $0.hasBootstrapped && !leaving.contains($0.name)
+        }
+        let known = machines.map {
+            PlannedHost(
+                name: $0.hostName, pool: $0.pool, role: $0.role,
+                isDatastoreLeader: $0.datastoreMember?.isLeader ?? false)
+        }
+        let byName = Dictionary(machines.map { ($0.hostName, $0) }, uniquingKeysWith: { first, _ in first })
+        return rolloutOrder(known, pools: scope.pools.map(\.name)).compactMap { host in
+            byName[host.name].map { HostRollout($0, impact: impact(on: $0, planned[host.name]), rollout: self) }
+        }
+    }
+
+    /// A host that is joining with another revision than the update's target. It appears in `hosts` only once it has
+    /// bootstrapped, so the update must not complete before, or the host would stay outdated.
+    var joiningHost: HostMachine? {
+        scope.hostMachines.first { host in
+            guard !host.isDeleting, !host.hasBootstrapped else { return false }
+            // A host that is off, queued or in maintenance has no task yet, and will get the revision of that time.
+            guard host.role == .controlPlane ? host.hasStartedJoining : host.isProvisioned || host.hasStartedJoining
+            else {
+                return false
+            }
+            if host.task == nil, scope.maintenance(of: host) != nil { return false }
+            // So will the next attempt of a host that has failed.
+            if host.currentTaskStatus?.phase.isFailure == true { return false }
+            let machine: Machine? = scope.find(host.name)
+            let revision = host.task?.target?.revision ?? machine?.annotation(Annotation.revision)
+            return revision.map { $0 != target.name && impact(from: $0).touchesHosts } ?? false
+        }
+    }
+
+    /// Returns how much longer the update waits for a joining host before it pauses; `nil` if that time is over.
+    func timeToJoin(_ host: HostMachine) -> Duration? {
+        let since = host.currentTaskStatus?.since ?? host.admittedAt ?? host.creationTimestamp
+        return since?.notBefore(scope.snapshot.watchedSince, now: now)
+            .remaining(of: scope.returnTimeout, now: now)
+    }
+
+    /// Returns the impact on a host. The plan may be stale: a host that it omits, or that runs another revision by now,
+    /// gets `impact(from:)`. A host that lacks the target image is repaved, whatever the plan says.
+    private func impact(on machine: HostMachine, _ planned: PlanRecord.Host?) -> Impact {
+        // Once the host has a task, its running revision changes, so the task's type is the only stable source.
+        if let task = machine.task, task.id == taskID { return Impact(of: task.type) }
+        let isAsPlanned = planned.map { runs(machine, $0.fromRevision) } ?? false
+        let impact = isAsPlanned ? planned?.impact ?? .noOp : impact(from: machine.running?.revision)
+        return impact.touchesHosts && lacksTargetSystem(machine) ? .repave : impact
+    }
+
+    /// Whether a host runs another image than the target's. The revision alone does not show that: after a boot loader
+    /// fallback, the host reports the same revision with the previous image.
+    func lacksTargetSystem(_ machine: HostMachine) -> Bool {
+        machine.running.map { $0.osDigest != targetState.osDigest } ?? true
+    }
+
+    /// Returns the impact on an unplanned host that runs the revision `name`: the plan's highest, or more if the host
+    /// needs it. For example, it may have joined with the old revision after an aborted update had changed all others.
+    private func impact(from name: String?) -> Impact {
+        let planned = update.plan.impact.touchesHosts ? update.plan.impact : .noOp
+        guard let name, name != target.name, let own: ClusterRevision = scope.find(name) else { return planned }
+        return max(planned, RevisionDiff(from: own, to: target).hostImpact)
+    }
+
+    /// Whether the host runs the revision, or one that does not differ from it in anything that affects hosts.
+    private func runs(_ machine: HostMachine, _ name: String?) -> Bool {
+        guard let name, let running = machine.running?.revision, running != name, running != target.name else {
+            return true
+        }
+        guard let own: ClusterRevision = scope.find(running), let planned: ClusterRevision = scope.find(name) else {
+            return true
+        }
+        return own.digest == planned.digest || !RevisionDiff(from: own, to: planned).hostImpact.touchesHosts
+    }
+
+    /// Whether `name` is an update of this cluster that has ended.
+    func isOver(update name: String) -> Bool {
+        guard let other: ClusterUpdate = scope.find(name) else { return false }
+        return other.clusterName == scope.name && other.isFinal
+    }
+}

@@ -1,0 +1,39 @@
+public import CorbelAPI
+
+/// Validation of an EdgeCluster beyond its schema and `PoolValidation`. The API server rejects violations; the
+/// reconciler checks again, because an object may be older than a rule.
+public enum ClusterValidation {
+    public static func problems(of cluster: EdgeCluster) -> [FieldError] {
+        let (policy, fields) = (cluster.updatePolicy, UpdatePolicy.fields)
+        let limits = [
+            problem(of: fields.validateTimeout, in: policy, at: "spec.update", HostTask.validateTimeoutSeconds),
+            problem(of: fields.validateLimit, in: policy, at: "spec.update", HostTask.validateLimitSeconds),
+        ]
+        let windows = policy.windows.enumerated().map { index, window in
+            problem(
+                of: MaintenanceWindow.fields.duration, in: window, at: "spec.update.windows[\(index)]",
+                MaintenanceWindows.durationSeconds)
+        }
+        return ([ObjectName.problem(ofOwner: cluster.name), hostCountProblem(of: cluster)] + limits + windows)
+            .compactMap(\.self)
+    }
+
+    private static func hostCountProblem(of cluster: EdgeCluster) -> FieldError? {
+        let count = cluster.pools.reduce(0) { $0 + $1.hosts.count + $1.spares.count }
+        guard count > EdgeCluster.hostLimit else { return nil }
+        return .invalid(
+            "spec.pools", JSONValue(count),
+            "must name at most \(EdgeCluster.hostLimit) hosts: Kubernetes supports no more nodes")
+    }
+
+    /// Validates the whole seconds of a duration. The error quotes the value as the user wrote it.
+    private static func problem(
+        of field: Field<Duration>, in view: some JSONView, at path: String, _ seconds: ClosedRange<Int>
+    ) -> FieldError? {
+        guard let value = view.json[path: field.path], let duration = Duration.decodeField(value),
+            !seconds.contains(Int(duration.components.seconds))
+        else { return nil }
+        let (minimum, maximum) = (Duration.seconds(seconds.lowerBound), Duration.seconds(seconds.upperBound))
+        return .invalid("\(path).\(field.key)", value, "must be from \(minimum.goNotation) to \(maximum.goNotation)")
+    }
+}

@@ -1,0 +1,198 @@
+import ClusterControllers
+public import ControlLoop
+public import CorbelAPI
+import HubSync
+public import Revisions
+
+/// Manages the life of a cluster at the hub: claims hosts, resolves profiles to revisions, turns differences into
+/// updates and, while the hub owns the cluster, creates the top-level objects of Cluster API.
+///
+///     phase          until
+///     Pending        the spec is valid, the control plane's hosts are claimed, a revision exists
+///     Provisioning   the first control-plane host is available
+///     Pivoting       the site owns the cluster
+///     Provisioning   every host is ready
+///     Running        an approved update starts
+///     Updating       the update is final
+///     Deleting       the site has released every host
+public struct EdgeClusterReconciler: Reconciler {
+    public let name = "edge-cluster"
+    public var primary: GroupKind { EdgeCluster.groupKind }
+    /// Only the status fields that the hub decides on wake the reconciler.
+    public var predicate: ChangePredicate {
+        let fields = EdgeCluster.fields
+        let paths: [[String]] = [
+            fields.currentRevision.path, fields.epoch.path, fields.datastoreLeader.path, fields.pendingReset.path,
+            fields.members.path, fields.membersGeneration.path, fields.pivot.path, fields.owner.path,
+            fields.acceptedPools.path, fields.readyHosts.path, fields.scaledPools.path, fields.resetCompleted.path,
+            // A report that arrives while the site counts as unreachable has to be marked as outdated, too.
+            fields.reportedHealth.path,
+        ]
+        return .spec { cluster in paths.map { cluster.json[path: $0] } + [.bool(EdgeCluster(cluster).awaitsMembers)] }
+    }
+
+    /// A site reports far more than the reconciler reads, including the full text of its waits.
+    public var predicateForOthers: ChangePredicate {
+        .spec { object in
+            let cluster = EdgeCluster(object)
+            let compared = (cluster.status.objectValue ?? [:]).compactMapValues {
+                Self.relayedKeys.contains($0) ? nil : $1
+            }
+            return [
+                .object(compared), .array(cluster.hubWaits.map(\.json)), cluster.health?.level.encodedField,
+                cluster.reportedHealth?.json, .bool(cluster.awaitsMembers),
+            ]
+        }
+    }
+
+    /// The status fields that ``predicateForOthers`` ignores, or compares only in part.
+    private static let relayedKeys: Set<String> = {
+        let fields = EdgeCluster.fields
+        return [
+            fields.certificates.key, fields.controlPlaneMembers.key, fields.health.key, fields.hostCount.key,
+            fields.kubernetesVersion.key, fields.layers.key, fields.site.key, RecordedWait.statusField.key,
+        ]
+    }()
+
+    private let resolver: any RevisionResolver
+    private let readYAML: YAMLReader
+
+    public init(resolver: any RevisionResolver, readYAML: @escaping YAMLReader) {
+        self.resolver = resolver
+        self.readYAML = readYAML
+    }
+
+    public var watches: [WatchedKind] {
+        let own = [
+            ClusterRevision.groupKind, Cluster.groupKind, HostCluster.groupKind, HostMachine.groupKind,
+            Machine.groupKind,
+        ]
+        let updates = ChangePredicate.spec { object in
+            let (update, fields) = (ClusterUpdate(object), ClusterUpdate.fields)
+            let halt = update.condition(.halted).map { JSONValue.string($0.message) }
+            let approval = update.condition(.approved).map { JSONValue.string($0.reason.rawValue) }
+            // The progress of single hosts matters only while the update is not progressing.
+            let hosts = update.phase == .progressing ? nil : update.json[path: fields.hostStatuses.path]
+            return [update.json[path: fields.phase.path], approval, update.startedAt.encodedField, hosts, halt]
+        }
+        return ClusterSources.watches + own.map { Watching.cluster(of: $0, wakes: EdgeCluster.groupKind) } + [
+            Watching.cluster(of: ClusterUpdate.groupKind, updates, wakes: EdgeCluster.groupKind)
+        ]
+    }
+
+    public func reconcile(_ key: ObjectKey, in snapshot: Snapshot, now: Timestamp) -> Outcome {
+        guard let cluster: EdgeCluster = snapshot.get(EdgeCluster.self, namespace: key.namespace, name: key.name) else {
+            return .done
+        }
+        if cluster.isRestored { return RestoredCluster(cluster, in: snapshot, now: now).outcome }
+        if cluster.isDeleting { return EdgeClusterDeletion(cluster, in: snapshot, now: now).outcome }
+        var decision = Decision()
+        guard cluster.finalizers.contains(Finalizer.edgeCluster) else {
+            var marked = cluster
+            marked.finalizers.append(Finalizer.edgeCluster)
+            decision.update(marked, from: cluster)
+            return decision.outcome
+        }
+        // Updates resume together with their restored cluster.
+        for update in snapshot.list(ClusterUpdate.self, namespace: cluster.namespace)
+        where update.clusterName == cluster.name && update.isRestored {
+            decision.update(update.withoutRestoreAnnotations, from: update)
+        }
+        var status = EdgeClusterStatus(cluster, in: snapshot)
+        if cluster.isPaused {
+            status.pause(now: now)
+        } else {
+            advance(cluster, in: snapshot, status: &status, decision: &decision, now: now)
+        }
+        decision.wait(status.waits)
+        let rejected = snapshot.waits.refusals(to: name, at: key)
+        for write in rejected { status.wait(write.wait) }
+        let written = status.written(now: now)
+        decision.updateStatus(written, from: cluster)
+        for event in UpdateEvents.events(from: cluster, to: written, status.updates) { decision.recordEvent(event) }
+        // A rejected write ends the reconcile, so the status that reports it has to be written first.
+        if !rejected.isEmpty { decision.bringForward(cluster) }
+        return decision.outcome
+    }
+
+    private func advance(
+        _ cluster: EdgeCluster, in snapshot: Snapshot, status: inout EdgeClusterStatus, decision: inout Decision,
+        now: Timestamp
+    ) {
+        status.unpause(now: now)
+        let invalid =
+            ClusterValidation.problems(of: cluster)
+            + PoolValidation.problems(of: cluster.pools, accepted: cluster.acceptedPools)
+        let claims = HostClaims(of: cluster, in: snapshot)
+        status.record(specProblems: invalid, now: now)
+        guard invalid.isEmpty else { return }
+        status.record(claims, now: now)
+        for host in claims.toClaim { decision.claim(host, in: snapshot) }
+        for host in claims.toRelease where !status.requestReset(host) { release(host, decision: &decision) }
+        status.advance(PendingResets(of: cluster, in: snapshot), &decision)
+        let userData = UserDataDocument(of: cluster, in: snapshot, readYAML)
+        status.record(userData, now: now)
+        userData.ensure(&decision)
+        guard
+            let (latest, target) = revision(
+                for: cluster, in: snapshot, status: &status, decision: &decision, now: now)
+        else { return }
+        let scope = ClusterScope(snapshot, namespace: cluster.namespace, name: cluster.name)
+        status.record(latest: latest)
+        if !userData.blocksHosts {
+            ClusterObjects(scope, latest: latest, claims: claims).ensure(status: &status, decision: &decision)
+        }
+        UpdateRequest(scope, latest: latest, target).ensure(status: &status, decision: &decision, now: now)
+    }
+
+    private func release(_ host: EdgeHost, decision: inout Decision) {
+        var released = host
+        released.consumerCluster = nil
+        decision.update(released, from: host)
+    }
+
+    /// Returns the latest revision. If the profiles resolve to new content, creates a revision and returns `nil`.
+    private func revision(
+        for cluster: EdgeCluster, in snapshot: Snapshot, status: inout EdgeClusterStatus, decision: inout Decision,
+        now: Timestamp
+    ) -> (latest: ClusterRevision, target: UpdateRequest.TargetStatus)? {
+        let history = RevisionHistory(of: cluster, in: snapshot)
+        let input = ResolutionInput(
+            cluster: cluster, profiles: snapshot.list(ClusterProfile.self, namespace: cluster.namespace),
+            packs: snapshot.list(Pack.self, namespace: cluster.namespace),
+            secrets: Self.secrets(of: cluster, in: snapshot),
+            running: history.running, newestKubernetes: history.newestKubernetes)
+        switch resolver.resolve(input) {
+        case .invalid(let problems):
+            status.record(profileProblems: problems, now: now)
+            return history.latest.map { ($0, targetStatus(of: $0, input, problems)) }
+        case .resolved(let resolved):
+            status.record(warnings: resolved.warnings, now: now)
+            var next = ClusterRevision.next(for: resolved, of: cluster, after: history.latest)
+            guard next.resourceVersion.isEmpty else { return (next, .desired) }
+            next.ownerReferences = [OwnerReference(to: cluster, isController: true)]
+            decision.create(next)
+            status.recordResolving()
+            return nil
+        }
+    }
+
+    /// Returns the status of `latest` while the profiles are invalid. Resolving them as for a new cluster shows whether
+    /// only the running revision rules `latest` out. Users can correct any other problem.
+    private func targetStatus(
+        of latest: ClusterRevision, _ input: ResolutionInput, _ problems: [ProfileProblem]
+    ) -> UpdateRequest.TargetStatus {
+        var asNewCluster = input
+        (asNewCluster.running, asNewCluster.newestKubernetes) = (nil, nil)
+        guard case .resolved(let resolved) = resolver.resolve(asNewCluster),
+            ClusterRevision.next(for: resolved, of: input.cluster, after: latest).name == latest.name
+        else { return .lastValid }
+        return .incompatible(problems: problems.map(\.description).joined(separator: "; "))
+    }
+
+    private static func secrets(of cluster: EdgeCluster, in snapshot: Snapshot) -> [Secret] {
+        cluster.variableSecretNames.compactMap {
+            snapshot.get(Secret.self, namespace: cluster.namespace, name: $0)
+        }
+    }
+}

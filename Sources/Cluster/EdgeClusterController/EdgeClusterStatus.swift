@@ -1,0 +1,158 @@
+import ClusterControllers
+import ControlLoop
+import CorbelAPI
+import HubSync
+import Revisions
+
+/// The hub's part of an EdgeCluster's status. The owner of the cluster writes the other fields: health,
+/// members, versions, and its own waits.
+struct EdgeClusterStatus {
+    private var cluster: EdgeCluster
+    private let scope: ClusterScope
+    private(set) var waits: [Wait] = []
+    /// The updates of the cluster as stored, without the writes of this reconcile.
+    let updates: [ClusterUpdate]
+    private var writtenUpdates: [ClusterUpdate] = []
+    private var isResolving = false
+
+    init(_ cluster: EdgeCluster, in snapshot: Snapshot) {
+        self.cluster = cluster
+        self.cluster.use(approvals: [:])
+        scope = ClusterScope(snapshot, namespace: cluster.namespace, name: cluster.name)
+        updates = scope.updates
+        if let wait = PivotStatus(of: cluster)?.wait(on: cluster) { waits.append(wait) }
+    }
+
+    mutating func pause(now: Timestamp) {
+        set(.paused, .isTrue, .paused, "reconciliation is paused: spec.paused is true", now)
+        waits.append(
+            Wait(.paused, "reconciliation is paused", on: cluster.key, unblockedBy: "spec.paused is set to false"))
+    }
+
+    mutating func unpause(now: Timestamp) { set(.paused, .isFalse, .notPaused, "", now) }
+
+    mutating func record(specProblems problems: [FieldError], now: Timestamp) {
+        guard !problems.isEmpty else { return set(.specValid, .isTrue, .valid, "", now) }
+        setFailure(.specValid, .invalidSpec, wait: .invalidSpec, problems.map(\.description), now)
+    }
+
+    mutating func record(_ claims: HostClaims, now: Timestamp) {
+        waits += claims.waits
+        cluster.acceptedPools = claims.accepted(cluster.pools)
+        if !claims.problems.isEmpty {
+            setFailure(.hostsClaimed, .hostUnavailable, wait: .hostUnavailable, claims.problems.map(\.description), now)
+        } else if let wait = claims.waits.first {
+            let message = claims.waits.map(\.message).joined(separator: "; ")
+            set(.hostsClaimed, .isFalse, ConditionReason(named: wait.reason), message, now)
+        } else {
+            set(.hostsClaimed, .isTrue, .claimed, "", now)
+        }
+    }
+
+    mutating func record(profileProblems problems: [ProfileProblem], now: Timestamp) {
+        let reason = problems.first.map { ConditionReason(named: $0.reason) } ?? .invalid
+        setFailure(.profilesResolved, reason, wait: .profilesNotResolved, problems.map(\.description), now)
+    }
+
+    mutating func record(_ userData: UserDataDocument, now: Timestamp) {
+        if let blocker = userData.blocker {
+            set(.userDataValid, .isFalse, ConditionReason(named: blocker.reason), blocker.message, now)
+            waits.append(blocker)
+        } else if userData.isRequested {
+            set(.userDataValid, .isTrue, .valid, "", now)
+        } else if cluster.condition(.userDataValid) != nil {
+            set(.userDataValid, .isTrue, .notRequested, "", now)
+        }
+    }
+
+    mutating func record(warnings: [Notice], now: Timestamp) {
+        let reason: ConditionReason = warnings.isEmpty ? .resolved : .resolvedWithWarnings
+        set(.profilesResolved, .isTrue, reason, warnings.map(\.message).joined(separator: "; "), now)
+    }
+
+    /// Adds a host to `pendingReset` if it may have joined the cluster without the hub's knowledge. Returns whether the
+    /// host has to be reset before its release.
+    mutating func requestReset(_ host: EdgeHost) -> Bool {
+        guard cluster.owner == .hub, cluster.mayHaveOrphans,
+            !cluster.resetCompleted.contains(host.name)
+        else { return false }
+        cluster.pendingReset.append(host.name)
+        return true
+    }
+
+    mutating func advance(_ resets: PendingResets, _ decision: inout Decision) {
+        waits += resets.advance(status: &cluster, &decision)
+    }
+
+    mutating func record(latest: ClusterRevision) { cluster.latestRevision = latest.name }
+
+    /// Records that this reconcile creates a revision.
+    mutating func recordResolving() { isResolving = true }
+
+    /// Records an update that this reconcile writes, so that the conditions never report it as missing.
+    mutating func record(_ update: ClusterUpdate) { writtenUpdates.append(update) }
+
+    mutating func use(approvals digests: [String: String]) { cluster.use(approvals: digests) }
+
+    mutating func wait(_ wait: Wait) { waits.append(wait) }
+
+    /// Returns the cluster with everything that was recorded in its status.
+    func written(now: Timestamp) -> EdgeCluster {
+        var written = cluster
+        written.phase = phase
+        SiteReachability(of: cluster, in: scope.snapshot).adjustHealth(of: &written)
+        written.epoch = cluster.epoch
+        written.owner = cluster.owner
+        written.observedGeneration = cluster.generation
+        written.removeRestoreReport()
+        written.openUpdates = updates.filter { !$0.isFinal }.map(\.name)
+        written.hostsInMaintenance = hostsInMaintenance(now: now)
+        written.revokedHosts = revokedHosts
+        written.setWaits(waits, by: EdgeCluster.hubWaitAuthor, now: now)
+        let new = Set(writtenUpdates.map(\.name))
+        let all = updates.filter { !new.contains($0.name) } + writtenUpdates
+        return ClusterConditions(of: written, updates: all, isResolving: isResolving).written(now: now)
+    }
+
+    /// Returns the cluster's hosts in maintenance, each with the time at which that was first seen.
+    private func hostsInMaintenance(now: Timestamp) -> [String: Timestamp] {
+        let names = Set(cluster.members + cluster.pools.flatMap { $0.hosts + $0.spares })
+        return names.reduce(into: [:]) { found, name in
+            guard let host: EdgeHost = scope.find(name), host.consumerCluster == cluster.name, host.isInMaintenance
+            else { return }
+            found[name] = cluster.hostsInMaintenance[name] ?? now
+        }
+    }
+
+    private var revokedHosts: [String] {
+        cluster.pools.flatMap { $0.hosts + $0.spares }.filter { (scope.find($0) as EdgeHost?)?.isRevoked == true }
+    }
+
+    private var phase: EdgeCluster.Phase {
+        guard scope.cluster != nil || cluster.owner == .site else { return .pending }
+        if PivotStatus(of: cluster)?.isUnderWay == true { return .pivoting }
+        if scope.activeUpdate != nil { return .updating }
+        // A cluster that has run stays Running when a host is lost: its health shows the loss, and no host is
+        // provisioned again.
+        if cluster.phase == .running || cluster.phase == .updating { return .running }
+        let hosts = cluster.scaled(cluster.acceptedPools).reduce(0) { $0 + $1.activeHosts.count }
+        return cluster.owner == .site && hosts > 0 && cluster.readyHosts >= hosts ? .running : .provisioning
+    }
+
+    private mutating func setFailure(
+        _ type: ConditionType, _ reason: ConditionReason, wait: WaitReason, _ problems: [String], _ now: Timestamp
+    ) {
+        let message = problems.joined(separator: "; ")
+        set(type, .isFalse, reason, message, now)
+        waits.append(
+            Wait(wait, message, on: cluster.key, unblockedBy: "this problem is corrected"))
+    }
+
+    private mutating func set(
+        _ type: ConditionType, _ status: Condition.Status, _ reason: ConditionReason, _ message: String,
+        _ now: Timestamp
+    ) {
+        cluster.set(
+            Condition(type, status, reason: reason, message: message, observedGeneration: cluster.generation), now: now)
+    }
+}

@@ -1,0 +1,24 @@
+import ControlLoop
+import CorbelAPI
+import Revisions
+
+/// The revisions that a cluster's spec has resolved to so far.
+struct RevisionHistory {
+    let latest: ClusterRevision?
+    let running: ClusterRevision?
+    /// The newest Kubernetes version on any host.
+    let newestKubernetes: SemanticVersion?
+
+    init(of cluster: EdgeCluster, in snapshot: Snapshot) {
+        let all = snapshot.list(ClusterRevision.self, namespace: cluster.namespace).filter {
+            $0.clusterName == cluster.name
+        }
+        latest = all.max { $0.precedes($1) }
+        running = all.first { $0.name == cluster.currentRevision }
+        let updates = snapshot.list(ClusterUpdate.self, namespace: cluster.namespace).filter {
+            $0.clusterName == cluster.name
+        }
+        newestKubernetes = UpdateOrigins(current: cluster.currentRevision, revisions: all, updates: updates)
+            .newestKubernetes(on: PlannedHost.active(of: cluster, in: cluster.acceptedPools))
+    }
+}

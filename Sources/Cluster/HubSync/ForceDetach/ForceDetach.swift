@@ -1,0 +1,75 @@
+import ClusterControllers
+import ControlLoop
+import CorbelAPI
+
+/// Reverses a pivot whose site is permanently lost: the hub becomes the owner again, and recreates the cluster.
+///
+/// A user sets `Annotation.forceDetach` to the site's epoch. Detaching raises the epoch, so the annotation cannot
+/// affect a later site. If the site is alive after all, it sees an aborted pivot and deletes its objects. All hosts of
+/// the cluster are added to `pendingReset`, and the new cluster starts once each is reset or revoked.
+struct ForceDetach {
+    private let cluster: EdgeCluster
+    private let scope: ClusterScope
+
+    /// Returns `nil` unless the site owns the cluster and a user has requested the detach.
+    init?(of cluster: EdgeCluster, _ scope: ClusterScope) {
+        guard cluster.owner == .site, cluster.requestsForceDetach else { return nil }
+        self.cluster = cluster
+        self.scope = scope
+    }
+
+    func run(_ decision: inout Decision, now: Timestamp) {
+        for update in scope.updates where !update.isFinal {
+            decision.updateStatus(superseded(update, now), from: update)
+        }
+        decision.updateStatus(detached, from: cluster)
+        decision.recordEvent(
+            EventDraft(
+                about: cluster, .warning, reason: "ForceDetached",
+                message: "the site of epoch \(cluster.epoch) was force-detached; the hub recreates the cluster"))
+    }
+
+    /// Returns an update as superseded, because nothing will finish it any more.
+    private func superseded(_ update: ClusterUpdate, _ now: Timestamp) -> ClusterUpdate {
+        var superseded = update
+        superseded.phase = .superseded
+        superseded.set(
+            Condition(
+                .approved, .isFalse, reason: .forceDetached, message: "the site that was to run it was force-detached"),
+            now: now)
+        return superseded
+    }
+
+    /// The cluster without its site, and with all hosts pending a reset. Both change in one write.
+    private var detached: EdgeCluster {
+        var changed = cluster.withoutSite(epoch: max(cluster.epoch, cluster.pivot?.epoch ?? 0) + 1)
+        changed.pendingReset = hosts
+        changed.resetCompleted = cluster.resetCompleted.filter { !hosts.contains($0) }
+        return changed
+    }
+
+    /// All hosts that the cluster has claimed: the site may have admitted any of them since its last report.
+    private var hosts: [String] {
+        let claimed = scope.snapshot.list(EdgeHost.self, namespace: cluster.namespace).filter {
+            $0.consumerCluster == cluster.name
+        }
+        return Set(cluster.pendingReset + cluster.members + claimed.map(\.name)).sorted()
+    }
+}
+
+extension EdgeCluster {
+    /// Whether a user has force-detached the site of the current epoch.
+    var requestsForceDetach: Bool { annotation(Annotation.forceDetach) == String(self.epoch) }
+
+    /// Returns the cluster with the hub as its owner, and without anything that its site has reported.
+    func withoutSite(epoch: Int) -> EdgeCluster {
+        var changed = self
+        changed.removeSiteFields()
+        changed.waits = []
+        changed.owner = .hub
+        changed.epoch = epoch
+        changed.pivot = .abortedByLoss(epoch: epoch)
+        changed.phase = .pending
+        return changed
+    }
+}

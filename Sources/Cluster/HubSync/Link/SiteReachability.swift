@@ -1,0 +1,36 @@
+public import ControlLoop
+public import CorbelAPI
+
+/// Marks the health of an unreachable site as unknown. The site's last report is kept, but no longer shown as current.
+public struct SiteReachability {
+    private let hosts: [EdgeHost]
+
+    public init(of cluster: EdgeCluster, in snapshot: Snapshot) {
+        let members = Set(cluster.members)
+        hosts = snapshot.list(EdgeHost.self, namespace: cluster.namespace).filter {
+            $0.consumerCluster == cluster.name && members.contains($0.name)
+        }
+    }
+
+    /// Whether every member is unreachable. A host without the condition Reachable has never sent a heartbeat, and is
+    /// ignored.
+    private var isUnreachable: Bool {
+        let known = hosts.compactMap { $0.condition(.reachable) }
+        return !known.isEmpty && known.allSatisfy { $0.status != .isTrue }
+    }
+
+    /// Sets `status.health` of a cluster that its site owns: the site's report or, while the site is unreachable,
+    /// Unknown with that report in `reportedHealth`.
+    public func adjustHealth(of cluster: inout EdgeCluster) {
+        guard cluster.owner == .site, let report = cluster.lastKnownHealth else { return }
+        guard isUnreachable else {
+            cluster.health = report
+            return
+        }
+        let message = "all hosts are unreachable: \(hosts.map(\.name).joined(separator: ", "))"
+        let finding = HealthStatus.Finding(level: .unknown, reason: .siteUnreachable, message: message)
+        cluster.health = HealthStatus(level: .unknown, findings: [finding])
+        cluster.reportedHealth = report
+        cluster.lastHeartbeatTime = hosts.compactMap { $0.lastHeartbeatTime }.max()
+    }
+}

@@ -1,0 +1,92 @@
+import ClusterControllers
+public import CorbelAPI
+import Reports
+public import ResourceClient
+import Revisions
+
+/// Finds the running clusters that get a new revision when profiles, packs or Secrets with variables are applied.
+public struct ChangedClusters: Sendable {
+    public struct Change: Sendable, Hashable {
+        public var cluster: ObjectKey
+        /// The name of the revision that the hub will create.
+        public var revision: String
+    }
+
+    /// The kinds from which revisions are resolved.
+    private static let inputKinds: Set<GroupKind> = [ClusterProfile.groupKind, Pack.groupKind, Secret.groupKind]
+
+    private let client: any ResourceClient
+    /// The `latestRevision` of each running cluster before the apply.
+    private let revisions: [ObjectKey: String]
+
+    /// Records the revisions of the clusters that `manifests` may affect. Call it before the apply.
+    ///
+    /// Skips paused and restored clusters, for which the hub creates no revisions, and the clusters in `manifests`,
+    /// for which the caller waits separately.
+    public init(before manifests: [Manifest], _ client: any ResourceClient) async throws {
+        self.client = client
+        let objects = manifests.map(\.object)
+        let namespaces = Self.namespaces(ofInputsAmong: objects)
+        let written = Set(objects.map(\.key))
+        revisions =
+            try await Self.ifPermitted { [client] in
+                var revisions: [ObjectKey: String] = [:]
+                for namespace in namespaces.sorted() {
+                    for cluster in try await client.list(EdgeCluster.self, namespace: namespace)
+                    where cluster.currentRevision != nil && !cluster.isPaused && !cluster.isRestored
+                        && !written.contains(cluster.key)
+                    {
+                        revisions[cluster.key] = cluster.latestRevision
+                    }
+                }
+                return revisions
+            } ?? [:]
+    }
+
+    /// Returns the namespaces in which `objects` may cause new revisions.
+    static func namespaces(ofInputsAmong objects: [Unstructured]) -> Set<String> {
+        Set(objects.filter { inputKinds.contains($0.groupKind) }.map(\.namespace))
+    }
+
+    /// Returns the clusters that get a new revision. Calls `report` for each cluster whose spec does not resolve.
+    public func changes(report: @Sendable (String) -> Void) async throws -> [Change] {
+        guard !revisions.isEmpty else { return [] }
+        let namespaces = Set(revisions.keys.map(\.namespace))
+        return try await Self.ifPermitted {
+            let snapshot = try await PlanSnapshot(client, namespaces: namespaces, applied: [])
+            let clusters = snapshot.clusters.filter { revisions[$0.key] != nil }
+            let updates = try await snapshot.updates(of: clusters)
+            var changes: [Change] = []
+            for cluster in clusters {
+                let input = try await snapshot.input(for: cluster, updates: updates[cluster.key] ?? [])
+                if let change = change(for: input, report: report) { changes.append(change) }
+            }
+            return changes
+        } ?? []
+    }
+
+    private func change(for input: PlanInput, report: (String) -> Void) -> Change? {
+        let cluster = input.cluster
+        if let validity = cluster.condition(.specValid), validity.status == .isFalse {
+            report("\(cluster.name) accepts no changes until its spec is corrected: \(validity.message)")
+            return nil
+        }
+        do {
+            let plan = try input.plan()
+            guard plan.plan.hasChanges, plan.revision.name != revisions[cluster.key] else { return nil }
+            return Change(cluster: cluster.key, revision: plan.revision.name)
+        } catch {
+            report(error.message)
+            return nil
+        }
+    }
+
+    /// Returns `nil` if access is denied. A user may be allowed to apply profiles, but not to read clusters or Secrets.
+    private static func ifPermitted<Value>(_ read: () async throws -> Value) async throws -> Value? {
+        do {
+            return try await read()
+        } catch let error as StatusError where error.reason == .forbidden {
+            return nil
+        }
+    }
+}

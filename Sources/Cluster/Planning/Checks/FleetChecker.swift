@@ -1,0 +1,90 @@
+public import CorbelAPI
+import Profiles
+public import Reports
+public import ResourceClient
+import Revisions
+
+/// Runs the checks of `corbel check` on clusters, hosts and profiles.
+public struct FleetChecker: Sendable {
+    private let client: any ResourceClient
+    private let images: ImageCatalog
+    private let now: Timestamp
+
+    public init(client: any ResourceClient, images: ImageCatalog, now: Timestamp) {
+        self.client = client
+        self.images = images
+        self.now = now
+    }
+
+    /// Checks existing clusters.
+    ///
+    /// - Parameters:
+    ///   - name: The only cluster to check; `nil` for all.
+    ///   - namespace: `nil` for all namespaces.
+    /// - Throws: `UserFacingError` if the named cluster does not exist.
+    public func clusters(named name: String?, in namespace: String?) async throws -> [CheckGroup] {
+        let hosts = Dictionary(grouping: try await client.list(EdgeHost.self, namespace: namespace), by: \.namespace)
+        let clusters = try await client.list(EdgeCluster.self, namespace: namespace)
+        let groups = clusters.filter { name == nil || $0.name == name }.map {
+            ClusterChecks(cluster: $0, hosts: hosts[$0.namespace] ?? [], now: now).group
+        }
+        guard let name else {
+            return [CheckGroup(name: "clusters", checks: [FleetChecks.clusters(groups.count, in: namespace)])] + groups
+        }
+        guard !groups.isEmpty else { throw UserFacingError.noCluster(name, in: namespace ?? "") }
+        return groups
+    }
+
+    /// Checks the hosts, profiles and packs that a new cluster needs.
+    ///
+    /// - Parameter name: A cluster whose spec is checked too.
+    /// - Throws: `UserFacingError` if the named cluster does not exist.
+    public func prerequisites(ofCluster name: String?, in namespace: String) async throws -> [CheckGroup] {
+        let profiles = try await client.list(ClusterProfile.self, namespace: namespace)
+        let packs = try await client.list(Pack.self, namespace: namespace)
+        let hosts = try await client.list(EdgeHost.self, namespace: namespace)
+        var groups = [
+            CheckGroup(name: "hosts", checks: FleetChecks.hosts(hosts)),
+            CheckGroup(name: "profiles", checks: Self.profiles(profiles, packs: packs)),
+        ]
+        if let name { groups.append(try await spec(ofCluster: name, in: namespace, hosts: hosts)) }
+        return groups
+    }
+
+    private func spec(ofCluster name: String, in namespace: String, hosts: [EdgeHost]) async throws -> CheckGroup {
+        let snapshot = try await PlanSnapshot(client, namespaces: [namespace], applied: [])
+        guard let cluster = snapshot.clusters.first(where: { $0.name == name }) else {
+            throw UserFacingError.noCluster(name, in: namespace)
+        }
+        let input = try await snapshot.input(for: cluster)
+        var checks = SpecChecks(input: input, hosts: hosts)
+        // `SpecChecks` reports a spec that does not resolve to a revision.
+        if var plan = try? input.plan() {
+            var images = images
+            plan.lacksImage = try await images.status(of: plan.revision).isMissing
+            checks.missingImage = input.preflight(of: plan, now: now).findings.first { $0.reason == .imageMissing }
+        }
+        return checks.group
+    }
+
+    private static func profiles(_ profiles: [ClusterProfile], packs: [Pack]) -> [CheckResult] {
+        guard !profiles.isEmpty else {
+            return [
+                .failure(
+                    "profiles exist", "there are none",
+                    hint: "apply your own, or the samples: `corbel apply -f examples/packs -f examples/profiles`")
+            ]
+        }
+        return profiles.map { profile in
+            let name = "profile \(profile.profileName) \(profile.version) is valid"
+            let problems = ProfileResolver.validate(profile).map(\.description)
+            let missing = profile.layers.compactMap(\.pack).filter { reference in
+                !packs.contains { $0.packName == reference.name && $0.version == reference.version }
+            }.map { "pack \($0.name) \($0.version) does not exist" }
+            let all = problems + missing
+            guard !all.isEmpty else { return .ok(name) }
+            return .failure(
+                name, all.joined(separator: "; "), hint: "correct the profile, or apply the packs that it names")
+        }
+    }
+}

@@ -1,0 +1,81 @@
+public import CorbelAPI
+import Reports
+import YAML
+
+/// An object from a file, with its location for error messages.
+public struct Manifest: Sendable, Hashable {
+    /// The maximum size of a file of manifests, in bytes.
+    public static let fileLimit = 16 << 20
+
+    public var object: Unstructured
+    var file: String
+    /// The line, counted from 1; 0 if the text is JSON.
+    var line: Int
+    /// The object's position in the file, counted from 1.
+    var position: Int
+
+    /// For example, `site.yaml:12 (object 2, EdgeCluster site)`.
+    public var location: String {
+        let title = [object.kind, object.name].filter { !$0.isEmpty }.joined(separator: " ")
+        return "\(file)\(line > 0 ? ":\(line)" : "") (object \(position)\(title.isEmpty ? "" : ", \(title)"))"
+    }
+}
+
+extension Manifest {
+    /// Parses YAML documents, or JSON if `file` ends in `.json`. A `List` is replaced by its items.
+    ///
+    /// - Throws: `UserFacingError` that names the file, the line and the object.
+    public static func parse(_ text: String, file: String) throws -> [Manifest] {
+        var manifests: [Manifest] = []
+        for (value, line) in try documents(of: text, file: file) where !value.isNull {
+            let isList = value["kind"]?.stringValue?.hasSuffix("List") == true
+            let objects = isList ? value["items"]?.arrayValue ?? [value] : [value]
+            for object in objects {
+                let manifest = Manifest(
+                    object: Unstructured(json: object), file: file, line: line, position: manifests.count + 1)
+                try manifest.validate()
+                manifests.append(manifest)
+            }
+        }
+        return manifests
+    }
+
+    private static func documents(of text: String, file: String) throws -> [(JSONValue, line: Int)] {
+        do {
+            if file.hasSuffix(".json") { return [(try JSONValue(parsing: text), 0)] }
+            return try YAMLDocument.stream(parsing: text, limits: limits).map { ($0.value, $0.line) }
+        } catch let error as YAMLError {
+            let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
+            let hasTemplate = lines.dropFirst(error.line - 1).first?.contains("{{") == true
+            throw UserFacingError(
+                "\(file):\(error.line):\(error.column): \(error.message)",
+                hint: hasTemplate ? templateHint : syntaxHint)
+        } catch let error as JSONError {
+            let before = text.utf8.prefix(error.offset).split(separator: 0x0A, omittingEmptySubsequences: false)
+            let column = (before.last?.count ?? 0) + 1
+            throw UserFacingError("\(file):\(max(before.count, 1)):\(column): \(error.message)", hint: syntaxHint)
+        }
+    }
+
+    /// Higher than the default limits, because the CRDs of some operators take several megabytes.
+    private static let limits = YAMLLimits(bytes: fileLimit, values: 1_000_000)
+
+    private static let syntaxHint = "correct the syntax; nothing was applied"
+    private static let templateHint =
+        "quote macros, and render other templates first, for example with `helm template`"
+
+    private func validate() throws {
+        guard object.json.objectValue != nil else {
+            throw failure("must be an object, not \(object.json.typeName)")
+        }
+        guard let version = object.json["apiVersion"]?.stringValue, GroupVersion(apiVersion: version) != nil else {
+            throw failure("apiVersion: is required, such as corbel.dev/v1alpha1")
+        }
+        guard !object.kind.isEmpty else { throw failure("kind: is required, such as EdgeCluster") }
+        guard !object.name.isEmpty else { throw failure("metadata.name: is required") }
+    }
+
+    private func failure(_ problem: String) -> UserFacingError {
+        UserFacingError("\(location): \(problem)", hint: "correct the object; nothing was applied")
+    }
+}

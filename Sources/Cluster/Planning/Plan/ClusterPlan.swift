@@ -1,0 +1,84 @@
+public import CorbelAPI
+import Reports
+public import Revisions
+
+/// The planned changes of one cluster.
+public struct ClusterPlan: Sendable, Hashable {
+    public var namespace: String
+    public var plan: UpdatePlan
+    /// The revision that the plan leads to.
+    public var revision: ClusterRevision
+    var membership: [MembershipChange]
+    /// The progress of a cluster that is still being provisioned.
+    var provisioning: String?
+    /// The open or aborted update to `revision`; `nil` if the change has not been applied yet.
+    var update: ClusterUpdate?
+    /// The size of the operating-system image, if the server knows it.
+    var imageBytes: Int64?
+    /// Whether the server reports that it does not have the image.
+    var lacksImage = false
+    var preflight: Preflight?
+    /// The forecast, if a rehearsal was requested.
+    var forecast: PlanForecast?
+
+    var hasChanges: Bool { plan.hasChanges || !membership.isEmpty }
+
+    /// The plan as in `ClusterUpdate.spec.plan`, with `namespace`, `digest`, `membership: [{pool, host, change}]`,
+    /// the progress of `provisioning`, the preflight `findings`, the start of the next maintenance window
+    /// (`windowOpensAt`), and the `forecast` of the requested rehearsal or else of the pending update.
+    public var json: JSONValue {
+        var json = plan.record.json
+        json["namespace"] = .string(namespace)
+        json["digest"] = .string(revision.digest)
+        json["membership"] = .array(membership.map(\.json))
+        json["provisioning"] = provisioning.map { .string($0) }
+        json["findings"] = preflight?.json
+        json["windowOpensAt"] = preflight?.window.map { .string($0.opensAt.rfc3339) }
+        json["forecast"] = (requestedForecast ?? pendingForecast)?.json
+        return json
+    }
+
+    private var requestedForecast: ForecastRecord? {
+        forecast.map { ForecastRecord(json: $0.json) }.map { preflight?.completing($0) ?? $0 }
+    }
+
+    /// The forecast that the hub has added to the pending update, with the current preflight findings.
+    private var pendingForecast: ForecastRecord? {
+        guard let update, !update.isAborted else { return nil }
+        return ForecastRecord(of: update, after: preflight)
+    }
+
+    public var text: String {
+        let members = membership.isEmpty ? "" : "\nMembers:\n" + membership.map { $0.line + "\n" }.joined()
+        let findings = preflight.map(\.text) ?? ""
+        let window = preflight?.window.map { "\nWhen:\n    \($0.text)\n" } ?? ""
+        return progress + plan.text + window + members + (findings.isEmpty ? "" : "\n" + findings)
+            + (forecast.map { "\n" + $0.text } ?? pendingForecastText)
+    }
+
+    private var pendingForecastText: String {
+        guard let update, update.awaitsApproval, !update.isAborted else { return "" }
+        let sentence = ForecastText(update: update, after: preflight).sentence
+        return sentence.map { "\nForecast:\n    \($0)\n" } ?? ""
+    }
+
+    /// The state of a change that was already applied, and the next command to run.
+    private var progress: String {
+        let (state, command): (String, String)
+        if let provisioning {
+            let name = plan.clusterName
+            (state, command) = ("\(name) is still being created: \(provisioning)", "explain \(name)")
+        } else if let update, update.isAborted {
+            (state, command) = (
+                "This change was aborted: \(update.sentence). To retry it, revert it and apply it again",
+                "rollout revert \(update.clusterName)"
+            )
+        } else if let update {
+            let action = update.awaitsApproval ? "approve" : "rollout status"
+            (state, command) = ("This change is pending: \(update.sentence)", "\(action) \(update.name)")
+        } else {
+            return ""
+        }
+        return "\(state).\n    corbel \(command) -n \(namespace)\n\n"
+    }
+}

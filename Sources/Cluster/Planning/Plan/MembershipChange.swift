@@ -1,0 +1,34 @@
+import CorbelAPI
+
+/// A host that joins or leaves a cluster because its pools change.
+struct MembershipChange: Sendable, Hashable {
+    var pool: String
+    var host: String
+    var joins: Bool
+
+    /// Returns the joining hosts, then the leaving hosts, each in the order of the pools.
+    static func changes(from old: [HostPool], to new: [HostPool]) -> [MembershipChange] {
+        let before = members(old)
+        let after = members(new)
+        let joining = after.filter { !before.contains($0) }.map {
+            MembershipChange(pool: $0.pool, host: $0.host, joins: true)
+        }
+        let leaving = before.filter { !after.contains($0) }.map {
+            MembershipChange(pool: $0.pool, host: $0.host, joins: false)
+        }
+        return joining + leaving
+    }
+
+    private struct Member: Hashable {
+        var pool: String
+        var host: String
+    }
+
+    private static func members(_ pools: [HostPool]) -> [Member] {
+        pools.flatMap { pool in pool.activeHosts.map { Member(pool: pool.name, host: $0) } }
+    }
+
+    var json: JSONValue { ["pool": .string(pool), "host": .string(host), "change": joins ? "Joins" : "Leaves"] }
+
+    var line: String { "    \(joins ? "+" : "-") \(host) \(joins ? "joins" : "leaves") pool \(pool)" }
+}

@@ -1,0 +1,132 @@
+public import CorbelAPI
+import Reports
+public import Revisions
+
+/// Builds the report of `corbel plan` from a server-side dry run and the plans of the affected clusters.
+public struct PlanDraft: Sendable {
+    public private(set) var report: PlanReport
+    private let manifests: [Manifest]
+    private let snapshot: PlanSnapshot
+    /// The input of each plan in `report.clusters`.
+    private var inputs: [PlanInput] = []
+    private var images: ImageCatalog
+
+    /// Applies the manifests as a dry run, and plans the clusters that they affect.
+    ///
+    /// - Parameters:
+    ///   - manifests: The objects to apply; empty to plan the pending changes of all clusters.
+    ///   - cluster: The name of the only cluster to plan; `nil` for all.
+    ///   - now: The time against which preflight checks compare expiry dates and maintenance windows.
+    /// - Throws: `UserFacingError` if a manifest is invalid, or if the named cluster is missing or cannot be planned.
+    public init(
+        manifests: [Manifest], cluster: String?, applier: ObjectApplier, images: ImageCatalog, now: Timestamp
+    ) async throws {
+        self.images = images
+        self.manifests = try applier.prepare(manifests)
+        var applied: [AppliedObject] = []
+        for manifest in self.manifests { applied.append(try await applier.dryRun(manifest)) }
+        let namespaces = Set(applied.map(\.object.namespace)).subtracting([""]).union([applier.namespace])
+        snapshot = try await PlanSnapshot(applier.client, namespaces: namespaces, applied: applied)
+        report = PlanReport(objects: applied, clusters: [])
+        guard let cluster else {
+            try await planAffectedClusters(now: now)
+            return
+        }
+        let named = snapshot.clusters.filter { $0.name == cluster }
+        guard !named.isEmpty else { throw Self.noCluster(cluster, in: namespaces) }
+        for cluster in named {
+            let input = try await snapshot.input(for: cluster)
+            try await add(try input.plan(), from: input, now: now)
+        }
+    }
+
+    private static func noCluster(_ name: String, in namespaces: Set<String>) -> UserFacingError {
+        var error = UserFacingError.noCluster(name, in: namespaces.sorted().joined(separator: " or "))
+        if [".yaml", ".yml", ".json"].contains(where: { name.hasSuffix($0) }) {
+            error.hint = "to plan with a file, run `corbel plan -f \(name)`"
+        }
+        return error
+    }
+
+    /// Plans the clusters in the manifests, and the other clusters that would get a new revision.
+    private mutating func planAffectedClusters(now: Timestamp) async throws {
+        let objects = report.objects.map(\.object)
+        let requested = Set(manifests.isEmpty ? snapshot.clusters.map(\.key) : objects.map(\.key))
+        let namespaces = ChangedClusters.namespaces(ofInputsAmong: objects)
+        let candidates = snapshot.clusters.filter { requested.contains($0.key) || namespaces.contains($0.namespace) }
+        let updates = try await snapshot.updates(of: candidates)
+        for cluster in candidates {
+            let input = try await snapshot.input(for: cluster, updates: updates[cluster.key] ?? [])
+            let plan: ClusterPlan
+            do {
+                plan = try input.plan()
+            } catch {
+                // Ignore an unrelated cluster that was already invalid.
+                if requested.contains(cluster.key) || EdgeClusterSummary(cluster).validationError == nil {
+                    report.failed.append(FailedPlan(cluster: cluster.key, failure: error))
+                }
+                continue
+            }
+            // If the hub has already created the revision, the manifests did not cause it.
+            let isNew = plan.hasChanges && plan.revision.name != cluster.latestRevision
+            if requested.contains(cluster.key) || isNew { try await add(plan, from: input, now: now) }
+        }
+    }
+
+    /// Adds a plan to the report, with its preflight findings.
+    private mutating func add(_ plan: ClusterPlan, from input: PlanInput, now: Timestamp) async throws {
+        var plan = plan
+        let image = try await images.status(of: plan.revision)
+        plan.imageBytes = image.byteCount
+        plan.lacksImage = image.isMissing
+        plan.preflight = input.preflight(of: plan, now: now)
+        report.clusters.append(plan)
+        inputs.append(input)
+    }
+
+    /// Rehearses the change of each plan. Clusters that cannot be rehearsed keep their plans without a forecast.
+    ///
+    /// - Parameter forecast: Rehearses a change. It throws `UserFacingError` if that change cannot be rehearsed.
+    public mutating func rehearse(
+        with forecast: (ProposedChange) async throws -> PlanForecast, progress: (String) -> Void
+    ) async throws {
+        let durations = FleetDurations.shared(inputs.map(\.durations))
+        for (index, plan) in report.clusters.enumerated() where plan.plan.hasChanges {
+            let (input, name) = (inputs[index], plan.plan.clusterName)
+            guard let running = input.current else {
+                progress("\(name) does not exist yet: nothing to rehearse")
+                continue
+            }
+            progress("rehearsing the change to \(name)")
+            let change = ProposedChange(
+                cluster: input.cluster, from: running, to: plan.revision, plan: plan.plan,
+                revisions: input.revisions, durations: durations[index], imageBytes: plan.imageBytes)
+            do {
+                report.clusters[index].forecast = try await forecast(change)
+            } catch let failure as UserFacingError {
+                report.failed.append(FailedPlan(cluster: input.cluster.key, failure: failure))
+            }
+        }
+    }
+
+    /// Returns the plan for `corbel apply --plan`, with the state of every object that it depends on.
+    public func saved(server: String) -> SavedPlan {
+        let written = manifests.map { ($0.object.key, $0.object.apiVersion) }
+        let read = inputs.flatMap { input -> [(ObjectKey, String)] in
+            let names = Set(input.cluster.profiles.map(\.name))
+            let profiles = input.profiles.filter { names.contains($0.profileName) || names.contains($0.name) }
+            let packNames = Set(profiles.flatMap(\.layers).compactMap { $0.pack?.name })
+            let packs = input.packs.filter { packNames.contains($0.packName) }
+            return [(input.cluster.key, input.cluster.apiVersion)] + profiles.map { ($0.key, $0.apiVersion) }
+                + packs.map { ($0.key, $0.apiVersion) } + input.secrets.map { ($0.key, $0.apiVersion) }
+        }
+        let versions = Dictionary(written + read) { first, _ in first }
+        let before = Dictionary(report.objects.map { ($0.object.key, $0.before) }) { first, _ in first }
+        return SavedPlan(
+            server: server,
+            dependencies: versions.sorted { $0.key < $1.key }.map { key, version in
+                SavedPlan.Dependency(key, apiVersion: version, before[key] ?? snapshot.live[key])
+            },
+            objects: manifests.map(\.object), report: report.json)
+    }
+}

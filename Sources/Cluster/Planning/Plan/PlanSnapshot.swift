@@ -1,0 +1,73 @@
+import CorbelAPI
+import Profiles
+import ResourceClient
+
+/// The live objects, overlaid with the results of a dry run.
+struct PlanSnapshot: Sendable {
+    private(set) var objects: [ObjectKey: Unstructured] = [:]
+    /// The objects without the overlay.
+    private(set) var live: [ObjectKey: Unstructured] = [:]
+    private let client: any ResourceClient
+    private let resolver = ProfileResolver(parse: TemplateCache().template)
+
+    /// The kinds that are listed in full. Revisions and updates are read per cluster: a project's can take gigabytes.
+    private static let kinds = [
+        EdgeCluster.groupKind, ClusterProfile.groupKind, Pack.groupKind, Secret.groupKind, EdgeHost.groupKind,
+    ]
+
+    /// Reads the namespaces, and overlays the applied objects.
+    init(_ client: any ResourceClient, namespaces: Set<String>, applied: [AppliedObject]) async throws {
+        self.client = client
+        for namespace in namespaces.sorted() {
+            for kind in Self.kinds {
+                for item in try await client.list(kind, ListOptions(namespace: namespace)).items {
+                    live[item.key] = item
+                }
+            }
+        }
+        objects = live
+        for object in applied.map(\.object) { objects[object.key] = object }
+    }
+
+    var clusters: [EdgeCluster] { list(EdgeCluster.self, in: nil).filter { !$0.isDeleting } }
+
+    /// Returns the updates of `clusters`, by cluster.
+    func updates(of clusters: [EdgeCluster]) async throws -> [ObjectKey: [ClusterUpdate]] {
+        let only = clusters.count == 1 ? clusters[0].name : nil
+        var updates: [ClusterUpdate] = []
+        for namespace in Set(clusters.map(\.namespace)).sorted() {
+            updates += try await client.updates(ofCluster: only, in: namespace)
+        }
+        return Dictionary(grouping: updates) { EdgeCluster.key(namespace: $0.namespace, name: $0.clusterName) }
+    }
+
+    /// Returns the input of a cluster's plan, with only the revisions that its hosts may run.
+    ///
+    /// - Parameters:
+    ///   - updates: The cluster's updates, if they have been read already.
+    ///   - names: The names of other revisions to include.
+    func input(
+        for cluster: EdgeCluster, updates: [ClusterUpdate]? = nil, withRevisions names: [String] = []
+    ) async throws -> PlanInput {
+        let namespace = cluster.namespace
+        let secretNames = cluster.variableSecretNames
+        let before = live[cluster.key].map { EdgeCluster($0) }
+        let updates =
+            if let updates { updates } else { try await client.updates(ofCluster: cluster.name, in: namespace) }
+        // Some hosts may run the target revision of an update that did not complete.
+        let started = updates.filter { $0.phase != .completed && $0.startedAt != nil }
+        let known = [before?.currentRevision, before?.latestRevision].compactMap(\.self)
+        let revisions = Set(known + started.map(\.toRevision) + names).sorted()
+        return PlanInput(
+            before: before, cluster: cluster, profiles: list(ClusterProfile.self, in: namespace),
+            packs: list(Pack.self, in: namespace),
+            secrets: list(Secret.self, in: namespace).filter { secretNames.contains($0.name) },
+            revisions: try await client.find(ClusterRevision.self, namespace: namespace, names: revisions),
+            updates: updates, edgeHosts: list(EdgeHost.self, in: namespace), resolver: resolver)
+    }
+
+    private func list<Kind: TypedResource>(_: Kind.Type, in namespace: String?) -> [Kind] {
+        objects.filter { $0.key.kind == Kind.groupKind && (namespace == nil || $0.key.namespace == namespace) }
+            .sorted { $0.key < $1.key }.map { Kind($0.value) }
+    }
+}

@@ -1,0 +1,36 @@
+public import CorbelAPI
+public import Reports
+public import ResourceClient
+import Revisions
+
+extension ResourceClient {
+    /// Lists the updates of a cluster, or of all clusters if `name` is `nil`. The list is paginated, because the
+    /// updates of a large fleet exceed the response size limit.
+    func updates(ofCluster name: String?, in namespace: String) async throws -> [ClusterUpdate] {
+        var options = name.map { ListOptions(namespace: namespace, ofCluster: $0) } ?? ListOptions(namespace: namespace)
+        options.limit = 500
+        var updates: [ClusterUpdate] = []
+        repeat {
+            let page = try await list(ClusterUpdate.groupKind, options)
+            updates += page.items.map { ClusterUpdate($0) }
+            options.continueToken = page.continueToken
+        } while !options.continueToken.isEmpty
+        return updates
+    }
+
+    /// Approves an update as it was shown to the user.
+    ///
+    /// - Throws: `UserFacingError` if its plan or its target revision has changed.
+    public func approve(_ shown: ClusterUpdate, _ approval: Approval) async throws -> ClusterUpdate {
+        let approved = try await amend(shown.key) { object in
+            let live = ClusterUpdate(object)
+            guard live.plan == shown.plan, live.toRevision == shown.toRevision else {
+                throw UserFacingError(
+                    "\(shown.name) has changed in the meantime",
+                    hint: "review it again with `corbel approve \(shown.name) -n \(shown.namespace)`")
+            }
+            return try approval.patch(live)
+        }
+        return ClusterUpdate(approved)
+    }
+}

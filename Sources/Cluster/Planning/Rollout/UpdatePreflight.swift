@@ -1,0 +1,49 @@
+public import CorbelAPI
+import Reports
+public import ResourceClient
+public import Revisions
+
+/// Runs the preflight checks of existing updates. Caches the hosts and updates of each namespace.
+public struct UpdatePreflight {
+    private let client: any ResourceClient
+    private let cluster: String?
+    private var images: ImageCatalog
+    private var namespaces: [String: (hosts: [EdgeHost], updates: [ClusterUpdate])] = [:]
+
+    /// - Parameter cluster: The cluster whose updates are checked; `nil` for several.
+    public init(client: any ResourceClient, images: ImageCatalog, cluster: String? = nil) {
+        self.client = client
+        self.cluster = cluster
+        self.images = images
+    }
+
+    /// Returns `nil` if the user may not read the objects involved, or if the server has no EdgeHosts, as at a site.
+    public mutating func check(_ update: ClusterUpdate, now: Timestamp) async throws -> Preflight? {
+        let namespace = update.namespace
+        do {
+            let (hosts, all) = try await objects(in: namespace)
+            let updates = all.filter { $0.clusterName == update.clusterName }
+            // The revisions of earlier updates matter only if a host has rolled back.
+            let hasRolledBack = updates.contains { $0.hostStatuses.contains { $0.phase == .reverted } }
+            let names = Set((hasRolledBack ? updates : [update]).flatMap { [$0.fromRevision, $0.toRevision] }).sorted()
+            let revisions = try await client.find(ClusterRevision.self, namespace: namespace, names: names)
+            guard let cluster = try await client.find(EdgeCluster.self, namespace: namespace, name: update.clusterName),
+                let target = revisions.first(where: { $0.name == update.toRevision })
+            else { return nil }
+            let image = try await images.status(of: target)
+            return Preflight(
+                of: update, cluster: cluster, hosts: hosts, updates: updates, revisions: revisions,
+                imageBytes: image.byteCount, lacksImage: image.isMissing, now: now)
+        } catch let error as StatusError where [.forbidden, .notFound].contains(error.reason) {
+            return nil
+        }
+    }
+
+    private mutating func objects(in namespace: String) async throws -> (hosts: [EdgeHost], updates: [ClusterUpdate]) {
+        if let known = namespaces[namespace] { return known }
+        let hosts = try await client.list(EdgeHost.self, namespace: namespace)
+        let updates = try await client.updates(ofCluster: cluster, in: namespace)
+        namespaces[namespace] = (hosts, updates)
+        return (hosts, updates)
+    }
+}

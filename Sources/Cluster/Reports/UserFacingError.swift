@@ -1,0 +1,54 @@
+public import CorbelAPI
+
+/// An error to show to a user: what went wrong, and what to do next. Each is a single line.
+public struct UserFacingError: Error, Hashable {
+    public var message: String
+    /// Empty if there is no advice.
+    public var hint: String
+    /// Whether no connection to the server was established.
+    public var isAboutConnection = false
+
+    public init(_ message: String, hint: String = "") {
+        self.message = Self.oneLine(message)
+        self.hint = Self.oneLine(hint)
+    }
+
+    /// Creates the error for a request that a server has rejected, with a hint that depends on the reason.
+    public init(response error: StatusError) { self.init(error.message, hint: Self.hint(for: error)) }
+
+    /// Returns the error for a cluster that does not exist.
+    public static func noCluster(_ name: String, in namespace: String) -> UserFacingError {
+        UserFacingError("there is no cluster \"\(name)\" in the namespace \(namespace)", hint: clusterHint)
+    }
+
+    /// Returns the error for an update that no longer continues because it was aborted.
+    public static func aborted(_ update: ClusterUpdate) -> UserFacingError {
+        UserFacingError(
+            "update \(update.name) was aborted",
+            hint: "run `corbel plan \(update.clusterName) -n \(update.namespace)` to see whether the change is still "
+                + "requested, and how to continue")
+    }
+
+    public static let clusterHint = "run `corbel get edgeclusters -A` to list the clusters"
+
+    private static func oneLine(_ text: String) -> String {
+        text.split(whereSeparator: \.isNewline).joined(separator: "; ")
+    }
+
+    private static func hint(for error: StatusError) -> String {
+        switch error.reason {
+        case .unauthorized: "the server does not accept these credentials; use another kubeconfig with --kubeconfig"
+        case .forbidden: "if you lack a permission, ask the project's administrator for it"
+        case .notFound:
+            "run `corbel get \(error.kind.isEmpty ? "KIND" : error.kind) -A` to see what exists, or choose another "
+                + "namespace with -n"
+        case .conflict:
+            "it was changed in the meantime, or another manager owns the field: review it, then repeat the command"
+        case .invalid, .badRequest: "correct the fields named in the message, then repeat the command"
+        case .serviceUnavailable, .timeout, .tooManyRequests:
+            "repeat the command in a moment, or run `corbel check` for details"
+        case .internalError: "see the log of `corbel serve` for details"
+        default: ""
+        }
+    }
+}

@@ -1,0 +1,67 @@
+import CorbelAPI
+
+/// Removes the values and objects that are the same in all revisions and do not affect a rehearsal.
+enum CommonContent {
+    /// The kinds whose pods are rehearsed.
+    private static let workloads: Set<String> = ["Deployment", "StatefulSet", "DaemonSet"]
+
+    static func removed(from revisions: [ClusterRevision]) -> [ClusterRevision] {
+        let layers = revisions.map(\.layers)
+        return revisions.map { revision in
+            var reduced = revision
+            reduced.layers = revision.layers.map { layer -> RevisionLayer in
+                let versions = layers.compactMap { all in
+                    all.first { $0.profile == layer.profile && $0.name == layer.name }
+                }
+                return versions.count == revisions.count ? reduce(layer, among: versions) : layer
+            }
+            reduced.variables = revision.variables.filter { $0.secret != nil }
+            return reduced
+        }
+    }
+
+    private static func reduce(_ layer: RevisionLayer, among all: [RevisionLayer]) -> RevisionLayer {
+        var reduced = layer
+        reduced.valuesText = ""
+        reduced.values = remainder(of: layer.values, among: all.map(\.values))
+        reduced.manifests = layer.manifests.compactMap { object in
+            let isCommon = all.allSatisfy { $0.manifests.contains(object) }
+            if !isCommon || object.kind == PodDisruptionBudget.groupKind.kind { return object }
+            return workloads.contains(object.kind) ? outline(of: object) : nil
+        }
+        return reduced
+    }
+
+    /// Returns an unchanged workload with only those fields of its pod template that affect scheduling.
+    private static func outline(of object: Unstructured) -> Unstructured {
+        var outline = Unstructured(json: ["apiVersion": .string(object.apiVersion), "kind": .string(object.kind)])
+        outline.name = object.name
+        if !object.namespace.isEmpty { outline.namespace = object.namespace }
+        let (template, pod) = (object.spec["template"], object.spec["template", "spec"])
+        var spec = object.spec
+        spec["template"] = ["metadata": ["labels": template?["metadata", "labels"] ?? [:]], "spec": [:]]
+        for field in ["nodeSelector", "affinity", "tolerations", "hostNetwork"] {
+            if let value = pod?[field] { spec["template", "spec", field] = value }
+        }
+        let ports = (pod?["containers"]?.arrayValue ?? []).compactMap { $0["ports"] }
+        spec["template", "spec", "containers"] = .array(ports.map { ["ports": $0] })
+        outline.json["spec"] = spec
+        return outline
+    }
+
+    /// Returns the members that are not the same in all of the trees.
+    private static func remainder(of tree: JSONValue, among all: [JSONValue]) -> JSONValue {
+        guard let members = tree.objectValue, all.allSatisfy({ $0.objectValue != nil }) else { return tree }
+        var differing: JSONValue = .object([:])
+        for (name, value) in members {
+            let everywhere = all.compactMap { $0[name] }
+            guard everywhere.count == all.count else {
+                differing[name] = value
+                continue
+            }
+            if everywhere.allSatisfy({ $0 == value }) { continue }
+            differing[name] = remainder(of: value, among: everywhere)
+        }
+        return differing
+    }
+}

@@ -1,0 +1,51 @@
+import CorbelAPI
+
+/// Describes the steps of an update that a revert cannot undo.
+enum IrreversibleSteps {
+    static func sentences(of diff: RevisionDiff, from old: ClusterRevision?, to new: ClusterRevision) -> [String] {
+        let removed = Set(diff.layers.filter { $0.change == .removed }.map { $0.name })
+        let renamed = (old.map { prunedLayers(from: $0, to: new) } ?? []).filter { !removed.contains($0) }
+        return diff.layers.compactMap(sentence) + renamed.map(removal)
+    }
+
+    /// Returns the layer names that disappear together with some of their objects. The diff matches layers by type or
+    /// pack, but the site prunes by name, so a renamed layer can lose objects too.
+    private static func prunedLayers(from old: ClusterRevision, to new: ClusterRevision) -> [String] {
+        let layers = new.layers
+        let names = Set(layers.map(\.name))
+        let kept = Set(layers.flatMap(\.manifests).map(\.key))
+        return old.layers.filter { layer in
+            !names.contains(layer.name) && layer.manifests.contains { !kept.contains($0.key) }
+        }.map(\.name)
+    }
+
+    private static func sentence(for layer: PlanRecord.Layer) -> String? {
+        switch (layer.type, layer.change) {
+        case (.k8s, .changed): minorUpgrade(of: layer)
+        case (.csi, .changed): storageUpgrade(of: layer)
+        case (_, .removed): removal(of: layer.name)
+        default: nil
+        }
+    }
+
+    private static func removal(of layer: String) -> String {
+        "Layer \(layer) is removed: its objects are pruned, together with everything they own; a revert "
+            + "applies them again, without that data."
+    }
+
+    private static func minorUpgrade(of layer: PlanRecord.Layer) -> String? {
+        guard let change = layer.changes.first(where: { $0.path == "version" }),
+            let from = change.from?.stringValue.flatMap({ SemanticVersion($0) }),
+            let to = change.to?.stringValue.flatMap({ SemanticVersion($0) }),
+            (from.major, from.minor) != (to.major, to.minor)
+        else { return nil }
+        return "Kubernetes \(from) to \(to) changes the minor version: once a host runs it, the cluster cannot be "
+            + "downgraded. An etcd snapshot is taken first, but never restored automatically."
+    }
+
+    private static func storageUpgrade(of layer: PlanRecord.Layer) -> String? {
+        guard let change = layer.changes.first(where: { $0.path == "version" }) else { return nil }
+        return "Storage \(layer.from ?? "") to \(change.to?.stringValue ?? "") may migrate its data to a newer format, "
+            + "which a revert does not undo."
+    }
+}

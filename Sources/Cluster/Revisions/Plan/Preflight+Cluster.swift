@@ -1,0 +1,90 @@
+import CorbelAPI
+
+// The checks of the cluster as a whole.
+extension Preflight {
+    /// The health problems that keep a layer from becoming ready, or a disruption budget from allowing an eviction.
+    private static let unhealthyReasons: [HealthStatus.Reason] = [
+        .nodeNotReady, .nodeMissing, .layerNotReady, .layerMissing, .crashLoopBackOff, .imagePullBackOff,
+        .createContainerError,
+    ]
+
+    static func findings(of cluster: EdgeCluster, _ plan: UpdatePlan) -> [PreflightFinding] {
+        let health = cluster.health?.findings ?? []
+        func messages(_ reason: HealthStatus.Reason, _ level: HealthStatus.Level? = nil) -> [String] {
+            health.filter { $0.reason == reason && (level == nil || $0.level == level) }.map { $0.message }
+        }
+        var findings: [PreflightFinding] = []
+        if cluster.isPaused {
+            findings.append(
+                PreflightFinding(
+                    .blocks, .clusterPaused, message: "reconciliation of \(cluster.name) is paused",
+                    remedy: "set spec.paused of the EdgeCluster to false"))
+        }
+        findings += messages(.siteUnreachable).map {
+            PreflightFinding(
+                .risks, .healthUnknown, message: $0,
+                remedy: "restore the link; the update starts as soon as the site receives the approval")
+        }
+        findings += unhealthyReasons.flatMap { messages($0) }.map {
+            PreflightFinding(
+                .risks, .clusterUnhealthy, message: $0, remedy: "fix this first, unless the change itself fixes it")
+        }
+        findings += messages(.resourceThreshold, .red).map {
+            PreflightFinding(.risks, .diskFull, message: $0, remedy: "free some space on the disk")
+        }
+        if let finding = missingEndpoint(of: cluster, plan) { findings.append(finding) }
+        return findings + quorum(of: plan, unhealthy: messages(.datastoreMemberUnhealthy) + messages(.quorumLost))
+    }
+
+    /// - Parameter names: The hosts that have to download the image, unless they have booted it.
+    static func missingImage(of target: ClusterRevision, for names: [String], _ hosts: [EdgeHost]) -> PreflightFinding?
+    {
+        guard let digest = ImageDigest.of(reference: target.osImage) else { return nil }
+        let booted = hosts.filter { $0.os.digest == digest }.map(\.name)
+        guard !Set(names).isSubset(of: booted) else { return nil }
+        return PreflightFinding(
+            .blocks, .imageMissing, message: "the hub has no image \(digest)",
+            remedy: "put it into the hub's images directory (docs/how-to/prepare-hosts.md), or name another image")
+    }
+
+    static func expiringCertificate(of cluster: EdgeCluster, before end: Timestamp) -> PreflightFinding? {
+        guard let certificate = cluster.certificates, certificate.expires < end else { return nil }
+        return PreflightFinding(
+            .risks, .certificateExpires, host: certificate.host,
+            message: "the Kubernetes certificate \(certificate.name) on \(certificate.host) expires at "
+                + "\(certificate.expires.rfc3339), perhaps before the update completes",
+            remedy: "see the control plane's condition CertificatesValid; to renew it now, set "
+                + "spec.certificates.renewAfter of the EdgeCluster to the current time")
+    }
+
+    private static func missingEndpoint(of cluster: EdgeCluster, _ plan: UpdatePlan) -> PreflightFinding? {
+        guard cluster.phase == .pending, cluster.network?.controlPlaneEndpoint?.host == nil,
+            plan.hosts.count(where: { $0.role == .controlPlane }) > 2
+        else { return nil }
+        return PreflightFinding(
+            .risks, .endpointMissing,
+            message: "kubeconfigs of \(cluster.name) will name a single host, and will not work while it is down",
+            remedy: "set spec.network.controlPlaneEndpoint.host to a free address of the site's network; it cannot be "
+                + "added once the cluster is being provisioned")
+    }
+
+    /// - Parameter unhealthy: The health messages about the datastore.
+    private static func quorum(of plan: UpdatePlan, unhealthy: [String]) -> [PreflightFinding] {
+        let members = plan.hosts.filter { $0.role == .controlPlane }
+        guard plan.fromRevision != nil, members.count > 1, members.contains(where: { $0.impact.interruptsHosts }) else {
+            return []
+        }
+        if members.count == 2 {
+            return [
+                PreflightFinding(
+                    .blocks, .quorumAtRisk, message: "the datastore has two members, and needs both for its quorum",
+                    remedy: "add a third host to the control plane")
+            ]
+        }
+        return unhealthy.map {
+            PreflightFinding(
+                .blocks, .quorumAtRisk, message: $0,
+                remedy: "make every datastore member healthy; until then, no control-plane host is updated")
+        }
+    }
+}

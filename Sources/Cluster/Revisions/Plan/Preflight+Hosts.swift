@@ -1,0 +1,124 @@
+import CorbelAPI
+
+// The checks of single hosts.
+extension Preflight {
+    /// Returns the unreachable hosts that exhaust their pool's `maxUnavailable` while other hosts of the pool await the
+    /// update. The site has to report an unavailable host too, because only the hub may have lost the connection.
+    static func blockingHosts(_ plan: UpdatePlan, _ cluster: EdgeCluster, _ hosts: [EdgeHost]) -> Set<String> {
+        let health = cluster.health?.findings ?? []
+        guard health.contains(where: { $0.reason == .hostUnreachable || $0.reason == .nodeNotReady }) else { return [] }
+        let unreachable = Set(hosts.filter { $0.condition(.reachable)?.status == .isFalse }.map(\.name))
+        var blocking: Set<String> = []
+        for (name, members) in Dictionary(grouping: plan.hosts, by: { $0.role == .controlPlane ? "" : $0.pool }) {
+            let unavailable = members.map { $0.name }.filter(unreachable.contains)
+            let pool = cluster.pools.first { $0.role == .worker && $0.name == name } ?? HostPool()
+            let hasPendingHosts = members.contains { $0.impact.touchesHosts && !unreachable.contains($0.name) }
+            if hasPendingHosts, unavailable.count >= pool.maxUnavailable { blocking.formUnion(unavailable) }
+        }
+        return blocking
+    }
+
+    static func notRegistered(_ host: String, _ severity: PreflightFinding.Severity) -> PreflightFinding {
+        PreflightFinding(
+            severity, .hostNotRegistered, host: host, message: "\(host) is not registered",
+            remedy: "register it, or remove it from the pool")
+    }
+
+    /// Returns why a cluster cannot claim a host.
+    static func blocker(of host: EdgeHost, joining cluster: EdgeCluster) -> PreflightFinding? {
+        if let other = host.consumerCluster, other != cluster.name {
+            return PreflightFinding(
+                .blocks, .hostInUse, host: host.name, message: "\(host.name) belongs to the EdgeCluster \(other)",
+                remedy: "name another host in the pool, or remove \(host.name) from \(other)")
+        }
+        if host.isRevoked {
+            return PreflightFinding(
+                .blocks, .hostNotApproved, host: host.name, message: "\(host.name) is revoked",
+                remedy: "name another host in the pool, or clear spec.revoked of \(host.name)")
+        }
+        guard !host.isApproved else { return nil }
+        return PreflightFinding(
+            .blocks, .hostNotApproved, host: host.name, message: "\(host.name) is not approved",
+            remedy: "compare its key, then run `corbel host approve \(host.name) -n \(host.namespace)`")
+    }
+
+    static func unreachable(_ host: EdgeHost, isBlocking: Bool) -> PreflightFinding? {
+        guard let reachable = host.condition(.reachable), reachable.status != .isTrue else { return nil }
+        let since = reachable.lastTransitionTime.map { " since \($0.rfc3339)" } ?? ""
+        let effect = isBlocking ? "no other host of its pool can be updated" : "the update will wait for it"
+        return PreflightFinding(
+            isBlocking ? .blocks : .risks, .hostUnreachable, host: host.name,
+            message: "\(host.name) has been unreachable\(since): \(effect)", remedy: "bring it back, or replace it")
+    }
+
+    static func maintenance(of host: EdgeHost) -> PreflightFinding? {
+        guard host.isInMaintenance else { return nil }
+        return PreflightFinding(
+            .blocks, .hostInMaintenance, host: host.name, message: "\(host.name) is in maintenance",
+            remedy: "once it is back, run `corbel host maintain \(host.name) --end -n \(host.namespace)`")
+    }
+
+    static func expiringCertificate(of host: EdgeHost, now: Timestamp) -> PreflightFinding? {
+        guard let end = host.certificateExpiry, end < now + minimumCertificateLifetime else { return nil }
+        return PreflightFinding(
+            .risks, .certificateExpires, host: host.name,
+            message: "the certificate of \(host.name) \(end < now ? "expired" : "expires") at \(end.rfc3339)",
+            remedy: "check that the host can reach the hub")
+    }
+
+    static func diskTooSmall(on host: EdgeHost, for imageBytes: Int64?) -> PreflightFinding? {
+        guard let imageBytes else { return nil }
+        func finding(_ capacity: Int64?, of place: String, remedy: String) -> PreflightFinding? {
+            guard let capacity, capacity < imageBytes else { return nil }
+            return PreflightFinding(
+                .blocks, .diskTooSmall, host: host.name,
+                message: "the image needs \(ByteCount.text(imageBytes)), and \(place) on \(host.name) has room for "
+                    + ByteCount.text(capacity), remedy: remedy)
+        }
+        let inventory = host.inventory
+        return finding(inventory.slotBytes, of: "the slot", remedy: "use a smaller image, or a host with larger slots")
+            ?? finding(inventory.imageRoomBytes, of: "the disk for downloads", remedy: "free some space on the disk")
+    }
+
+    /// The hosts whose last attempt with the target's image or version of Kubernetes was rolled back.
+    struct Rollbacks {
+        private let target: ClusterRevision
+        private let fromImage: Set<String>
+        private let fromKubernetes: Set<String>
+
+        init(from target: ClusterRevision, updates: [ClusterUpdate], revisions: [ClusterRevision]) {
+            self.target = target
+            let digest = ImageDigest.of(reference: target.osImage)
+            fromImage = Self.hosts(revisions.filter { ImageDigest.of(reference: $0.osImage) == digest }, updates)
+            fromKubernetes = Self.hosts(revisions.filter { $0.kubernetesVersion == target.kubernetesVersion }, updates)
+        }
+
+        func finding(for host: PlanRecord.Host) -> PreflightFinding? {
+            let name = host.name
+            switch host.impact {
+            case .repave where fromImage.contains(name):
+                return PreflightFinding(
+                    .blocks, .rolledBackBefore, host: name,
+                    message: "\(name) rolled back from the operating system \(target.osVersion) before, and refuses it",
+                    remedy: "use another image, or allow another attempt when the rollout halts there")
+            case .rollingUpgrade where fromKubernetes.contains(name):
+                return PreflightFinding(
+                    .risks, .rolledBackBefore, host: name,
+                    message: "\(name) rolled back from Kubernetes \(target.kubernetesVersion) before",
+                    remedy: "make sure that the cause is gone: `corbel host logs \(name) -n \(target.namespace)`")
+            default: return nil
+            }
+        }
+
+        /// Returns the hosts that caused a rollback in an update to one of `revisions`, and have completed none since.
+        private static func hosts(_ revisions: [ClusterRevision], _ updates: [ClusterUpdate]) -> Set<String> {
+            let names = Set(revisions.map(\.name))
+            var failed: Set<String> = []
+            for host in updates.filter({ names.contains($0.toRevision) }).sortedByStart.flatMap({ $0.hostStatuses }) {
+                if host.phase == .reverted, host.cause == .host { failed.insert(host.name) }
+                if host.phase == .done { failed.remove(host.name) }
+            }
+            return failed
+        }
+    }
+}

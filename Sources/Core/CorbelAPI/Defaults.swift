@@ -1,0 +1,19 @@
+/// The defaults that more than one module needs. Other defaults are in the declarations of their fields.
+public enum Defaults {
+    /// How often an agent sends a heartbeat to the hub.
+    public static let heartbeatInterval = Duration.seconds(30)
+    /// How long a host may miss heartbeats before it is unreachable. `corbel serve --heartbeat-timeout` overrides it,
+    /// so code that needs the time of the last heartbeat reads `lastHeartbeatTime` instead of subtracting this value.
+    public static let heartbeatTimeout = Duration.seconds(300)
+
+    /// How long draining a host may take before a rollout halts.
+    public static let drainTimeout = Duration.seconds(900)
+    /// How long an updated host may take to become healthy.
+    public static let validateTimeout = Duration.seconds(600)
+    /// The limit up to which problems outside the host extend ``validateTimeout``.
+    public static let validateLimit = Duration.seconds(3600)
+
+    public static let podCIDR = "100.64.0.0/18"
+    public static let serviceCIDR = "100.64.64.0/18"
+    public static let apiServerPort = 6443
+}

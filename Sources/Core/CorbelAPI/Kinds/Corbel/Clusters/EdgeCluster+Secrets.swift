@@ -1,0 +1,26 @@
+/// A reference to a Secret in the same namespace.
+public struct SecretName: NestedObject {
+    public final class Fields: Sendable {
+        public let name = Field<String>("name", "The Secret's name.", .dnsLabel, .required)
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+}
+
+extension EdgeCluster {
+    /// The user's Secret with the hosts' user data, as text.
+    public var userDataSecretName: String? { self.userDataFrom?.name }
+
+    /// Returns the name of the hub's Secret with the same user data as a JSON document, the form that hosts apply.
+    public static func userDataDocumentName(_ cluster: String) -> String { "\(cluster)-user-data" }
+
+    /// The Secrets whose entries are the values of sensitive variables, in order.
+    public var variableSecretNames: [String] { self.variablesFrom.map { $0.name } }
+
+    /// The Secrets that are copied to the site, because its layers and hosts are built from them.
+    public var copiedSecretNames: Set<String> {
+        Set(variableSecretNames + (userDataSecretName == nil ? [] : [Self.userDataDocumentName(name)]))
+    }
+}

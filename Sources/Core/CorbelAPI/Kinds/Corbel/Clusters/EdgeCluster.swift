@@ -1,0 +1,171 @@
+/// A Kubernetes cluster at a site: its desired and its observed state.
+public struct EdgeCluster: TypedResource, JSONView {
+    public final class Fields: Sendable {
+        private let spec = FieldSchema("spec", "The desired state of the cluster.", .required)
+        public let profiles = Field<[ProfileReference]>(
+            "spec.profiles", "One infra or full profile, and any number of add-on profiles.", .required,
+            .keyed(by: "name"), .count(1...64))
+        public let variables = Field<[String: JSONValue]>("spec.variables", "The values of the profiles' variables.")
+        public let variablesFrom = Field<[SecretName]>(
+            "spec.variablesFrom", "The Secrets that contain the values of sensitive variables.", .keyed(by: "name"),
+            .omitEmpty)
+        public let pools = Field<[HostPool]>(
+            "spec.pools", "The groups of hosts: one for the control plane and any number for workers.", .required,
+            .keyed(by: "name"), .count(1...64))
+        public let isPaused = Field<Bool>("spec.paused", "Whether reconciliation is paused.", default: false)
+        public let network = Field<NetworkSpec?>(
+            "spec.network", "The address ranges and the API endpoint of the cluster.")
+        public let updatePolicy = Field<UpdatePolicy>("spec.update", "How updates are rolled out.", .omitEmpty)
+        private let certificateSpec = FieldSchema(
+            "spec.certificates", "How the Kubernetes certificates on control-plane hosts are renewed.")
+        public let certificateRenewal = Field<CertificateRenewalPolicy>(
+            "spec.certificates.renewal",
+            "Whether certificates are renewed 30 days before they expire, or only on request.", default: .automatic)
+        public let renewCertificatesAfter = Field<Timestamp?>(
+            "spec.certificates.renewAfter",
+            "Requests a renewal: from this time on, every host renews its certificates once.")
+        public let sshAuthorizedKeys = Field<[String]>(
+            "spec.sshAuthorizedKeys", "The SSH keys of the hosts' administrator, in the format of cloud-init.", .set,
+            .omitEmpty)
+        public let userDataFrom = Field<SecretName?>(
+            "spec.userDataFrom", "A Secret whose key `userData` contains cloud-init user data for every host.")
+
+        private let status = FieldSchema("status", "The observed state of the cluster.")
+        private let conditions = FieldSchema.conditions
+        private let waits = RecordedWait.statusField
+        public let usedApprovals = Field<[String: String]>(
+            "status.usedApprovals",
+            "The approvals in `spec.update` that have been used, by field. A digest approves only once.", .omitEmpty)
+
+        // What the hub decides.
+        private let observedGeneration = FieldSchema(
+            "status.observedGeneration", schema: FieldSchema.observedGeneration.schema, .hubToSite)
+        public let phase = Field<Phase>(
+            "status.phase", "The phase of the cluster's life cycle.", ifAbsent: .pending, .extensible, .hubToSite)
+        public let owner = Field<ClusterOwner>(
+            "status.owner", "Whose API server stores the cluster's objects.", ifAbsent: .hub, .hubToSite)
+        public let epoch = Field<Int>(
+            "status.epoch", "A number that increases whenever the cluster changes its owner.", ifAbsent: 1, .counter,
+            .hubToSite)
+        public let pivot = Field<PivotStatus?>("status.pivot", "The progress of the pivot.", .extensible, .hubToSite)
+        public let restoreReport = Field<RestoreReport?>(
+            "status.pivot.site", "What the site reports to a restored hub.", .extensible)
+        public let acceptedPools = Field<[HostPool]>(
+            "status.pools", "The pools of the spec, with only the hosts that have been claimed.", .extensible,
+            .count(0...64), .hubToSite)
+        public let latestRevision = Field<String?>(
+            "status.latestRevision", "The latest revision that was created from the spec.", .hubToSite)
+        public let openUpdates = Field<[String]>(
+            "status.openUpdates", "The unfinished ClusterUpdates. The site requests them by these names.", .omitEmpty,
+            .hubToSite)
+        public let hostsInMaintenance = Field<[String: Timestamp]>(
+            "status.hostsInMaintenance", "The hosts in maintenance, and when their maintenance was first observed.",
+            .omitEmpty, .hubToSite)
+        public let revokedHosts = Field<[String]>(
+            "status.revokedHosts", "The revoked hosts that the pools still name. The site does not wait for them.",
+            .hostNames, .omitEmpty, .hubToSite)
+        public let resetCompleted = Field<[String]>(
+            "status.resetCompleted", "The hosts in `pendingReset` that have been reset.", .hostNames, .hubToSite)
+
+        // What the cluster's owner observes.
+        public let currentRevision = Field<String?>(
+            "status.currentRevision", "The revision that every host runs.", .siteToHub)
+        public let kubernetesVersion = Field<String?>(
+            "status.kubernetesVersion", "The running Kubernetes version.", .siteToHub)
+        public let members = Field<[String]>("status.members", "The hosts that have a Machine.", .hostNames, .siteToHub)
+        public let controlPlaneMembers = Field<[String]>(
+            "status.controlPlaneMembers",
+            "The members of the control plane, including those that are leaving it or await their reset.", .hostNames,
+            .siteToHub)
+        public let membersGeneration = Field<Int>(
+            "status.membersGeneration", "The generation of the spec whose pools determined the members.", .siteToHub)
+        public let pendingReset = Field<[String]>(
+            "status.pendingReset",
+            "The hosts that were released before they were reset. The hub resets them once they are reachable.",
+            .hostNames, .siteToHub)
+        public let scaledPools = Field<[String: Int]>(
+            "status.scaledPools", "The number of active hosts in each pool that was scaled, by pool name.",
+            .each(.range(0...1000)), .omitEmpty, .siteToHub)
+        public let hostCount = Field<Int>("status.hosts", "The number of hosts in the cluster.", .siteToHub)
+        public let readyHosts = Field<Int>("status.readyHosts", "The number of ready hosts.", .siteToHub)
+        public let datastoreLeader = Field<String?>(
+            "status.datastoreLeader", "The host that runs the datastore's leader. Updates disrupt it last.", .siteToHub)
+        public let certificates = Field<ExpiringCertificate?>(
+            "status.certificates", "The Kubernetes certificate that expires first on any host.", .siteToHub)
+        public let layers = Field<[LayerStatus]?>(
+            "status.layers", "The readiness of each layer.", .extensible, .count(0...4096), .siteToHub)
+        public let site = Field<SiteAddress?>(
+            "status.site", "How to reach the site's API servers.", .extensible, .siteToHub)
+        public let health = Field<HealthStatus?>(
+            "status.health", "The health of the cluster and the reasons for it.", .extensible, .siteToHub)
+
+        // What the hub adds to `status.health` while the site is unreachable.
+        public let reportedHealth = Field<HealthStatus?>(
+            "status.health.reported", "The site's last report, while the site is unreachable.", .extensible)
+        public let lastHeartbeatTime = Field<Timestamp?>(
+            "status.health.lastHeartbeatTime",
+            "When the hub received the last heartbeat from any host, while the site is unreachable.")
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+
+    public static let definition = ResourceDefinition(
+        group: APIGroup.corbel, version: "v1alpha1", kind: "EdgeCluster", plural: "edgeclusters", shortNames: ["ec"],
+        categories: ["corbel"], schema: schema("A Kubernetes cluster at a site."),
+        columns: [
+            .init("Phase", field: fields.phase),
+            .init("Health", field: HealthStatus.fields.level, in: fields.health),
+            .init("Hosts", .readyHosts, "The ready hosts out of those that the pools request."),
+            .init("Kubernetes", field: fields.kubernetesVersion),
+            .init("Revision", field: fields.currentRevision),
+            .age,
+            .init("Owner", field: fields.owner, wide: true),
+        ])
+
+    /// The maximum number of hosts in the pools of a cluster: as many nodes as Kubernetes supports.
+    public static let hostLimit = 5000
+
+    /// The phases of a cluster's life, in order.
+    public enum Phase: String, CaseIterable, FieldValue {
+        case pending = "Pending"
+        case provisioning = "Provisioning"
+        case pivoting = "Pivoting"
+        case running = "Running"
+        case updating = "Updating"
+        case deleting = "Deleting"
+    }
+
+    /// Whether the site owns the cluster, as it does once the pivot is committed.
+    public var isAtSite: Bool { self.owner == .site }
+
+    /// The health according to the last report of the cluster's owner, even if the site is unreachable by now.
+    public var lastKnownHealth: HealthStatus? { self.reportedHealth ?? self.health }
+}
+
+/// The API server that stores a cluster's objects, and whose controllers reconcile them.
+public enum ClusterOwner: String, CaseIterable, FieldValue {
+    case hub = "Hub"
+    case site = "Site"
+}
+
+/// When the Kubernetes certificates on a cluster's hosts are renewed.
+public enum CertificateRenewalPolicy: String, CaseIterable, FieldValue {
+    /// Thirty days before they expire.
+    case automatic = "Automatic"
+    /// Only when a user sets `spec.certificates.renewAfter`.
+    case onRequest = "OnRequest"
+}
+
+/// A profile that a cluster uses.
+public struct ProfileReference: NestedObject {
+    public final class Fields: Sendable {
+        public let name = Field<String>("name", "The ClusterProfile's name.", .dnsLabel, .required)
+        public let version = Field<String>("version", "The ClusterProfile's semantic version.", .required)
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+}

@@ -1,0 +1,95 @@
+/// The health of a cluster: `EdgeCluster.status.health`.
+public struct HealthStatus: NestedObject {
+    public final class Fields: Sendable {
+        public let level = Field<Level>(
+            "level", "The health of the cluster: the level of its worst finding.", ifAbsent: .unknown)
+        public let findings = Field<[Finding]>("reasons", "The findings, worst first.", .count(0...1000))
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+
+    public init(level: Level, findings: [Finding]) {
+        json = [:]
+        self.level = level
+        self.findings = findings
+    }
+
+    public enum Level: String, CaseIterable, FieldValue {
+        case green = "Green"
+        case yellow = "Yellow"
+        case red = "Red"
+        /// Neither healthy nor failed: there is no current report.
+        case unknown = "Unknown"
+    }
+
+    /// One problem of a cluster.
+    public struct Finding: NestedObject {
+        public final class Fields: Sendable {
+            public let level = Field<Level>("level", "The severity of the finding.", ifAbsent: .unknown)
+            public let reason = Field<Reason?>("reason", "The kind of problem.")
+            public let message = Field<String>("message", "A human-readable message with details.")
+        }
+
+        public static let fields = Fields()
+        public var json: JSONValue
+        public init(json: JSONValue) { self.json = json }
+
+        public init(level: Level, reason: Reason, message: String) {
+            json = [:]
+            self.level = level
+            self.reason = reason
+            self.message = message
+        }
+    }
+
+    public enum Reason: String, CaseIterable, FieldValue {
+        /// No host of the site sends heartbeats to the hub.
+        case siteUnreachable = "SiteUnreachable"
+        /// The hub was restored from a backup, and the site has not reported since.
+        case restored = "Restored"
+        /// No host has started to join the cluster.
+        case noHosts = "NoHosts"
+        /// A host has not joined the cluster yet.
+        case hostBooting = "HostBooting"
+        /// A host is leaving the cluster.
+        case hostLeaving = "HostLeaving"
+        /// The Ready condition of a host's Node is Unknown.
+        case hostUnreachable = "HostUnreachable"
+        /// A host has joined, but has no Node.
+        case nodeMissing = "NodeMissing"
+        /// A Node reports that it is not ready.
+        case nodeNotReady = "NodeNotReady"
+        /// A host's boot loader has fallen back to the previous slot.
+        case systemRolledBack = "SystemRolledBack"
+        /// A host is short of CPU, memory or disk space.
+        case resourceThreshold = "ResourceThreshold"
+        /// The datastore has no quorum.
+        case quorumLost = "QuorumLost"
+        /// A member of the datastore is unhealthy.
+        case datastoreMemberUnhealthy = "DatastoreMemberUnhealthy"
+        /// A Kubernetes certificate expires soon, and is not being renewed.
+        case certificateExpires = "CertificateExpires"
+        /// A Kubernetes certificate has expired.
+        case certificateExpired = "CertificateExpired"
+        /// A system pod, such as kube-proxy, is not ready.
+        case systemPodNotReady = "SystemPodNotReady"
+        /// A container keeps crashing.
+        case crashLoopBackOff = "CrashLoopBackOff"
+        /// A container's image cannot be pulled.
+        case imagePullBackOff = "ImagePullBackOff"
+        /// A container cannot be created.
+        case createContainerError = "CreateContainerError"
+        /// A layer is not installed yet.
+        case layerMissing = "LayerMissing"
+        /// An object of a layer is not ready.
+        case layerNotReady = "LayerNotReady"
+        /// An object differs from its layer.
+        case profileDrift = "ProfileDrift"
+        /// An update has halted.
+        case updateHalted = "UpdateHalted"
+        /// Further findings were left out.
+        case more = "More"
+    }
+}

@@ -1,0 +1,57 @@
+/// How a cluster's updates are rolled out: `EdgeCluster.spec.update`.
+public struct UpdatePolicy: NestedObject {
+    public final class Fields: Sendable {
+        public let drainTimeout = Field<Duration>(
+            "drainTimeout",
+            "How long draining a host may take before the rollout halts; 0s means no limit, as in Cluster API.",
+            default: Defaults.drainTimeout)
+        public let validateTimeout = Field<Duration>(
+            "validateTimeout", "How long a host may take to become healthy in its new slot: 1s to 24h.",
+            default: Defaults.validateTimeout)
+        public let validateLimit = Field<Duration>(
+            "validateLimit", "The hard limit up to which causes outside the host may extend that time: 1s to 168h.",
+            default: Defaults.validateLimit)
+        public let windows = Field<[MaintenanceWindow]>(
+            "windows", "When updates may take hosts down. If unset, at any time.", .count(1...50), .omitEmpty)
+        public let timeZone = Field<String?>(
+            "timeZone",
+            "The time zone of the windows, by its name in the IANA database, such as Europe/Berlin. If unset, UTC.",
+            .length(1...64))
+        public let timeZoneRule = Field<String?>(
+            "timeZoneRule",
+            "The rule of the time zone, in the notation of the environment variable TZ. Set by the hub.")
+        public let approvedRevision = Field<String?>(
+            "approvedRevision",
+            "The change that this spec approves, by its `digest` in `corbel plan -o json`. Any other change requires "
+                + "approval.", .planDigest)
+        public let approvedDowntime = Field<String?>(
+            "approvedDowntime", "The same digest again, to approve the downtime that the plan announces, too.",
+            .planDigest)
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+}
+
+extension FieldOption {
+    fileprivate static let planDigest = pattern(
+        "^sha256:[0-9a-f]{64}$", "a digest from `corbel plan -o json`: sha256: followed by 64 hexadecimal digits")
+}
+
+extension EdgeCluster {
+    /// The keys of `spec.update` that approve a change.
+    public static let approvals = [UpdatePolicy.fields.approvedRevision.key, UpdatePolicy.fields.approvedDowntime.key]
+
+    /// `spec.update` without the approvals and the maintenance windows, which only decide when a rollout starts; `nil`
+    /// if nothing remains.
+    public var updateLimits: JSONValue? {
+        var policy = self.updatePolicy
+        policy.approvedRevision = nil
+        policy.approvedDowntime = nil
+        policy.windows = []
+        policy.timeZone = nil
+        policy.timeZoneRule = nil
+        return policy == UpdatePolicy() ? nil : policy.json
+    }
+}

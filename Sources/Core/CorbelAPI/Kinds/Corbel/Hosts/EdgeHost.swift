@@ -1,0 +1,117 @@
+/// A bare-metal machine that has registered, or that an operator has announced: its identity, its inventory and its
+/// health.
+///
+/// An EdgeHost exists only at the hub. Its name is the host's identity: the common name of the host's certificate
+/// is `corbel:host:<namespace>:<name>`.
+public struct EdgeHost: TypedResource, JSONView {
+    public final class Fields: Sendable {
+        private let spec = FieldSchema("spec", "The desired state of the host.")
+        public let isApproved = Field<Bool>(
+            "spec.approved", "Whether the host is approved to join clusters.", default: false)
+        public let signingRequestDigest = Field<String?>(
+            "spec.signingRequestDigest", "The SHA-256 digest of the approved public key, in hexadecimal.", .sha256Hex)
+        public let consumer = Field<Consumer?>(
+            "spec.consumerRef", "The EdgeCluster that has claimed the host.", .extensible)
+        public let isInMaintenance = Field<Bool>(
+            "spec.maintenance",
+            "Whether the host is in maintenance and left alone: it joins no cluster, no update reaches it, and no "
+                + "spare replaces it.",
+            default: false)
+        public let isRevoked = Field<Bool>(
+            "spec.revoked", "Whether the host's certificates are refused.", default: false)
+
+        private let status = FieldSchema("status", "The observed state of the host.")
+        private let conditions = FieldSchema.conditions
+        public let address = Field<String?>("status.address", "The address of the host within its site.")
+        public let agentVersion = Field<String?>("status.agentVersion", "The version of the agent.")
+        public let bootID = Field<String?>("status.bootID", "An ID that changes with every boot.")
+        public let os = Field<BootedSystem>("status.os", "The booted operating system.", .extensible, .omitEmpty)
+        public let inventory = Field<HostInventory>(
+            "status.inventory", "The resources of the host.", .extensible, .omitEmpty)
+        public let publicKeyDigest = Field<String?>(
+            "status.publicKeyDigest", "The SHA-256 digest of the public key that the host registered with.")
+        public let certificateExpiry = Field<Timestamp?>(
+            "status.certificateExpires", "When the host's certificate expires.")
+        public let registrationToken = Field<String?>(
+            "status.registrationToken", "The RegistrationToken that the host registered with.")
+        public let lastHeartbeatTime = Field<Timestamp?>(
+            "status.lastHeartbeatTime",
+            "When the hub received the host's last heartbeat. Set only while the host is unreachable.")
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+
+    public static let definition = ResourceDefinition(
+        group: APIGroup.corbel, version: "v1alpha1", kind: "EdgeHost", plural: "edgehosts", shortNames: ["eh"],
+        categories: ["corbel"], schema: schema("A machine that has registered or has been announced."),
+        columns: [
+            .init("State", .hostState, "The state of the host: Unapproved, Ready, InUse, Maintenance or Revoked."),
+            .init("Reachable", .condition(.reachable), "Whether the host sends heartbeats."),
+            .init("Cluster", field: Consumer.fields.name, in: fields.consumer),
+            .init("OS", field: BootedSystem.fields.version, in: fields.os),
+            .init("Slot", field: BootedSystem.fields.slot, in: fields.os),
+            .init("Address", field: fields.address),
+            .age,
+            .init("Agent", field: fields.agentVersion, wide: true),
+        ])
+
+    /// A reference to the EdgeCluster that has claimed a host.
+    public struct Consumer: NestedObject {
+        public final class Fields: Sendable {
+            public let apiVersion = Field<String>("apiVersion", "The API version of the EdgeCluster.")
+            public let kind = Field<String>("kind", "Always EdgeCluster.")
+            public let name = Field<String?>("name", "The name of the EdgeCluster, which is in the host's namespace.")
+        }
+
+        public static let fields = Fields()
+        public var json: JSONValue
+        public init(json: JSONValue) { self.json = json }
+    }
+
+    /// The name of the EdgeCluster that has claimed the host.
+    public var consumerCluster: String? {
+        get { self.consumer?.name }
+        set {
+            self.consumer = newValue.map { name in
+                Consumer {
+                    $0.apiVersion = EdgeCluster.definition.groupVersion.description
+                    $0.kind = EdgeCluster.definition.kind
+                    $0.name = name
+                }
+            }
+        }
+    }
+
+    /// The state of a host.
+    public enum State: String, Sendable, Hashable {
+        case unapproved = "Unapproved"
+        case ready = "Ready"
+        case inUse = "InUse"
+        case maintenance = "Maintenance"
+        case revoked = "Revoked"
+    }
+
+    /// The host's state according to its spec. If several apply, the most restrictive one counts.
+    public var state: State {
+        if self.isRevoked { return .revoked }
+        if !self.isApproved { return .unapproved }
+        if self.isInMaintenance { return .maintenance }
+        return consumerCluster == nil ? .ready : .inUse
+    }
+
+    /// The prefix of the user names under which hosts authenticate with their certificates.
+    public static let userPrefix = "corbel:host:"
+
+    /// Returns the user name under which a host authenticates.
+    public static func userName(namespace: String, name: String) -> String { "\(userPrefix)\(namespace):\(name)" }
+
+    /// Returns the key of the host that authenticates under a user name; `nil` if that is not the name of a host.
+    public static func key(userName: String) -> ObjectKey? {
+        guard userName.hasPrefix(userPrefix) else { return nil }
+        let parts = userName.dropFirst(userPrefix.count).split(separator: ":", omittingEmptySubsequences: false)
+        guard parts.count == 2, !parts[0].isEmpty, !parts[1].isEmpty else { return nil }
+        return Self.key(namespace: String(parts[0]), name: String(parts[1]))
+    }
+}

@@ -1,0 +1,28 @@
+/// The resources of a host: `EdgeHost.status.inventory`. The agent omits what it cannot determine.
+public struct HostInventory: NestedObject {
+    public final class Fields: Sendable {
+        public let processors = Field<Int?>("processors", "The number of logical processors.")
+        public let memoryBytes = Field<Int64?>("memoryBytes", "The size of the memory in bytes.")
+        public let slotBytes = Field<Int64?>(
+            "slotBytes", "The space for an image in the slot that is not booted, in bytes.")
+        public let imageRoomBytes = Field<Int64?>(
+            "imageRoomBytes", "The free space for downloading an image, in bytes.")
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+}
+
+/// The operating system that a host has booted: `EdgeHost.status.os`.
+public struct BootedSystem: NestedObject {
+    public final class Fields: Sendable {
+        public let slot = Field<String?>("slot", "The booted slot: A or B.")
+        public let version = Field<String?>("version", "The booted version of the operating system.")
+        public let digest = Field<String?>("digest", "The digest of the booted image.")
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+}

@@ -1,0 +1,52 @@
+/// One version of a layer's content: default values, and manifests that are rendered with them.
+public struct Pack: TypedResource, JSONView {
+    public final class Fields: Sendable {
+        private let spec = FieldSchema("spec", "The content of the pack.", .required)
+        public let packName = Field<String>("spec.name", "The pack's name.", .dnsLabel, .required, .immutable)
+        public let displayName = Field<String?>("spec.displayName", "The display name.")
+        public let summary = Field<String?>("spec.description", "What the pack is for.")
+        public let version = Field<String>(
+            "spec.version", "The pack's version.", .length(1...64), .required, .immutable)
+        public let layer = Field<LayerType>(
+            "spec.layer", "The type of layer that the pack is for.", ifAbsent: .addon, .required)
+        public let registry = Field<String?>("spec.registry", "The PackRegistry that the pack comes from.", .dnsLabel)
+        public let values = Field<String>(
+            "spec.values", "The default values as YAML, kept as written.", .length(0...1_000_000))
+        public let valuesSchema = Field<JSONValue?>("spec.schema", "A JSON schema of the values.", .anyObject)
+        public let manifests = Field<[ManifestText]>(
+            "spec.manifests", "Objects that the pack applies; macros are resolved.", .keyed(by: "name"),
+            .count(0...128))
+        public let kubernetesVersions = Field<[String]>(
+            "spec.kubernetesVersions",
+            "The versions of Kubernetes that the image of an operating system contains. Clusters can use no others; "
+                + "without this field, they can use any.", .each(.semanticVersion), .set, .count(1...100), .omitEmpty)
+        public let images = Field<[String]>(
+            "spec.images", "Container images that an air-gapped site needs.", .set, .omitEmpty)
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+
+    public static let definition = ResourceDefinition(
+        group: APIGroup.corbel, version: "v1alpha1", kind: "Pack", plural: "packs", categories: ["corbel"],
+        schema: schema("One version of a pack: the default values and manifests that a layer is built from."),
+        hasStatus: false,
+        columns: [
+            .init("Pack", field: fields.packName),
+            .init("Version", field: fields.version),
+            .init("Layer", field: fields.layer),
+            .init("Manifests", "integer", .count(fields.manifests.path), "The number of manifests."),
+            .age,
+            .init("Registry", field: fields.registry, wide: true),
+        ], selectableFields: [fields.packName.path, fields.version.path])
+
+    /// Marks a pack as a sample that replaces the real pack of the same name. The value is a sentence for users.
+    public static let sampleAnnotation = "corbel.dev/sample"
+
+    /// Returns the name of a pack's object: the pack's name and version, with invalid characters replaced.
+    public static func objectName(_ name: String, _ version: String) -> String {
+        let text = "\(name)-\(version)".lowercased()
+        return String(text.map { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "." || $0 == "-") ? $0 : "-" })
+    }
+}

@@ -1,0 +1,53 @@
+/// One layer of a profile.
+public struct ProfileLayer: NestedObject {
+    public final class Fields: Sendable {
+        public let name = Field<String>(
+            "name", "The layer's name, unique among all profiles of a cluster.", .dnsLabel, .required)
+        public let type = Field<LayerType>(
+            "type", "The type of the layer, which determines its place in the stack.", ifAbsent: .addon, .required)
+        public let pack = Field<PackReference?>(
+            "pack", "The pack that the layer is built from. A layer may have only manifests instead.")
+        public let values = Field<String>(
+            "values", "The values that override those of the pack, as YAML. Kept as written; macros are resolved.",
+            .length(0...1_000_000))
+        public let manifests = Field<[ManifestText]>(
+            "manifests", "Objects that the layer applies after those of the pack.", .keyed(by: "name"), .count(0...128))
+        public let installPriority = Field<Int>(
+            "installPriority", "The priority of an add-on layer: lower values are installed first.", default: 0,
+            .range(-10_000...10_000))
+        public let readyToProceed = Field<[ReadinessProbe]>(
+            "readyToProceed", "Probes that must succeed before an update disrupts the next host.", .keyed(by: "name"),
+            .count(0...32))
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+}
+
+/// A reference to the pack of a layer.
+public struct PackReference: NestedObject {
+    public final class Fields: Sendable {
+        public let name = Field<String>("name", "The pack's name.", .dnsLabel, .required)
+        public let version = Field<String>("version", "The pack's version.", .length(1...64), .required)
+        public let registry = Field<String?>(
+            "registry", "The PackRegistry. Defaults to any that contains the pack.", .dnsLabel)
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+}
+
+/// Kubernetes objects as text: one YAML document for each, with macros.
+public struct ManifestText: NestedObject {
+    public final class Fields: Sendable {
+        public let name = Field<String>("name", "The manifest's name, unique within the layer.", .dnsLabel, .required)
+        public let content = Field<String>(
+            "content", "YAML documents, one object each; macros are resolved.", .length(0...1_000_000), .required)
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+}

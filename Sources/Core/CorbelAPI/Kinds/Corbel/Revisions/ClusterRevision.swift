@@ -1,0 +1,105 @@
+/// The complete desired state of a cluster, resolved: the contract between the hub, the site and the hosts.
+///
+/// A revision is written once. Its `spec.digest` identifies its content (all of `spec` except epoch, sequence, digest
+/// and signature), so two revisions with the same digest describe the same cluster. Revisions are ordered by (epoch,
+/// sequence). A revision never contains the value of a sensitive variable: the text has
+/// `{{ .corbel.secret.<variable> }}` in its place, and `spec.variables` names the Secret that contains the value.
+public struct ClusterRevision: TypedResource, JSONView {
+    public final class Fields: Sendable {
+        private let spec = FieldSchema("spec", "The resolved desired state of the cluster.", .required, .immutable)
+        public let clusterName = Field<String>("spec.clusterName", "The name of the EdgeCluster.", .dnsLabel, .required)
+        public let epoch = Field<Int>(
+            "spec.epoch", "The epoch of the cluster when the revision was created.", .counter, .required)
+        public let sequence = Field<Int>(
+            "spec.sequence", "The sequence number of the revision within the epoch.", .counter, .required)
+        public let distribution = Field<Distribution>(
+            "spec.distribution", "The Kubernetes distribution.", ifAbsent: .kubeadm, .required)
+        public let kubernetesVersion = Field<String>(
+            "spec.kubernetesVersion", "The Kubernetes version, without a leading v.", .semanticVersion, .required)
+        private let os = FieldSchema("spec.os", "The operating system.", .required)
+        public let osPack = Field<String>("spec.os.pack", "The name of the operating-system pack.", .required)
+        public let osVersion = Field<String>("spec.os.version", "The version of the operating-system pack.", .required)
+        public let osImage = Field<String>(
+            "spec.os.image", "The image: the resolved value of `options.system.uri`.", .required)
+        public let imageInputs = Field<[String]>(
+            "spec.os.imageInputs",
+            "All direct and indirect inputs of `options.system.uri`: `pack.PACK.PATH`, `var.NAME` or `system.NAME`.")
+        public let profiles = Field<[RevisionProfile]>(
+            "spec.profiles", "The profiles that the revision was built from.")
+        public let layers = Field<[RevisionLayer]>("spec.layers", "The layers in installation order.", .required)
+        public let variables = Field<[RevisionVariable]>("spec.variables", "The values of the variables.")
+        public let digest = Field<String>(
+            "spec.digest", "The digest of the content.",
+            .pattern("^sha256:[0-9a-f]{64}$", "sha256: and 64 hexadecimal digits"))
+        /// Restored hubs check this signature, and so do agents that do not know `objectSignature`.
+        public let signature = Field<String?>("spec.signature", "The hub's signature of the spec, in base64.")
+
+        private let status = FieldSchema("status", "The observed state of the revision.")
+        private let conditions = FieldSchema.conditions
+        private let observedGeneration = FieldSchema.observedGeneration
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+
+    public static let definition = ResourceDefinition(
+        group: APIGroup.corbel, version: "v1alpha1", kind: "ClusterRevision", plural: "clusterrevisions",
+        shortNames: ["crev"], categories: ["corbel"],
+        schema: schema("The fully resolved desired state of a cluster. The hub writes it once."),
+        columns: [
+            .init("Cluster", field: fields.clusterName),
+            .init("Epoch", field: fields.epoch),
+            .init("Sequence", field: fields.sequence),
+            .init("Distribution", field: fields.distribution),
+            .init("Kubernetes", field: fields.kubernetesVersion),
+            .init("OS", field: fields.osVersion),
+            .init("Layers", "integer", .count(fields.layers.path), "The number of layers."),
+            .age,
+            .init("Image", field: fields.osImage, wide: true),
+            .init("Digest", field: fields.digest, wide: true),
+        ], selectableFields: [fields.clusterName.path])
+
+    /// The hub's signature of the spec with the namespace and the name, in base64. It is an annotation because the
+    /// spec is immutable, and a hub with a new key signs its revisions again.
+    public var objectSignature: String? {
+        get { annotation("corbel.dev/signature") }
+        set { annotations["corbel.dev/signature"] = newValue }
+    }
+
+    public func layer(_ type: LayerType) -> RevisionLayer? { self.layers.first { $0.type == type } }
+
+    /// The effective values of the operating-system layer.
+    public var osValues: JSONValue { layer(.os)?.values ?? [:] }
+    /// The effective values of the Kubernetes layer.
+    public var kubernetesValues: JSONValue { layer(.k8s)?.values ?? [:] }
+}
+
+/// The Kubernetes distribution on the hosts.
+public enum Distribution: String, CaseIterable, FieldValue {
+    /// Palette eXtended Kubernetes Edge (PXK-E).
+    case kubeadm
+    case k3s
+    case rke2
+    case canonical
+}
+
+/// A profile that a revision was built from.
+public struct RevisionProfile: NestedObject {
+    public final class Fields: Sendable {
+        public let name = Field<String>("name", "The profile's name.", .required)
+        public let version = Field<String>("version", "The profile's version.", .required)
+        public let type = Field<ClusterProfile.ProfileType>("type", "The profile's type.", ifAbsent: .addOn, .required)
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+
+    public init(name: String, version: String, type: ClusterProfile.ProfileType) {
+        json = [:]
+        self.name = name
+        self.version = version
+        self.type = type
+    }
+}

@@ -1,0 +1,35 @@
+/// A fully resolved layer.
+public struct RevisionLayer: NestedObject {
+    public final class Fields: Sendable {
+        public let profile = Field<String>("profile", "The profile that contains the layer.", .required)
+        public let name = Field<String>("layer", "The layer's name.", .required)
+        public let type = ProfileLayer.fields.type
+        public let pack = Field<String?>("pack", "The pack; absent if the layer has only manifests.")
+        public let packVersion = Field<String?>("version", "The pack's version.")
+        public let installPriority = Field<Int>(
+            "installPriority", "The priority of an add-on layer: lower values are installed first.")
+        public let valuesText = Field<String>("values", "The values in the profile, as YAML. Kept as written.")
+        public let values = Field<JSONValue>(
+            "valuesTree", "The pack's values, overridden by those of the profile, with macros resolved.", ifAbsent: [:],
+            .anyObject)
+        public let manifests = Field<[Unstructured]>("manifests", "The objects to apply, in order.")
+        public let readyToProceed = ProfileLayer.fields.readyToProceed
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+
+    /// Creates an empty layer. Empty fields are written too, because they are part of a revision's digest.
+    public init(profile: String, name: String, type: LayerType) {
+        json = [:]
+        self.profile = profile
+        self.name = name
+        self.type = type
+        self.installPriority = 0
+        self.valuesText = ""
+        self.values = [:]
+        self.manifests = []
+        self.readyToProceed = []
+    }
+}

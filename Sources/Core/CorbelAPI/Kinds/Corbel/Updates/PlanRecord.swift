@@ -1,0 +1,134 @@
+/// The plan of an update, as stored in `ClusterUpdate.spec.plan` and printed by `corbel plan -o json`. `UpdatePlan` in
+/// the module `Revisions` computes it.
+public struct PlanRecord: NestedObject {
+    public final class Fields: Sendable {
+        public let clusterName = Field<String?>("cluster", "The name of the EdgeCluster.")
+        public let fromRevision = Field<String?>(
+            "fromRevision", "The revision that the plan starts from; absent for a new cluster.")
+        public let toRevision = Field<String>("toRevision", "The revision that the plan leads to.")
+        public let impact = Field<Impact>("impact", "The highest impact of the changes.", ifAbsent: .noOp)
+        public let layers = Field<[Layer]>("layers", "The layers that change.")
+        public let variables = Field<[Variable]>("variables", "The variables that change.")
+        public let hosts = Field<[Host]>("hosts", "The hosts in the order of the rollout.")
+        public let warnings = Field<[Notice]>("warnings", "What users should know before they approve the update.")
+        public let irreversible = Field<[String]>("irreversible", "Descriptions of the steps that cannot be undone.")
+        public let downtime = Field<String?>(
+            "downtime", "Why the update takes the cluster down; absent if it does not.")
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+
+    /// The changes to one layer.
+    public struct Layer: NestedObject {
+        public enum Kind: String, CaseIterable, FieldValue {
+            case added = "Added"
+            case removed = "Removed"
+            case changed = "Changed"
+            case unchanged = "Unchanged"
+        }
+
+        public final class Fields: Sendable {
+            public let name = Field<String>("layer", "The layer's name.")
+            public let profile = Field<String>("profile", "The profile that contains the layer.")
+            public let type = Field<LayerType>("type", "The type of the layer.", ifAbsent: .addon)
+            public let change = Field<Kind>(
+                "change", "What happens to the layer. A plan omits unchanged layers.", ifAbsent: .changed)
+            public let from = Field<String?>("from", "The pack and its version before the update.")
+            public let to = Field<String?>("to", "The pack and its version after the update.")
+            public let impact = Field<Impact>("impact", "The highest impact of the layer's changes.", ifAbsent: .noOp)
+            public let changes = Field<[Change]>("changes", "The values and objects that change.")
+        }
+
+        public static let fields = Fields()
+        public var json: JSONValue
+        public init(json: JSONValue) { self.json = json }
+    }
+
+    /// The change of one value or object. Sensitive values are masked.
+    public struct Change: NestedObject {
+        public final class Fields: Sendable {
+            public let path = Field<String>(
+                "path",
+                "The path of a value, `manifests/KIND NAMESPACE/NAME`, or one of `layer`, `pack`, `version`, `values`, "
+                    + "`readyToProceed` and `installPriority`.")
+            public let from = Field<JSONValue?>(
+                "from", "The value before the update; absent if it is added.", .nullable)
+            public let to = Field<JSONValue?>("to", "The value after the update; absent if it is removed.", .nullable)
+            public let impact = Field<Impact>("impact", "The impact of the change.", ifAbsent: .noOp)
+            private let rule = FieldSchema("rule", "The rule that determined the impact.")
+            public let ruleID = Field<String>("rule.id", "The rule's name, such as system-uri.")
+            public let ruleText = Field<String>("rule.text", "The rule in words.")
+            public let hosts = Field<[String]>("hosts", "The hosts that the change affects.")
+        }
+
+        public static let fields = Fields()
+        public var json: JSONValue
+        public init(json: JSONValue) { self.json = json }
+    }
+
+    /// The change of one variable. Its impact is that of the values that use it.
+    public struct Variable: NestedObject {
+        public final class Fields: Sendable {
+            public let profile = Field<String>("profile", "The profile that declares the variable.")
+            public let name = Field<String>("name", "The variable's name.")
+            public let from = Change.fields.from
+            public let to = Change.fields.to
+        }
+
+        public static let fields = Fields()
+        public var json: JSONValue
+        public init(json: JSONValue) { self.json = json }
+    }
+
+    /// The impact on one host.
+    public struct Host: JSONView, FieldValue {
+        public final class Fields: Sendable {
+            public let name = Field<String>("name", "The name of the EdgeHost.")
+            public let pool = Field<String>("pool", "The host's pool.")
+            public let role = Field<HostPool.Role>("role", "The role of the host.", ifAbsent: .worker)
+            public let impact = Field<Impact>("impact", "The highest impact on the host.", ifAbsent: .noOp)
+            public let fromRevision = Field<String?>(
+                "from", "The revision that the host runs; absent for a new cluster.")
+        }
+
+        public static let fields = Fields()
+        public var json: JSONValue
+
+        /// Returns `nil` unless this release knows the role and the impact.
+        public init?(json: JSONValue) {
+            self.json = json
+            guard has(\.role), has(\.impact) else { return nil }
+        }
+
+        public init(name: String, pool: String, role: HostPool.Role, impact: Impact, fromRevision: String?) {
+            json = [:]
+            self.name = name
+            self.pool = pool
+            self.role = role
+            self.impact = impact
+            self.fromRevision = fromRevision
+        }
+
+        public static func decodeField(_ json: JSONValue) -> Host? { Host(json: json) }
+    }
+}
+
+/// A message for users, with a reason for programs.
+public struct Notice: NestedObject {
+    public final class Fields: Sendable {
+        public let reason = Field<String>("reason", "The reason in CamelCase.")
+        public let message = Field<String>("message", "A human-readable message with details.")
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+
+    public init(reason: String, message: String) {
+        json = [:]
+        self.reason = reason
+        self.message = message
+    }
+}

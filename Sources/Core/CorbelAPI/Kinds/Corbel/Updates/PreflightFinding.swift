@@ -1,0 +1,62 @@
+/// A problem that would block or endanger an update: an element of `ClusterUpdate.spec.forecast.findings`.
+public struct PreflightFinding: NestedObject {
+    public final class Fields: Sendable {
+        public let severity = Field<Severity>("severity", "Whether the problem blocks the update.", ifAbsent: .risks)
+        public let reason = Field<Reason?>("reason", "The kind of problem.")
+        public let host = Field<String?>("host", "The host that has the problem.")
+        public let message = Field<String>("message", "A human-readable message with details.")
+        public let remedy = Field<String>("remedy", "What resolves the problem.")
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+
+    public init(_ severity: Severity, _ reason: Reason, host: String? = nil, message: String, remedy: String) {
+        json = [:]
+        self.severity = severity
+        self.reason = reason
+        self.host = host
+        self.message = message
+        self.remedy = remedy
+    }
+
+    public enum Severity: String, CaseIterable, FieldValue {
+        /// The update does not complete until the remedy is applied.
+        case blocks = "Blocks"
+        /// The update may complete late, or not at all.
+        case risks = "Risks"
+    }
+
+    public enum Reason: String, CaseIterable, FieldValue {
+        /// Reconciliation of the cluster is paused.
+        case clusterPaused = "ClusterPaused"
+        /// A node or a layer is not ready, or containers do not start.
+        case clusterUnhealthy = "ClusterUnhealthy"
+        /// The site is unreachable.
+        case healthUnknown = "HealthUnknown"
+        /// A host that has to join, or that the update disrupts, has not registered.
+        case hostNotRegistered = "HostNotRegistered"
+        /// A host that has to join belongs to another cluster.
+        case hostInUse = "HostInUse"
+        /// A host that has to join is not approved, or is revoked.
+        case hostNotApproved = "HostNotApproved"
+        /// A host is unreachable. This blocks the update if the pool's `maxUnavailable` is exhausted.
+        case hostUnreachable = "HostUnreachable"
+        case hostInMaintenance = "HostInMaintenance"
+        /// A host's last attempt with this image or this version of Kubernetes was rolled back.
+        case rolledBackBefore = "RolledBackBefore"
+        /// A certificate expires within a day or, for Kubernetes certificates, before the forecast end of the update.
+        case certificateExpires = "CertificateExpires"
+        /// The datastore would lose its quorum without one more member: a member is unhealthy, or there are only two.
+        case quorumAtRisk = "QuorumAtRisk"
+        /// A new cluster has three or more control-plane hosts, but no `controlPlaneEndpoint`.
+        case endpointMissing = "EndpointMissing"
+        /// A host has to download an image that the hub does not have.
+        case imageMissing = "ImageMissing"
+        /// The image does not fit into a host's slot, or into its space for downloads.
+        case diskTooSmall = "DiskTooSmall"
+        /// A host's disk is almost full.
+        case diskFull = "DiskFull"
+    }
+}

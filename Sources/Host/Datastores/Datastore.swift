@@ -1,0 +1,62 @@
+public import CorbelAPI
+public import HostStateMachine
+
+/// A client of the datastore that holds a cluster's objects, as seen from one host. "The member" is that host's
+/// member. Members have the names of their hosts.
+///
+/// Unless noted otherwise, methods throw ``HostFailure`` (`unavailable`) if the datastore is unreachable or rejects a
+/// request, and ``EffectError`` if a file or a program of the host fails. Every change is idempotent.
+public protocol Datastore: Sendable {
+    // MARK: Health
+
+    /// Whether the host has a member. It reads only the disk, so the member need not run.
+    func isMember() async throws -> Bool
+    /// Whether the member completes a read that needs a quorum. Returns `false` if the member is unreachable.
+    func isHealthy() async throws -> Bool
+    /// Returns the members and the leader, as the member reports them.
+    func membership() async throws -> DatastoreMembership
+    /// Returns the state that decides whether the member with this name, which is this host's, may go down.
+    func downtimeCheck(of name: String) async throws -> DatastoreDowntimeCheck
+
+    // MARK: Membership
+
+    /// Returns all members that the cluster has agreed on, including those that have not started.
+    func members() async throws -> [DatastoreMember]
+    /// Removes another host's member.
+    ///
+    /// - Parameters:
+    ///   - id: The ``DatastoreMember/id``. A name could also match the host's next member.
+    ///   - host: The name of the member's host, if it is known. Nothing is removed if the member belongs to another
+    ///     host by now: a joining host may take over a member that has its address.
+    func remove(_ id: String, of host: String?) async throws
+    /// Removes this host's member, which may be down, unless that would cost the quorum.
+    ///
+    /// - Parameter hosts: The addresses of other members. The first healthy one receives the request.
+    func leave(as name: String, through hosts: [String]) async throws
+    /// Transfers the leadership to the named member, or to any other voter if `name` is `nil`. Does nothing unless
+    /// `own`, which is this host's member, is the leader.
+    func moveLeader(to name: String?, from own: String) async throws
+
+    // MARK: Snapshots
+
+    /// Returns the size of the member's database in bytes, which a snapshot does not exceed.
+    func databaseSize() async throws -> Int64
+    /// Saves a snapshot, and returns the result of ``snapshotStatus(at:)``. The file appears only once it is complete.
+    func saveSnapshot(to path: String) async throws -> SnapshotResult
+    /// Verifies a snapshot, and returns its path, revision, size and digest.
+    func snapshotStatus(at path: String) async throws -> SnapshotResult
+}
+
+extension Datastore {
+    /// Runs `body`, which restarts this host's member.
+    ///
+    /// That may take minutes, in which the datastore may lose another member, so that the distribution refuses the
+    /// restart. Such a failure is rethrown as `unavailable`: the host waits for the quorum, and is not at fault.
+    public func whileRestartingMember(_ name: String, _ body: () async throws -> Void) async throws {
+        do {
+            try await body()
+        } catch let failure as HostFailure where failure.kind != .cancelled {
+            throw try await downtimeCheck(of: name).blocker ?? failure
+        }
+    }
+}

@@ -1,0 +1,10 @@
+public import Distributions
+
+extension DatastoreConfiguration {
+    /// Returns a client of the member on the host with this address.
+    public func client(at address: String, effects: DatastoreEffects) -> any Datastore {
+        switch self {
+        case .etcd(let layout): EtcdClient(layout: layout, effects: effects, address: address)
+        }
+    }
+}

@@ -1,0 +1,28 @@
+public import CorbelAPI
+
+/// The members and the leader of a datastore, as one member reports them.
+public struct DatastoreMembership: Sendable, Hashable {
+    public var members: [DatastoreMember]
+    /// The leader's ID; `nil` if there is no leader.
+    public var leader: String?
+
+    /// Returns the value of `HostMachine.status.datastore` for a host's member.
+    public func status(of name: String, isHealthy: Bool) -> DatastoreStatus? {
+        guard let own = members.first(where: { $0.name == name }) else { return nil }
+        var status = DatastoreStatus()
+        status.id = own.id
+        status.name = own.name
+        status.isLearner = !own.isVoter
+        status.isLeader = leader == own.id
+        status.isHealthy = isHealthy
+        status.members = members.map { member in
+            DatastoreStatus.Member {
+                $0.id = member.id
+                $0.name = member.name
+                $0.address = member.address
+                $0.isLearner = !member.isVoter
+            }
+        }
+        return status
+    }
+}

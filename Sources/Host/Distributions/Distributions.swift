@@ -1,0 +1,9 @@
+/// The supported distributions.
+public enum Distributions {
+    public static let all: [any KubernetesDistribution] = [Kubeadm()]
+
+    /// The distribution that is assumed on a host on which none is installed.
+    public static let `default`: any KubernetesDistribution = Kubeadm()
+
+    public static func named(_ name: String) -> (any KubernetesDistribution)? { all.first { $0.name == name } }
+}

@@ -1,0 +1,62 @@
+/// The files, pods and logs of a host that kubeadm has set up
+/// (https://kubernetes.io/docs/reference/setup-tools/kubeadm/implementation-details/).
+extension Kubeadm {
+    /// The directory of Corbel's own files, such as the configuration for kubeadm.
+    static let stateDirectory = "/etc/kubernetes/corbel"
+    /// The directory of the cluster's CAs, and on a control-plane host of their keys.
+    static let certificateDirectory = "/etc/kubernetes/pki"
+    static let clusterCA = certificateDirectory + "/ca.crt"
+    /// The CA that issues the hosts' certificates.
+    static let hostCA = certificateDirectory + "/corbel-hosts.crt"
+    /// The bundle of `clusterCA` and `hostCA`, whose client certificates the API server accepts.
+    static let clientCABundle = certificateDirectory + "/corbel-clients.crt"
+    static let discoveryKubeconfig = "/run/corbel/discovery.kubeconfig"
+    static let kubeletKubeconfig = "/etc/kubernetes/kubelet.conf"
+    static let etcdDataDirectory = "/var/lib/etcd"
+    /// The group that kubeadm permits to request node certificates.
+    private static let bootstrappers = "system:bootstrappers:kubeadm:default-node-token"
+
+    /// Returns the path of the manifest of a static pod, such as `kube-apiserver`.
+    static func manifest(of component: String) -> String { "/etc/kubernetes/manifests/\(component).yaml" }
+
+    public var layout: NodeLayout {
+        NodeLayout(
+            marker: Self.stateDirectory, clusterCA: Self.clusterCA, adminKubeconfig: "/etc/kubernetes/admin.conf",
+            nodeKubeconfig: Self.kubeletKubeconfig)
+    }
+
+    public var datastore: DatastoreConfiguration {
+        let directory = Self.certificateDirectory + "/etcd"
+        return .etcd(
+            EtcdLayout(
+                dataDirectory: Self.etcdDataDirectory, ca: "\(directory)/ca.crt",
+                clientCertificate: "\(directory)/healthcheck-client.crt",
+                clientKey: "\(directory)/healthcheck-client.key"))
+    }
+
+    public var joinMaterial: JoinMaterialSource {
+        let files = [
+            ("ca.crt", 0o644), ("ca.key", 0o600), ("sa.pub", 0o644), ("sa.key", 0o600), ("front-proxy-ca.crt", 0o644),
+            ("front-proxy-ca.key", 0o600), ("etcd/ca.crt", 0o644), ("etcd/ca.key", 0o600),
+        ]
+        return JoinMaterialSource(
+            credentialCommand: [
+                "kubeadm", "kubeconfig", "user", "--client-name=system:bootstrap:corbel",
+                "--org=\(Self.bootstrappers)", "--validity-period=24h", "--config=\(Self.configurationPath)",
+            ],
+            discoveryKubeconfig: Self.discoveryKubeconfig, directory: Self.certificateDirectory,
+            controlPlaneFiles: files.map { JoinMaterialSource.File(path: $0.0, mode: $0.1) })
+    }
+
+    public func controlPlanePods(on node: String) -> [String] {
+        ["kube-controller-manager-\(node)", "kube-scheduler-\(node)"]
+    }
+
+    public var logSources: [LogSource] {
+        [
+            .unit("containerd", limit: 100_000), .files("/var/log/containers/etcd-*.log", limit: 50_000),
+            .files("/var/log/containers/kube-apiserver-*.log", limit: 50_000),
+            .unit(Self.kubeletService, limit: 300_000),
+        ]
+    }
+}

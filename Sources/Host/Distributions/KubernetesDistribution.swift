@@ -1,0 +1,79 @@
+public import CorbelAPI
+public import HostStateMachine
+
+/// A Kubernetes distribution: where its files are, which values it accepts, and the steps with which an agent sets up,
+/// upgrades and resets Kubernetes on its host.
+///
+/// Every list of steps is idempotent. After a crash it runs again from the start: a completed step is skipped by its
+/// own condition, or has no effect the second time.
+public protocol KubernetesDistribution: Sendable {
+    /// The name that profiles use, such as `kubeadm`.
+    var name: String { get }
+
+    // MARK: What is on a host
+
+    /// The service that runs the node's pods.
+    var nodeService: String { get }
+    /// The programs that belong to a version of Kubernetes. To upgrade to the version of another system, the agent
+    /// runs that system's programs of these names.
+    var programs: Set<String> { get }
+    var layout: NodeLayout { get }
+    var datastore: DatastoreConfiguration { get }
+    var joinMaterial: JoinMaterialSource { get }
+    /// The logs that show why a node fails. Their limits add up to at most 500,000 bytes.
+    var logSources: [LogSource] { get }
+    /// Returns the names of the pods in `kube-system` that a healthy control-plane node runs, apart from the API
+    /// server and the datastore, which the agent checks directly.
+    func controlPlanePods(on node: String) -> [String]
+    /// Returns the certificates that expire unless they are renewed, in display order.
+    func certificates(_ role: HostPool.Role) -> [NodeCertificate]
+
+    // MARK: Values
+
+    /// Returns the problems that every host would report, so that they are known before the first one starts. The
+    /// fields are `kubernetesVersion` and those of the Kubernetes layer below `values`.
+    func problems(kubernetesVersion: String, values: JSONValue) -> [FieldError]
+    /// Returns the changes of the Kubernetes layer's values that would break a running cluster.
+    func problems(changing old: JSONValue, to new: JSONValue) -> [FieldError]
+    /// Returns the prefix lengths allowed for a pod CIDR from which every host gets a range of its own.
+    ///
+    /// - Parameter values: The values of the Kubernetes layer, which may set the size of a host's range.
+    func podPrefixes(isIPv6: Bool, values: JSONValue) -> ClosedRange<Int>
+    /// The values of the Kubernetes layer that hosts read, by dotted path. A path covers the values below it, and the
+    /// first path that covers a value decides.
+    var valueUses: [(path: String, use: ValueUse)] { get }
+
+    // MARK: Steps
+
+    /// Returns steps that fail as invalid if ``programs`` are of another Kubernetes version than the specification.
+    func confirmVersion(_ node: NodeSpecification) -> [HostStep]
+    /// Renders the configuration from the specification and, if it has changed, applies it to the running node. Nothing
+    /// is applied if the installed Kubernetes is of another version than the specification.
+    ///
+    /// - Parameter restartsNode: Whether ``nodeService`` restarts if something has changed. If not, restarting it is
+    ///   left to the caller.
+    /// - Throws: ``StatusError`` (`Invalid`) that names the invalid fields, as do all methods below that throw.
+    func configure(_ node: NodeSpecification, restartsNode: Bool) throws -> [HostStep]
+    /// Initializes a new cluster with this host as its first member.
+    func initialize(_ node: NodeSpecification) throws -> [HostStep]
+    /// Joins the host to an existing cluster.
+    func join(_ node: NodeSpecification) throws -> [HostStep]
+    /// Upgrades the host from the version `current` to the specification's.
+    ///
+    /// - Parameters:
+    ///   - isFirst: Whether the host is the first of the cluster to be upgraded. The first host also upgrades the
+    ///     cluster-wide components.
+    ///   - restartsNode: Whether ``nodeService`` restarts at the end. If not, the caller reboots into the new version.
+    func upgrade(
+        _ node: NodeSpecification, from current: String, isFirst: Bool, restartsNode: Bool
+    ) throws -> [HostStep]
+    /// Starts to roll the host back from the version `current` to the specification's. The steps need no cluster, and
+    /// those of ``configure(_:restartsNode:)`` complete the rollback.
+    func undoUpgrade(_ node: NodeSpecification, from current: String) throws -> UndoPlan
+    /// Renews the node's certificates and reloads the components that use them. A control-plane host needs no API
+    /// server for this, since its own is unusable once its certificate has expired. A worker needs the credential with
+    /// which it joins.
+    func renewCertificates(_ node: NodeSpecification) throws -> [HostStep]
+    /// Stops Kubernetes and wipes its data. The host keeps its own identity.
+    func reset(_ node: NodeSpecification) -> [HostStep]
+}

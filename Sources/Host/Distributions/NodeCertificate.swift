@@ -1,0 +1,12 @@
+/// A Kubernetes certificate on a host.
+public struct NodeCertificate: Sendable, Hashable {
+    /// The name in messages for users, such as `apiserver` or `etcd/peer`.
+    public var name: String
+    /// PEM files or kubeconfigs that may contain it; the first that exists counts.
+    public var paths: [String]
+
+    public init(_ name: String, _ paths: String...) {
+        self.name = name
+        self.paths = paths
+    }
+}

@@ -1,0 +1,12 @@
+/// The absolute paths of the files of a distribution that the agent reads.
+public struct NodeLayout: Sendable, Hashable {
+    /// A path that shows which distribution is installed, so no two distributions share it. The first step of
+    /// `initialize` and `join` creates it, and `reset` removes it.
+    public var marker: String
+    /// The certificate of the CA that signs the API servers' certificates, PEM.
+    public var clusterCA: String
+    /// A kubeconfig with all permissions. It exists only on control-plane hosts.
+    public var adminKubeconfig: String
+    /// The kubeconfig of the node's kubelet.
+    public var nodeKubeconfig: String
+}

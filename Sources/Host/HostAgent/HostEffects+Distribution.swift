@@ -1,0 +1,27 @@
+import Datastores
+import Distributions
+import Effects
+
+extension FileStore {
+    /// Returns the distribution that is installed on this host, or else `Distributions.default`. The host's settings
+    /// are no substitute: they may be damaged, and a host that is reset may join a cluster of another distribution.
+    func installedDistribution() async throws -> any KubernetesDistribution {
+        for distribution in Distributions.all where try await exists(distribution.layout.marker) {
+            return distribution
+        }
+        return Distributions.default
+    }
+
+    /// Returns the paths of the installed distribution.
+    func nodeLayout() async throws -> NodeLayout { try await installedDistribution().layout }
+}
+
+extension HostEffects {
+    /// Returns a client of the installed distribution's datastore.
+    ///
+    /// - Parameter address: The host's address within its site.
+    func datastore(at address: String) async throws -> any Datastore {
+        let effects = DatastoreEffects(files: files, commands: commands, time: time, httpClient: httpClient)
+        return try await files.installedDistribution().datastore.client(at: address, effects: effects)
+    }
+}

@@ -1,0 +1,310 @@
+import CorbelAPI
+import Effects
+import KubeClient
+import Logging
+import PKI
+import ResourceClient
+
+/// The host's link to the hub: registration, certificate renewal, heartbeats, and a client that acts as this host.
+actor HubLink {
+    private let configuration: AgentConfiguration
+    private let files: any FileStore
+    private let time: any TimeSource
+    private let makeHTTPClient: @Sendable (ClientIdentity) throws -> any HTTPClient
+    private let store: HostIdentityStore
+    private let logger: Logger
+
+    private var record: HostRegistrationRecord?
+    /// Whether the record is on the disk.
+    private var isSaved = true
+    private var key: PrivateKey?
+    private var authenticatedClient: (any HTTPClient)?
+    /// The key that signs the hub's revisions; `nil` until a hub has sent it.
+    private(set) var revisionKey: SignatureVerifier?
+    /// Whether the hub rejects the certificate: it is expired or damaged, a clock is or was wrong, or the hub has lost
+    /// the EdgeHost. The host then registers again without a token; the hub recognizes its key or its certificate.
+    private var isCertificateRejected = false
+    /// The number of consecutive connections that closed before a response. A server that rejects a certificate during
+    /// the handshake gives no other sign; a server that restarts closes one.
+    private var closedConnections = 0
+    /// The users' requests that came with the last heartbeat, by kind; `nil` if there are none. See
+    /// ``HostRequestHandler``.
+    private(set) var requests: JSONValue?
+
+    init(_ configuration: AgentConfiguration, effects: HostEffects, logger: Logger) {
+        self.init(
+            configuration, files: effects.files, time: effects.time,
+            httpClient: { identity in
+                // Only the hub is reached through the proxy, not the site's own servers.
+                var identity = identity
+                identity.proxy = configuration.proxy
+                return try effects.httpClient(identity)
+            }, logger: logger)
+    }
+
+    init(
+        _ configuration: AgentConfiguration, files: any FileStore, time: any TimeSource,
+        httpClient: @escaping @Sendable (ClientIdentity) throws -> any HTTPClient, logger: Logger
+    ) {
+        self.configuration = configuration
+        self.files = files
+        self.time = time
+        self.logger = logger
+        makeHTTPClient = httpClient
+        store = HostIdentityStore(directory: configuration.dataDirectory, files: files)
+    }
+
+    // MARK: Registration
+
+    /// Registers the host, retrying until the hub has issued a certificate.
+    func register() async throws -> HostRegistrationRecord {
+        if let record { return record }
+        if let known = try await store.registration() {
+            for path in store.damagedFiles(of: known) {
+                logger.warning(
+                    "an identity file is damaged or missing; requesting it from the hub", metadata: ["file": "\(path)"])
+            }
+            await deleteToken()
+            return try await adopt(known)
+        }
+        var failures = 0
+        while true {
+            do {
+                if let fresh = try await requestCertificate(in: configuration.namespace, token: try await token()) {
+                    try await store.save(fresh)
+                    await deleteToken()
+                    return try await adopt(fresh)
+                }
+                failures = 0
+            } catch let error as StatusError {
+                failures = min(failures + 1, 6)
+                logger.warning("cannot register", metadata: ["error": "\(error.message(byClock: time.now))"])
+            }
+            try await time.sleep(for: .seconds(1 << failures))
+        }
+    }
+
+    private func adopt(_ fresh: HostRegistrationRecord) async throws -> HostRegistrationRecord {
+        key = try await store.key(logger: logger)
+        revisionKey = try await knownRevisionKey()
+        record = fresh
+        authenticatedClient = try makeHTTPClient(try identity(trusting: try await caBundle()))
+        return fresh
+    }
+
+    /// Returns this host's identity for servers of the given CAs, PEM.
+    ///
+    /// - Precondition: The host has registered.
+    func identity(trusting caBundle: [UInt8]) throws -> ClientIdentity {
+        guard let record, let key else { preconditionFailure("the host has not registered") }
+        return ClientIdentity(
+            caBundle: caBundle, certificate: record.certificate.bytes, privateKey: try key.pem.bytes)
+    }
+
+    private func caBundle() async throws -> [UInt8] {
+        try await RecoverableFile(configuration.caFile, files: files).read(limit: 64 << 10, logger: logger) {
+            _ = try CertificateInfo.roots(in: PEM(bytes: $0))
+        }
+    }
+
+    private func token() async throws -> String? {
+        guard let file = configuration.tokenFile else { return nil }
+        // The hub recognizes a host that has lost its certificate by its key.
+        if try await !files.exists(file), try await store.hasKey() { return nil }
+        let text = String(decoding: try await files.read(file, limit: 4096), as: UTF8.self)
+        return text.filter { !$0.isWhitespace }
+    }
+
+    /// Deletes the registration token, which the host no longer needs: whoever steals the machine could register other
+    /// hosts with it. A token file outside the agent's data directory stays, since it may be shared.
+    private func deleteToken() async {
+        guard let file = configuration.tokenFile, file.hasPrefix(configuration.dataDirectory + "/") else { return }
+        do {
+            try await files.remove(file)
+        } catch {
+            logger.warning("cannot delete the registration token", metadata: ["file": "\(file)", "error": "\(error)"])
+        }
+    }
+
+    /// Attempts to register once. Returns `nil` while the host awaits approval.
+    ///
+    /// - Parameter certificate: The host's certificate from an earlier registration.
+    private func requestCertificate(
+        in namespace: String, token: String?, certificate: PEM? = nil
+    ) async throws -> HostRegistrationRecord? {
+        let key = try await store.key(logger: logger)
+        var body: JSONValue = [
+            "name": .string(configuration.name), "namespace": .string(namespace),
+            "address": .string(configuration.address),
+            "signingRequest": .string(
+                try SigningRequest(CertificateSubject(commonName: configuration.name), key: key).pem.text),
+        ]
+        body["token"] = token.map { .string($0) }
+        // An empty certificate would get a parse error instead of the hub's instructions.
+        if let certificate, !certificate.text.isEmpty { body["certificate"] = .string(certificate.text) }
+        let anonymous = try makeHTTPClient(ClientIdentity(caBundle: try await caBundle()))
+        let response = try await post("hosts", body, through: anonymous)
+        if response["state"]?.stringValue == "Unapproved" {
+            var metadata: Logger.Metadata = ["keyDigest": .string(try key.publicKeyDigest)]
+            metadata["detail"] = response["message"]?.stringValue.map { .string($0) }
+            logger.notice("waiting for approval", metadata: metadata)
+            return nil
+        }
+        try await saveRevisionKey(in: response)
+        return try Self.record(in: response)
+    }
+
+    private static func record(in response: JSONValue) throws -> HostRegistrationRecord {
+        guard let namespace = response["namespace"]?.stringValue, let name = response["name"]?.stringValue,
+            let certificate = response["certificate"]?.stringValue, let caBundle = response["caBundle"]?.stringValue
+        else { throw StatusError(.internalError, "the hub's response to the registration has no certificate") }
+        return HostRegistrationRecord(
+            namespace: namespace, name: name, certificate: PEM(text: certificate), caBundle: PEM(text: caBundle))
+    }
+
+    /// Returns the key that signs the hub's revisions; `nil` until a hub has sent it. If its file is damaged, the
+    /// result is a random key: the host rejects all revisions, and its site keeps running.
+    private func knownRevisionKey() async throws -> SignatureVerifier? {
+        do {
+            return try await store.revisionKey()
+        } catch let error as StatusError {
+            logger.warning(
+                "rejecting all revisions: the revision key is damaged", metadata: ["error": "\(error.message)"])
+            return try Signer().verifier
+        }
+    }
+
+    /// Saves the key that signs the hub's revisions, unless the host has one: an attacker who controls the hub but
+    /// lacks its key must not be able to replace it. A different key does not invalidate the certificate in the
+    /// response, which the host also needs at its site.
+    private func saveRevisionKey(in response: JSONValue) async throws {
+        // Older hubs do not send it, and a newer one may send a kind of key that this version does not know.
+        guard let text = response["revisionKey"]?.stringValue, let sent = try? SignatureVerifier(pem: PEM(text: text))
+        else { return }
+        guard let known = try await knownRevisionKey() else { return try await store.save(revisionKey: sent) }
+        guard sent != known else { return }
+        logger.warning(
+            """
+            rejecting revisions, which the hub signs with an unknown key; if the key was replaced on purpose, copy \
+            pki/revisions.pem from the hub's data directory to this file on every host, and restart corbel-agent
+            """, metadata: ["file": "\(store.revisionKeyPath)"])
+    }
+
+    private func post(
+        _ path: String, _ body: JSONValue, through httpClient: any HTTPClient, timeout: Duration = .seconds(30)
+    ) async throws -> JSONValue {
+        let url = "\(configuration.hubURL)/registration/v1alpha1/\(path)"
+        let headers = [HTTPRequest.Header("Content-Type", "application/json")]
+        let response = try await httpClient.send(
+            HTTPRequest("POST", url, headers: headers, body: body.encoded, timeout: timeout), limit: 1 << 20)
+        // A proxy may respond in place of the hub.
+        guard let json = try? JSONValue(parsing: response.body) else {
+            throw StatusError(.serviceUnavailable, "the response from \(url) has status \(response.status) and no JSON")
+        }
+        guard (200..<300).contains(response.status) else { throw StatusError(json: json) }
+        return json
+    }
+
+    // MARK: A registered host
+
+    /// Returns a client of the hub that acts as this host.
+    ///
+    /// - Precondition: The host has registered.
+    func client() -> any ResourceClient { registeredClient }
+
+    private var registeredClient: KubeClient {
+        KubeClient(
+            server: configuration.hubURL, httpClient: registeredHTTPClient, registry: .hub, userAgent: "corbel-agent")
+    }
+
+    /// Opens a connection for the next user of the cluster. It receives nothing until there is one.
+    ///
+    /// - Parameter id: A random text.
+    /// - Precondition: The host has registered.
+    func connection(forUserOf cluster: ObjectKey, id: String) async throws -> ByteConnection {
+        try await registeredClient.connect(.host, to: cluster, id: id)
+    }
+
+    /// Returns a client that acts as this host.
+    ///
+    /// - Precondition: The host has registered.
+    func httpClient() -> any HTTPClient { registeredHTTPClient }
+
+    private var registeredHTTPClient: any HTTPClient {
+        guard let authenticatedClient else { preconditionFailure("the host has not registered") }
+        return authenticatedClient
+    }
+
+    /// Sends heartbeats and renews the certificate in time, until it is cancelled.
+    func keepAlive() async throws {
+        while true {
+            // A failed renewal does not stop the heartbeats.
+            do {
+                try await renewIfDue()
+                if !isSaved, let record {
+                    try await store.save(record)
+                    isSaved = true
+                }
+            } catch let error as StatusError {
+                logger.warning(
+                    "cannot renew the certificate", metadata: ["error": "\(error.message(byClock: time.now))"])
+            } catch let error as EffectError {
+                // The disk may be full. Keep sending heartbeats, through which users can request the logs.
+                logger.warning("cannot renew or save the certificate", metadata: ["error": "\(error.message)"])
+            }
+            do {
+                requests = try await post("heartbeat", [:], through: registeredHTTPClient)["requests"]
+                closedConnections = 0
+            } catch let error as StatusError {
+                // The requests may expire before the hub is reachable again.
+                requests = nil
+                logger.debug("cannot send a heartbeat", metadata: ["error": "\(error.message)"])
+                closedConnections = error.connectionFailure == .closed ? closedConnections + 1 : 0
+                isCertificateRejected = error.reason == .unauthorized || closedConnections > 1
+            }
+            try await time.sleep(for: configuration.heartbeatInterval)
+        }
+    }
+
+    /// Responds to a user's request. Logs are long and the link may be slow, so the timeout is ten minutes.
+    func respond(with text: String, to id: String) async throws {
+        let body: JSONValue = ["id": .string(id), "text": .string(text)]
+        do {
+            _ = try await post("response", body, through: registeredHTTPClient, timeout: .seconds(600))
+        } catch {
+            // The next successful heartbeat returns the open requests again.
+            requests = nil
+            throw error
+        }
+    }
+
+    private func renewIfDue() async throws {
+        guard let record else { return }
+        let validity = try? CertificateInfo(pem: record.certificate).validity
+        let now = time.now
+        // Let the hub decide about a certificate that is damaged, or not valid yet by this clock.
+        let isUsable = !isCertificateRejected && now <= (validity?.notAfter ?? now)
+        let isDue = validity?.isDueForRenewal(at: now) ?? false
+        guard !isUsable || isDue || record.caBundle.text.isEmpty else { return }
+        let fresh =
+            isUsable
+            ? try await renew(record)
+            : try await requestCertificate(in: record.namespace, token: nil, certificate: record.certificate)
+        guard let fresh else { return }
+        isCertificateRejected = false
+        // The certificate is used before it is saved: with a full disk, the host would otherwise request another one
+        // with every heartbeat, and be unreachable once the old one has expired.
+        isSaved = false
+        _ = try await adopt(fresh)
+        logger.notice("renewed the certificate")
+    }
+
+    private func renew(_ record: HostRegistrationRecord) async throws -> HostRegistrationRecord {
+        let key = try await store.key(logger: logger)
+        let request = try SigningRequest(CertificateSubject(commonName: record.name), key: key)
+        let response = try await post(
+            "renew", ["signingRequest": .string(request.pem.text)], through: registeredHTTPClient)
+        try await saveRevisionKey(in: response)
+        return try Self.record(in: response)
+    }
+}

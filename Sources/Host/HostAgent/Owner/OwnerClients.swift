@@ -1,0 +1,17 @@
+import ResourceClient
+
+/// Clients of the owners that may have the host's HostMachine: its site, once that is known, then the hub.
+struct OwnerClients: Sendable {
+    static let hub = "hub"
+
+    let access: SiteAccess
+    let hub: HubLink
+
+    func inOrder() async -> [(name: String, client: any ResourceClient)] {
+        var owners: [(name: String, client: any ResourceClient)] = []
+        // A site whose CA cannot be read counts as unknown.
+        if let site = try? await access.host() { owners.append(("site", site)) }
+        owners.append((Self.hub, await hub.client()))
+        return owners
+    }
+}

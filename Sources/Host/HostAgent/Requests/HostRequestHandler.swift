@@ -1,0 +1,89 @@
+import CorbelAPI
+import Datastores
+import Effects
+import HostStateMachine
+import Logging
+
+/// Handles the requests that users send to this host through the hub: it sends its logs, or restarts.
+struct HostRequestHandler: Sendable {
+    /// How many times the host tries to send a response: logs are long, and a link may be slow or expensive.
+    private static let attempts = 3
+    /// The interval at which ``HubLink/requests`` is polled.
+    private static let interval = Duration.seconds(5)
+
+    let configuration: AgentConfiguration
+    /// The ID of the current boot.
+    let bootID: String
+    let effects: HostEffects
+    let hub: HubLink
+    let machine: MachineLink
+    let logger: Logger
+
+    /// Runs until it is cancelled.
+    func run() async throws {
+        // Reading the logs from a failing disk may never end, and must not prevent a restart.
+        try await runTogether([{ try await poll("logs") }, { try await poll("restart") }])
+    }
+
+    /// Handles the requests of a kind until it is cancelled.
+    private func poll(_ kind: String) async throws {
+        var id = ""
+        var attempts = 0
+        while true {
+            // The hub repeats a request until the response arrives.
+            if let request = await hub.requests?[kind], let newest = request["id"]?.stringValue {
+                if newest != id { (id, attempts) = (newest, Self.attempts) }
+                if attempts > 0 { attempts = try await handle(request, id) ? 0 : attempts - 1 }
+            }
+            try await effects.time.sleep(for: Self.interval)
+        }
+    }
+
+    /// Returns `false` if sending the response failed and should be retried.
+    private func handle(_ request: JSONValue, _ id: String) async throws -> Bool {
+        guard let text = try await response(to: request) else { return true }
+        do {
+            try await hub.respond(with: text, to: id)
+            return true
+        } catch let error as StatusError {
+            logger.warning("cannot respond to a user's request", metadata: ["error": "\(error.message)"])
+            return !error.isTransient
+        }
+    }
+
+    /// Returns the response's text; `nil` if the host is rebooting, or has rebooted since the request.
+    func response(to request: JSONValue) async throws -> String? {
+        if let seconds = request["sinceSeconds"]?.intValue {
+            let logs = HostLogs(name: configuration.name, report: await machine.report, effects: effects)
+            return await logs.text(ofLast: seconds)
+        }
+        guard let boot = request["bootID"]?.stringValue else { return "its agent is too old for this request" }
+        do {
+            if boot == bootID { try await HostFailure.mapping(restart) }
+            return nil
+        } catch let failure as HostFailure {
+            return failure.message
+        }
+    }
+
+    /// - Throws: ``HostFailure`` if the host has to stay up.
+    private func restart() async throws {
+        guard let report = await machine.report else {
+            throw HostFailure(.unavailable, "its agent is still starting")
+        }
+        // Other phases do not block a restart. A prepared task may wait for a halted rollout. A rebooting task may be
+        // stuck on unwritable boot variables, and a few restarts then end its trial. A task that advances after this
+        // check resumes after the restart, as after a power failure.
+        if let task = report.task, [.applying, .validating].contains(task.phase) {
+            throw HostFailure(.unavailable, "it is running a task (\(task.message))")
+        }
+        let datastore = try await effects.datastore(at: configuration.address)
+        if try await datastore.isMember(),
+            let blocker = try await datastore.downtimeCheck(of: configuration.name).blocker
+        {
+            throw blocker
+        }
+        logger.notice("rebooting at a user's request")
+        try await effects.power.reboot()
+    }
+}

@@ -1,0 +1,57 @@
+import CorbelAPI
+
+/// Why an action failed.
+public struct HostFailure: Error, Sendable, Hashable {
+    public enum Kind: String, Sendable, Hashable, CaseIterable {
+        case noSpace = "NoSpace"
+        case digestMismatch = "DigestMismatch"
+        case network = "Network"
+        case timeout = "Timeout"
+        /// The cluster is unavailable: its API server is unreachable, or the datastore has no quorum.
+        case unavailable = "Unavailable"
+        case commandFailed = "CommandFailed"
+        case io = "InputOutput"
+        /// The request is invalid. Retrying would not help.
+        case invalid = "Invalid"
+        case notFound = "NotFound"
+        /// The action was cancelled.
+        case cancelled = "Cancelled"
+
+        var isTransient: Bool {
+            switch self {
+            case .network, .timeout, .unavailable, .commandFailed, .io, .digestMismatch: true
+            case .noSpace, .invalid, .notFound, .cancelled: false
+            }
+        }
+
+        /// The cause to record for the failure. A network failure may have any origin, so it is not attributed to the
+        /// host.
+        var cause: HostTaskStatus.Cause {
+            switch self {
+            case .network, .unavailable, .notFound, .invalid, .cancelled: .cluster
+            case .noSpace, .digestMismatch, .timeout, .commandFailed, .io: .host
+            }
+        }
+    }
+
+    public var kind: Kind
+    public var message: String
+    public var cannotBeUndone: [String]
+
+    public init(_ kind: Kind, _ message: String, cannotBeUndone: [String] = []) {
+        self.kind = kind
+        self.message = message
+        self.cannotBeUndone = cannotBeUndone
+    }
+
+    /// Attributes the failure of an operation that needs the cluster, such as a join. While the cluster is unavailable,
+    /// a timeout or a failed command becomes `unavailable`, which does not count against the host.
+    public func attributed(isClusterAvailable: Bool) -> HostFailure {
+        guard kind == .timeout || kind == .commandFailed, !isClusterAvailable else { return self }
+        return HostFailure(.unavailable, message, cannotBeUndone: cannotBeUndone)
+    }
+}
+
+extension HostFailure: CustomStringConvertible {
+    public var description: String { message }
+}

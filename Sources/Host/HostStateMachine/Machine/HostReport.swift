@@ -1,0 +1,33 @@
+public import CorbelAPI
+
+/// The agent's report on its host: the parts of a HostMachine's status that this state machine knows.
+public struct HostReport: Sendable, Hashable {
+    public var task: HostTaskStatus?
+    /// `nil` to keep the value that the HostMachine's status already has.
+    public var running: HostState?
+    public var booted: Slot
+    public var committed: Slot
+    public var slots: HostSlots
+    public var failedImages: [String]
+    public var fencingToken: FencingToken
+    public var bootID: String
+    /// The Kubernetes certificate that expires first; `nil` until the certificates have been checked.
+    public var certificates: HostCertificates?
+
+    /// Writes the report into the status and leaves all other fields as they are.
+    public func write(into machine: inout HostMachine) {
+        if let task { machine.taskStatus = task }
+        if let running { machine.running = running }
+        machine.failedImages = failedImages
+        machine.slots = SlotStatus {
+            $0.booted = booted.rawValue
+            $0.committed = committed.rawValue
+            $0.a = slots.a?.status
+            $0.b = slots.b?.status
+        }
+        machine.epoch = fencingToken.epoch
+        machine.leaseTransitions = fencingToken.leaseTransitions
+        machine.bootID = bootID
+        if let certificates { machine.certificates = certificates }
+    }
+}

@@ -1,0 +1,11 @@
+import CorbelAPI
+import Reports
+
+extension SiteConnectivity {
+    /// Returns the notice that pages show while the site is unreachable; otherwise `nil`.
+    func notice(now: Timestamp) -> String? {
+        outageMessage(now: now).map {
+            "\($0). If only its link is down, it keeps running. This information is from its last report."
+        }
+    }
+}

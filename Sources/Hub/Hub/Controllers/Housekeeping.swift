@@ -1,0 +1,24 @@
+import APIServer
+import Effects
+import HostRegistration
+
+/// Background work that exactly one hub per store runs: marking hosts unreachable, garbage collection, signing
+/// certificates and revisions, compaction, and deleting expired events, signing requests and host requests.
+struct Housekeeping: Sendable {
+    let monitor: HeartbeatMonitor
+    let collector: GarbageCollector
+    let compactor: HistoryCompactor
+    let events: EventCleaner
+    let signingRequests: SigningRequestCleaner
+    let hostRequests: HostRequestCleaner
+    let clientCertificates: ClientCertificateSigner
+    let revisions: RevisionSigner
+
+    /// Runs until it is cancelled.
+    func run() async throws {
+        try await runTogether([
+            { try await monitor.lead() }, collector.run, compactor.run, events.run, signingRequests.run,
+            hostRequests.run, clientCertificates.run, revisions.run,
+        ])
+    }
+}

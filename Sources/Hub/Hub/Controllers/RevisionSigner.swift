@@ -1,0 +1,62 @@
+import APIMachinery
+import CorbelAPI
+import Effects
+import Logging
+import PKI
+import ResourceClient
+import Revisions
+
+/// Re-signs stored revisions whose `objectSignature` is missing or was made with a previous key.
+///
+/// The old signatures are not checked, because anyone who can write to the store can also read the key
+/// (`docs/decisions/signatures.md`).
+struct RevisionSigner: Sendable {
+    private static let interval = Duration.seconds(600)
+
+    let client: any ResourceClient
+    /// The hub's public key.
+    let key: SignatureVerifier
+    let time: any TimeSource
+    let logger: Logger
+    /// How many revisions are in memory at a time. Each can have more than a megabyte.
+    var pageSize = 20
+
+    /// Runs until it is cancelled. One complete pass is enough, because the key changes only with a restart.
+    func run() async throws {
+        var isDone = false
+        try await runPeriodically(
+            to: "sign all revisions again", every: Self.interval, time: time, logger: logger
+        ) {
+            if !isDone { try await pass() }
+            isDone = true
+        }
+    }
+
+    /// Re-signs every revision that needs it.
+    func pass() async throws {
+        var options = ListOptions()
+        options.limit = pageSize
+        repeat {
+            let page = try await client.list(ClusterRevision.groupKind, options)
+            for revision in page.items.map({ ClusterRevision($0) }) where !isSigned(revision) {
+                try await sign(revision.key)
+            }
+            options.continueToken = page.continueToken
+        } while !options.continueToken.isEmpty
+    }
+
+    private func isSigned(_ revision: ClusterRevision) -> Bool {
+        let signature = revision.objectSignature.flatMap { Base64.decode($0) } ?? []
+        return key.isValid(signature, for: revision.signedBytes(as: revision.key))
+    }
+
+    /// Writes a revision without changing it: `RevisionAdmission` signs whatever is written.
+    private func sign(_ revision: ObjectKey) async throws {
+        do {
+            _ = try await client.patch(
+                revision, .merge, [:], subresource: nil, WriteOptions(fieldManager: "revision-signer"))
+        } catch let error as StatusError where !error.isTransient {
+            logger.warning("cannot sign a revision again", metadata: ["revision": "\(revision)", "error": "\(error)"])
+        }
+    }
+}

@@ -1,0 +1,94 @@
+import ClusterControllers
+import CorbelAPI
+import Revisions
+
+/// Decides which updates need a forecast, and what to rehearse for it.
+enum ForecastPolicy {
+    /// The maximum number of hosts in an automatic rehearsal: the work grows with the square of their number.
+    static let hostLimit = 64
+
+    /// An update that waits for its forecast. It is read again before its rehearsal, because the queue may take hours.
+    struct QueuedUpdate: Sendable, Hashable {
+        var key: ObjectKey
+        /// The names of all updates of its cluster.
+        var history: [String]
+    }
+
+    /// Returns the updates that need a forecast, oldest first.
+    ///
+    /// - Parameters:
+    ///   - updates: All updates.
+    ///   - skipped: The UIDs of updates to leave out.
+    static func queue(of updates: [ClusterUpdate], except skipped: Set<String>) -> [QueuedUpdate] {
+        let histories = Dictionary(grouping: updates, by: \.clusterKey).mapValues { $0.map(\.name) }
+        return updates.filter { $0.needsForecast && !skipped.contains($0.uid) }.sorted {
+            ($0.creationTimestamp?.rfc3339 ?? "", $0.key) < ($1.creationTimestamp?.rfc3339 ?? "", $1.key)
+        }.map { QueuedUpdate(key: $0.key, history: histories[$0.clusterKey] ?? []) }
+    }
+
+    /// Returns what to rehearse, or why that is not possible.
+    ///
+    /// - Parameters:
+    ///   - revisions: At least the revisions that the cluster's hosts run, and the update's target.
+    ///   - history: The updates of the cluster.
+    ///   - imageBytes: The size of the target revision's system image, if it is known.
+    static func change(
+        of update: ClusterUpdate, cluster: EdgeCluster?, revisions: [ClusterRevision], history: [ClusterUpdate],
+        imageBytes: Int64?
+    ) -> Result<ProposedChange, ForecastFailure> {
+        guard let cluster else {
+            return .failure(ForecastFailure("ClusterMissing", "there is no cluster \(update.clusterName)"))
+        }
+        let names = [cluster.currentRevision ?? update.fromRevision, update.toRevision]
+        let found = names.compactMap { name in revisions.first { $0.name == name } }
+        guard let from = found.first, let to = found.last, found.count == names.count else {
+            let missing = names.filter { name in !revisions.contains { $0.name == name } }
+            return .failure(
+                ForecastFailure("RevisionMissing", "there is no revision \(missing.joined(separator: " and no "))"))
+        }
+        let count = update.plan.hosts.count
+        guard count <= hostLimit else {
+            let advice = "`corbel plan \(cluster.name) -n \(cluster.namespace) --rehearse` has no limit"
+            return .failure(
+                ForecastFailure("TooManyHosts", "\(count) hosts exceed the limit of \(hostLimit): \(advice)"))
+        }
+        return .success(
+            ProposedChange(
+                of: update, cluster: cluster, from: from, to: to, revisions: revisions, history: history,
+                imageBytes: imageBytes))
+    }
+
+    /// Returns the JSON patch (RFC 6902) that sets `spec.forecast`. It tests the UID, so that it cannot apply to a
+    /// recreated update of the same name.
+    static func patch(_ outcome: RehearsalOutcome, for update: ClusterUpdate) -> JSONValue {
+        let forecast: ForecastRecord
+        switch outcome {
+        case .forecast(let json): forecast = ForecastRecord(json: json)
+        case .refused(let failure):
+            forecast = ForecastRecord { record in
+                record.toRevision = update.toRevision
+                record.refusal = failure.notice
+            }
+        }
+        return [
+            ["op": "test", "path": "/metadata/uid", "value": .string(update.uid)],
+            ["op": "add", "path": "/spec/forecast", "value": forecast.json],
+        ]
+    }
+}
+
+extension ClusterUpdate {
+    fileprivate var clusterKey: ObjectKey { EdgeCluster.key(namespace: namespace, name: self.clusterName) }
+
+    /// Whether the update awaits approval and has no forecast for its target revision.
+    var needsForecast: Bool {
+        awaitsApproval && canUseForecast && self.forecast?.toRevision != self.toRevision
+    }
+
+    /// Whether a forecast may still be useful. After an approval, it can still be compared with what happened.
+    var canUseForecast: Bool {
+        !isDeleting && !self.isAborted && self.phase != .superseded && self.phase != .aborted
+            // A write would make a restored update look newer than the site's copy, which is about to replace it.
+            && !isRestored
+    }
+}

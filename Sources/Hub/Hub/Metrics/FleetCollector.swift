@@ -1,0 +1,34 @@
+import APIServer
+import CorbelAPI
+
+/// Collects the fleet's metrics. It keeps the samples of each object, so that a scrape does not read the store.
+struct FleetCollector: Sendable {
+    static let kinds = [EdgeHost.groupKind, EdgeCluster.groupKind, ClusterUpdate.groupKind]
+
+    private var samples: [ObjectKey: [MetricSample]] = [:]
+
+    /// Replaces all known objects of a kind.
+    mutating func replace(_ kind: GroupKind, with objects: [Unstructured]) {
+        samples = samples.filter { $0.key.kind != kind }
+        for object in objects { upsert(object) }
+    }
+
+    mutating func upsert(_ object: Unstructured) { samples[object.key] = MetricSample.all(of: object) }
+
+    mutating func remove(_ object: Unstructured) { samples[object.key] = nil }
+
+    /// Returns a gauge for every family, from the objects' samples and `extraSamples`. Samples with the same labels are
+    /// summed.
+    func gauges(with extraSamples: [MetricSample]) -> [Gauge] {
+        var sums: [MetricSample.Family: [[String]: Int]] = [:]
+        for group in [extraSamples] + samples.values {
+            for sample in group { sums[sample.family, default: [:]][sample.labels, default: 0] += sample.value }
+        }
+        return MetricSample.Family.allCases.map { family in
+            let values = (sums[family] ?? [:]).sorted { $0.key.lexicographicallyPrecedes($1.key) }
+            return Gauge(
+                family.rawValue, family.descriptor.help, labels: family.descriptor.labels,
+                values: values.map { ($0.key, $0.value) })
+        }
+    }
+}

@@ -1,0 +1,107 @@
+import CorbelAPI
+
+/// One value that an object or a file contributes to a metric family.
+struct MetricSample: Sendable, Hashable {
+    enum Family: String, CaseIterable {
+        case hosts = "corbel_hosts"
+        case unreachableHosts = "corbel_host_unreachable_since_timestamp_seconds"
+        case clusters = "corbel_clusters"
+        case unhealthyClusters = "corbel_cluster_unhealthy"
+        case updates = "corbel_updates"
+        case blockedUpdates = "corbel_update_created_timestamp_seconds"
+        case certificates = "corbel_certificate_expiry_timestamp_seconds"
+        case backup = "corbel_backup_last_success_timestamp_seconds"
+        case freeSpace = "corbel_disk_free_bytes"
+
+        var descriptor: (labels: [String], help: String) {
+            switch self {
+            case .hosts: (["namespace", "state", "reachable"], "Number of hosts by state and reachability.")
+            case .unreachableHosts:
+                (["namespace", "cluster", "host"], "Unix time since which a ready or in-use host is unreachable.")
+            case .clusters:
+                (["namespace", "phase", "health"], "Number of clusters by phase and health.")
+            case .unhealthyClusters:
+                (["namespace", "cluster", "reason"], "1 if the cluster is Red or its site is unreachable.")
+            case .updates: (["namespace", "phase"], "Number of unfinished updates by phase.")
+            case .blockedUpdates:
+                (
+                    ["namespace", "cluster", "update", "phase"],
+                    "Unix creation time of an update that is halted or pending approval."
+                )
+            case .certificates:
+                (
+                    ["namespace", "cluster", "certificate"],
+                    "Unix expiry time of a certificate; for a cluster, the earliest expiry."
+                )
+            case .backup: ([], "Unix time of the last successful backup; 0 if there is none.")
+            case .freeSpace: ([], "Free bytes on the file system of the hub's data directory.")
+            }
+        }
+    }
+
+    var family: Family
+    /// The label values. None comes from free text in a status, which a host could use to create unbounded series.
+    var labels: [String]
+    var value: Int
+
+    init(_ family: Family, _ labels: [String], _ value: Int = 1) {
+        self.family = family
+        self.labels = labels
+        self.value = value
+    }
+
+    init(_ family: Family, _ labels: [String], _ time: Timestamp) {
+        self.init(family, labels, Int(time.microseconds / 1_000_000))
+    }
+}
+
+extension MetricSample {
+    static func all(of object: Unstructured) -> [MetricSample] {
+        switch object.groupKind {
+        case EdgeHost.groupKind: all(of: EdgeHost(object))
+        case EdgeCluster.groupKind: all(of: EdgeCluster(object))
+        case ClusterUpdate.groupKind: all(of: ClusterUpdate(object))
+        default: []
+        }
+    }
+
+    private static func all(of host: EdgeHost) -> [MetricSample] {
+        let reachable = host.condition(.reachable)
+        let status = reachable?.status ?? .unknown
+        let count = MetricSample(.hosts, [host.namespace, host.state.rawValue, status.rawValue])
+        // A host that is revoked or in maintenance may be off on purpose.
+        guard status == .isFalse, [.ready, .inUse].contains(host.state), let since = reachable?.lastTransitionTime
+        else {
+            return [count]
+        }
+        return [
+            count, MetricSample(.unreachableHosts, [host.namespace, host.consumerCluster ?? "", host.name], since),
+        ]
+    }
+
+    private static func all(of cluster: EdgeCluster) -> [MetricSample] {
+        let (namespace, name) = (cluster.namespace, cluster.name)
+        let health = cluster.health ?? HealthStatus()
+        var samples = [MetricSample(.clusters, [namespace, cluster.phase.rawValue, health.level.rawValue])]
+        if health.findings.contains(where: { $0.reason == .siteUnreachable }) {
+            let reason = HealthStatus.Reason.siteUnreachable
+            samples.append(MetricSample(.unhealthyClusters, [namespace, name, reason.rawValue]))
+        } else if health.level == .red {
+            samples.append(MetricSample(.unhealthyClusters, [namespace, name, health.level.rawValue]))
+        }
+        if let expiry = cluster.certificates?.expires {
+            samples.append(MetricSample(.certificates, [namespace, name, "kubernetes"], expiry))
+        }
+        return samples
+    }
+
+    private static func all(of update: ClusterUpdate) -> [MetricSample] {
+        guard !update.isFinal else { return [] }
+        let (namespace, phase) = (update.namespace, update.phase.rawValue)
+        let count = MetricSample(.updates, [namespace, phase])
+        guard update.phase == .halted || update.awaitsApproval, let created = update.creationTimestamp else {
+            return [count]
+        }
+        return [count, MetricSample(.blockedUpdates, [namespace, update.clusterName, update.name, phase], created)]
+    }
+}

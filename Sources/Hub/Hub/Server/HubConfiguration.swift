@@ -1,0 +1,36 @@
+import CorbelAPI
+public import Effects
+
+/// The settings of a hub. All paths are absolute.
+public struct HubConfiguration: Sendable {
+    public var dataDirectory: String
+    public var host: String
+    /// 0 lets the system choose.
+    public var port: Int
+    /// Additional subject alternative names of the serving certificate. If empty, those of the previous start apply.
+    public var alternativeNames: [String]
+    public var version: String
+    /// The time without a heartbeat after which a host is unreachable.
+    public var heartbeatTimeout: Duration = Defaults.heartbeatTimeout
+    /// The store that this hub shares with others; `nil` for SQLite in the data directory.
+    public var etcd: EtcdConfiguration?
+    /// The address at which the other hubs reach this one, to copy system images.
+    public var advertisedAddress: SocketEndpoint?
+    /// The OpenID Connect provider whose users are accepted, in addition to the hub's own.
+    public var oidc: OIDCConfiguration?
+    /// The limit for sending system images to all hosts together, in megabits per second; `nil` for no limit.
+    public var imageRate: Double?
+    /// The limit for sending system images to the hosts of one cluster, in megabits per second.
+    public var imageRatePerSite: Double?
+
+    public init(dataDirectory: String, host: String, port: Int, alternativeNames: [String] = [], version: String) {
+        self.dataDirectory = dataDirectory
+        self.host = host
+        self.port = port
+        self.alternativeNames = alternativeNames
+        self.version = version
+    }
+
+    /// Whether other hubs may serve from the same store. All serve the API, and the holder of the lease reconciles.
+    var sharesStore: Bool { etcd != nil }
+}

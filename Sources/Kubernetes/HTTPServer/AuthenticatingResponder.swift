@@ -1,0 +1,47 @@
+import APIServer
+import CorbelAPI
+
+/// Authenticates the requests of both versions of HTTP and passes them to the handler.
+struct AuthenticatingResponder: Sendable {
+    let handler: any RequestHandler
+    let authenticator: any Authenticator
+
+    /// - Parameter readBody: Reads the body. It is called once the client is authenticated.
+    func respond(to request: RequestHead, readBody: () async throws -> [UInt8]) async throws -> APIResponse {
+        do {
+            var apiRequest = try request.apiRequest()
+            do {
+                apiRequest.user = try await user(of: request)
+            } catch let error as StatusError where error.reason == .unauthorized {
+                return await handler.refuse(apiRequest, because: error)
+            }
+            apiRequest.body = try await readBody()
+            return await handler.handle(apiRequest)
+        } catch let error as StatusError {
+            return .failure(error)
+        }
+    }
+
+    /// Returns the user of a session; `nil` if there is no session or it has ended.
+    private func user(ofSession token: String?) async throws -> UserInfo? {
+        guard let token else { return nil }
+        do {
+            return try await authenticator.authenticate(certificate: nil, bearerToken: token)
+        } catch let error as StatusError where error.reason == .unauthorized {
+            return nil
+        }
+    }
+
+    private func user(of request: RequestHead) async throws -> UserInfo {
+        // A session takes precedence over any certificate that the browser presents.
+        if request.bearerToken == nil, let user = try await user(ofSession: request.sessionToken) { return user }
+        return try await authenticator.authenticate(
+            certificate: request.certificate, bearerToken: request.bearerToken)
+    }
+}
+
+extension StatusError {
+    static func bodyTooLarge(limit: Int) -> StatusError {
+        StatusError(.requestEntityTooLarge, "Request entity too large: limit is \(limit)")
+    }
+}

@@ -1,0 +1,79 @@
+import APIServer
+import CorbelAPI
+import Effects
+import NIOHPACK
+
+/// A request as received over either version of HTTP, without its body.
+struct RequestHead: Sendable {
+    var method: String
+    /// The path and the query as they appear in the request.
+    var target: String
+    var fields: HPACKHeaders
+    /// The address that the request came from; empty if there is none.
+    var source: String
+    /// The certificate presented by the client, DER.
+    var certificate: [UInt8]?
+}
+
+extension RequestHead {
+    /// Returns the API request, still anonymous and without its body.
+    func apiRequest() throws(StatusError) -> APIRequest {
+        let parts = target.split(separator: "?", maxSplits: 1, omittingEmptySubsequences: false)
+        guard let path = PercentEncoding.decode(parts.first ?? "/", plusIsSpace: false) else { throw .brokenEscape }
+        var request = APIRequest(
+            method: method, path: path, query: try parts.count == 2 ? FormEncoding.decode(parts[1]) : [],
+            accept: fields.first(name: "accept") ?? "",
+            contentType: fields.first(name: "content-type") ?? "", userAgent: fields.first(name: "user-agent") ?? "",
+            user: .anonymous, impersonation: Impersonation(fields), source: source)
+        request.ifNoneMatch = fields.first(name: "if-none-match") ?? ""
+        request.isCrossOrigin = isCrossOrigin
+        request.signInCookie = SignInCookie.content(in: fields["cookie"])
+        return request
+    }
+
+    /// The token in the header `Authorization`, whose scheme may be in lower case too (RFC 9110, section 11.1).
+    var bearerToken: String? {
+        let scheme = "bearer "
+        guard let header = fields.first(name: "authorization"), header.prefix(scheme.count).lowercased() == scheme
+        else { return nil }
+        return String(header.dropFirst(scheme.count))
+    }
+
+    /// The bearer token in the browser's session cookie, if the request is for a page.
+    var sessionToken: String? {
+        SessionCookie.token(in: fields["cookie"], path: target)
+    }
+
+    /// Whether a browser sent the request on behalf of another origin. Current browsers report this in
+    /// `Sec-Fetch-Site`. Older ones send only `Origin`, so any request with that header counts as cross-origin. Other
+    /// clients send neither.
+    private var isCrossOrigin: Bool {
+        guard let site = fields.first(name: "sec-fetch-site") else { return fields.first(name: "origin") != nil }
+        return site != "same-origin" && site != "none"
+    }
+}
+
+extension Impersonation {
+    private static let prefix = "impersonate-"
+    private static let extraPrefix = "impersonate-extra-"
+
+    /// Parses the `Impersonate-*` headers; `nil` if there are none.
+    fileprivate init?(_ fields: HPACKHeaders) {
+        var isRequested = false
+        self.init()
+        for (name, value, _) in fields where name.hasPrefix(Self.prefix) {
+            switch name {
+            case "impersonate-user": user = value
+            case "impersonate-group": groups.append(value)
+            case "impersonate-uid": uid = value
+            case _ where name.hasPrefix(Self.extraPrefix):
+                let key = String(name.dropFirst(Self.extraPrefix.count))
+                let decoded = PercentEncoding.decode(key[...], plusIsSpace: false)
+                extra[decoded ?? key, default: []].append(value)
+            default: continue
+            }
+            isRequested = true
+        }
+        guard isRequested else { return nil }
+    }
+}

@@ -1,0 +1,7 @@
+public import ArgumentParser
+public import Daemon
+public import Simulator
+
+extension LogFormat: ExpressibleByArgument {}
+
+extension SimulationWorld: ExpressibleByArgument {}

@@ -1,0 +1,5 @@
+/// Identifies the API server of the hub or of a site.
+enum APIServerID: Sendable, Hashable {
+    case hub
+    case site(Int)
+}

@@ -1,0 +1,11 @@
+/// The worlds that `corbel sim` knows by name.
+public enum SimulationWorld: String, Sendable, CaseIterable {
+    case one, mixed
+
+    public var configuration: SimulationConfiguration {
+        switch self {
+        case .one: .one
+        case .mixed: .mixed
+        }
+    }
+}

@@ -1,0 +1,32 @@
+import ControlLoop
+import CorbelAPI
+
+/// The result of a run.
+public struct SimulationResult: Sendable, Hashable {
+    public var seed: UInt64
+    /// A hash of the trace. Equal seeds give equal hashes.
+    public var hash: UInt64
+    /// The lines of the trace; empty unless `keepsTrace` was set.
+    public var trace: [String]
+    /// The phases of the updates and what each host runs, one line each.
+    public var outcome: [String]
+    public var violations: [Violation]
+    public var coverage: Coverage
+    /// The number of events processed.
+    public var steps: Int
+    /// The virtual time that the run covered.
+    public var simulated: Duration
+}
+
+extension SimulatedWorld {
+    var outcome: [String] {
+        sites.flatMap { site in
+            let updates = site.apiServer.snapshot.list(ClusterUpdate.self).map { "\($0.name) \($0.phase.rawValue)" }
+            let hosts = site.apiServer.snapshot.list(HostMachine.self).map { host in
+                guard let running = host.running else { return "\(host.hostName) runs nothing" }
+                return "\(host.hostName) runs \(running.osVersion), Kubernetes \(running.kubernetesVersion)"
+            }
+            return updates + hosts
+        }
+    }
+}

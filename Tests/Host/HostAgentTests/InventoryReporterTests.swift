@@ -1,0 +1,97 @@
+import CorbelAPI
+import Effects
+import HostStateMachine
+import PKI
+import Synchronization
+import TestSupport
+import Testing
+
+@testable import HostAgent
+
+@Suite("Inventory reports to the hub", .timeLimit(.minutes(1)))
+struct InventoryReporterTests {
+    private static let files = TestHost.registeredFiles.merging([
+        "/proc/meminfo": "MemTotal:        2048 kB\nMemFree: 1 kB\n",
+        "/proc/cpuinfo": "processor\t: 0\nprocessor\t: 1\n",
+    ]) { $1 }
+
+    private func reporter(_ host: TestHost) async throws -> InventoryReporter {
+        let hub = host.hub
+        let registration = try await hub.register()
+        var slots = HostSlots()
+        slots.a = SlotContent(version: "1.0.0", digest: "sha256:one", isComplete: true)
+        let facts = HostFacts(
+            booted: .a, bootID: "boot-1", slots: slots, bootBlocks: BootBlocks(first: [], second: []), journal: nil,
+            hasDatastoreMember: false)
+        let record = HostRecordFiles(directory: "/var/lib/corbel", files: host.effects.files)
+        try await record.prepare()
+        return InventoryReporter(
+            registration: registration, facts: facts, effects: host.effects, record: record, hub: hub)
+    }
+
+    /// Runs the reporter during `body`.
+    private func running(_ reporter: InventoryReporter, _ body: () async throws -> Void) async throws {
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask {
+                do {
+                    try await reporter.run()
+                } catch is CancellationError {
+                    // Cancelled at the end of the test.
+                }
+            }
+            try await body()
+            group.cancelAll()
+        }
+    }
+
+    @Test("The report contains the slot, the boot ID and the size of the machine")
+    func reportsInventory() async throws {
+        let host = try TestHost(files: Self.files) { _ in
+            HTTPResponse(Unstructured(EdgeHost(namespace: "default", name: "host-1")).json)
+        }
+        try await running(try await reporter(host)) { _ = await host.time.waitForSleepers(1) }
+        let request = try #require(host.httpClient.calls.first)
+        #expect(request.method == "PATCH")
+        #expect(request.url.contains("/namespaces/default/edgehosts/host-1/status"))
+        let status = try JSONValue(parsing: request.body)["status"]
+        #expect(status?["bootID"] == "boot-1")
+        #expect(status?["os"] == ["slot": "A", "version": "1.0.0", "digest": "sha256:one"])
+        let inventory = try #require(status?["inventory"])
+        #expect(inventory["memoryBytes"] == 2_097_152 && inventory["processors"] == 2)
+        #expect(inventory["slotBytes"] == .integer(4 << 30))
+        let room = try #require(inventory["imageRoomBytes"]?.intValue)
+        #expect(room % (256 << 20) == 0, "a value that changes all the time is rounded")
+    }
+
+    @Test("A failed report is retried after 30 seconds, and a successful one is repeated every hour")
+    func retriesAndRepeatsHourly() async throws {
+        let isUp = Mutex(false)
+        let host = try TestHost(files: Self.files) { _ in
+            guard isUp.withLock({ $0 }) else { throw StatusError(.serviceUnavailable, "no connection") }
+            return HTTPResponse(Unstructured(EdgeHost(namespace: "default", name: "host-1")).json)
+        }
+        try await running(try await reporter(host)) {
+            #expect(await host.time.waitForSleepers(1))
+            let attempt = host.httpClient.calls.count
+            await host.time.advance(by: .seconds(30))
+            #expect(host.httpClient.calls.count == attempt * 2)
+            isUp.withLock { $0 = true }
+            await host.time.advance(by: .seconds(30))
+            #expect(host.httpClient.calls.count == attempt * 2 + 1)
+            await host.time.advance(by: .seconds(3599))
+            #expect(host.httpClient.calls.count == attempt * 2 + 1)
+            await host.time.advance(by: .seconds(1))
+            #expect(host.httpClient.calls.count == attempt * 2 + 2)
+        }
+    }
+
+    @Test("A permanent error from the hub ends the reporter, which the agent then restarts")
+    func throwsOnPermanentError() async throws {
+        let host = try TestHost(files: Self.files) { _ in
+            HTTPResponse(StatusError(.forbidden, "not yours").json, status: 403)
+        }
+        let reporter = try await reporter(host)
+        let error = await #expect(throws: StatusError.self) { try await reporter.run() }
+        #expect(error?.reason == .forbidden)
+    }
+}
