@@ -20,7 +20,7 @@ struct PackageRuleSampleTests {
     @Test("A manifest that agrees with the table")
     func agrees() {
         let targets =
-            #"module("Core/CorbelAPI"), module("Core/YAML", ["CorbelAPI", yams]), module("Kubernetes/APIServer", [logging])"#
+            #"module("Core/CorbelAPI"), module("Core/YAML", ["CorbelAPI", yams]), module("Core/PKI", [logging])"#
         #expect(Self.manifest(targets, modules: ["CorbelAPI", "YAML"]).isEmpty)
     }
 
@@ -41,8 +41,8 @@ struct PackageRuleSampleTests {
                 "HostStateMachine depends on Attic, which is not in the table"
             ),
             (
-                #"module("Host/HostStateMachine", ["Distributions"]), module("Host/Distributions", ["Profiles"]), module("Cluster/Profiles", ["HostStateMachine"])"#,
-                "HostStateMachine depends on itself in a cycle"
+                #"module("Core/HTML", ["YAML"]), module("Core/YAML", ["Digests"]), module("Core/Digests", ["HTML"])"#,
+                "HTML depends on itself in a cycle"
             ),
             (#"module("Cluster/Profiles", [yams])"#, "Profiles must not depend on Yams"),
             (#"module("Host/HostStateMachine", [logging])"#, "HostStateMachine must not depend on Logging"),

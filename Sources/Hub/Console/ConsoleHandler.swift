@@ -80,8 +80,8 @@ public struct ConsoleHandler: RequestHandler {
         return .redirect(to: page)
     }
 
-    private func session(of user: UserInfo) -> ConsoleSession {
-        ConsoleSession(client: client(user), user: user.name, now: time.now)
+    private func session(of user: UserInfo) -> ConsoleRouter {
+        ConsoleRouter(client: client(user), user: user.name, now: time.now)
     }
 }
 

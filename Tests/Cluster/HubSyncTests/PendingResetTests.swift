@@ -288,7 +288,8 @@ import Testing
         var world = TestWorld.running()
         for (name, isAdmitted) in [("gone", false), ("foreign", true)] {
             var node = Node(name: name)
-            if !isAdmitted { node.spec = ["taints": [["key": .string(WellKnown.uninitializedNode)]]] }
+            let taint: JSONValue = ["key": .string(WellKnown.uninitializedNode), "effect": "NoSchedule"]
+            if !isAdmitted { node.spec = ["taints": [taint]] }
             node.set(Condition(.ready, .isTrue, reason: "KubeletReady"), now: world.now)
             world.site.put(node)
         }

@@ -45,7 +45,7 @@ struct ExplanationTests {
         let conditions: JSONValue = [["type": "UpToDate", "status": "False", "reason": "Aborted"]]
         let cluster = Samples.cluster(["latestRevision": "r2", "conditions": conditions])
         let findings = Explanation(cluster, updates: [], hosts: [], now: now).findings
-        #expect(findings.count == 1 && findings.first?.contains("the update r2 was aborted") == true, "\(findings)")
+        #expect(findings.count == 1 && findings.first?.contains("update r2 was aborted") == true, "\(findings)")
         #expect(findings.first?.contains("`corbel rollout revert site -n default`") == true, "\(findings)")
         let undone = Samples.cluster(["conditions": conditions])
         #expect(Explanation(undone, updates: [], hosts: [], now: now).findings.isEmpty)

@@ -91,14 +91,14 @@ struct AccessKubectlTests {
     private static let manifest = """
         apiVersion: rbac.authorization.k8s.io/v1
         kind: Role
-        metadata: {name: creation, namespace: default}
+        metadata: {name: reader, namespace: default}
         rules:
         - {verbs: [get], apiGroups: [""], resources: [configmaps]}
         ---
         apiVersion: rbac.authorization.k8s.io/v1
         kind: RoleBinding
-        metadata: {name: creation, namespace: default}
-        roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: creation}
+        metadata: {name: reader, namespace: default}
+        roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: reader}
         subjects:
         - {apiGroup: rbac.authorization.k8s.io, kind: User, name: ada}
         """
@@ -110,7 +110,7 @@ struct AccessKubectlTests {
             #expect(try await hub.kubectl("auth reconcile -f roles.yaml").contains("reconciled"))
             try await hub.write("roles.yaml", Self.manifest.replacing("[get]", with: "[get, list]"))
             #expect(try await hub.kubectl("auth reconcile -f roles.yaml").contains("reconciled"))
-            #expect(try await hub.kubectl("get role made -o jsonpath={.rules[*].verbs}").contains("list"))
+            #expect(try await hub.kubectl("get role reader -o jsonpath={.rules[*].verbs}").contains("list"))
             try await hub.kubectl("create rolebinding admins --clusterrole=admin --user=ada")
             _ = try await eventually(hub, "auth can-i create roles \(Self.ada)")
             try await hub.kubectl("create role mine --verb=get --resource=configmaps \(Self.ada)")

@@ -359,7 +359,7 @@ struct ApplyCommandTests {
         (["get", "ec", "nobody"], "\"nobody\" not found"), (["get", "nonsense"], "the server has no kind"),
         (["token", "revoke", "nobody"], "run `corbel get registrationtokens -A`"),
         (["delete", "ec", "nobody"], "\"nobody\" not found"), (["delete", "ec"], "the name is missing"),
-        (["delete", "namespace", ""], "an empty name"), (["get", "namespaces", ""], "an empty name"),
+        (["delete", "namespace", ""], "must not be empty"), (["get", "namespaces", ""], "must not be empty"),
         (["explain", "nobody"], "there is no update or cluster \"nobody\""),
         (["plan", "nobody"], "there is no cluster \"nobody\""),
         (["check", "nobody"], "there is no cluster \"nobody\""),

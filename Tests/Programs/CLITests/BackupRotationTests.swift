@@ -50,7 +50,7 @@ struct BackupRotationTests {
             for _ in 0..<3 {
                 pass(days: 1)
                 let run = try await backUp("ours", to: "backup", keeping: 2, in: directory)
-                #expect(run.code == 0 && run.progress.contains("\(incomplete) stays"), "\(run.progress)")
+                #expect(run.code == 0 && run.progress.contains("/\(incomplete): "), "\(run.progress)")
             }
             let latest = ["corbel-2027-01-17T08-00-00Z", "corbel-2027-01-18T08-00-00Z"]
             #expect(try await backups(in: directory) == unrelated + latest)

@@ -54,7 +54,7 @@ spec:
             # The Service's address works only once kube-proxy has written its rules, so a node is not Ready before.
             get_nodes() {
                 echo "Authorization: Bearer $(cat $account/token)" |
-                    curl --silent --show-error --fail --no-buffer --header @- --cacert $account/ca.crt \
+                    curl --no-progress-meter --fail --no-buffer --header @- --cacert $account/ca.crt \
                         --connect-timeout 2 --keepalive-time 2 --max-time 310 \
                         "https://$KUBERNETES_SERVICE_HOST:$KUBERNETES_SERVICE_PORT/api/v1/nodes?$1"
             }

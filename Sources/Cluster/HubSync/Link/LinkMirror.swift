@@ -5,7 +5,8 @@ import CorbelAPI
 /// status flows up to the hub.
 ///
 /// The site has copies of the EdgeCluster, its ClusterRevisions and its ClusterUpdates, under the same names. A status
-/// has two writers, and each side keeps the fields that it writes.
+/// has two writers, and each side keeps the fields that it writes. The options `.hubToSite` and `.siteToHub` in the
+/// declarations of ``EdgeCluster`` say which those are.
 enum LinkMirror {
     /// Returns an object to create in the other API server: without server-assigned metadata, without owners, whose
     /// UIDs differ there, and without status, which a create never writes. A Secret loses `immutable`, so that it can

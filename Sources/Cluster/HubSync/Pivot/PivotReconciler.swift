@@ -118,9 +118,8 @@ public struct PivotReconciler: Reconciler {
         seal(edgeCluster, epoch: epoch, in: scope.snapshot, &decision, now)
     }
 
-    /// Whether the machine hosts the only datastore member, and was removed from its pool while it joined. It cannot leave
-    /// before others have joined, which happens at the site. There it leaves like any host that its pool no longer
-    /// names.
+    /// Whether the machine hosts the only datastore member, and was removed from its pool while it joined. It cannot
+    /// leave before others have joined, which happens at the site. There it leaves like any other removed host.
     private func isOnlyDatastoreMember(_ machine: Machine, _ scope: ClusterScope) -> Bool {
         guard machine.isControlPlane, let host: HostMachine = scope.find(machine.name) else { return false }
         return !host.isDeleting && host.datastoreMember != nil

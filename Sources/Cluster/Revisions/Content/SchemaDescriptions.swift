@@ -1,8 +1,8 @@
 public import CorbelAPI
 
 extension Unstructured {
-    /// A CustomResourceDefinition without the descriptions in its schemas, which make up most of its size and which only
-    /// `kubectl explain` uses. Other objects are unchanged.
+    /// A CustomResourceDefinition without the descriptions in its schemas, which make up most of its size and which
+    /// only `kubectl explain` uses. Other objects are unchanged.
     public var withoutSchemaDescriptions: Unstructured {
         guard hasKind(CustomResourceDefinition.groupKind), let versions = spec["versions"]?.arrayValue else {
             return self

@@ -11,10 +11,10 @@ extension Duration {
             let unit = rest.prefix { $0.isLetter }
             rest = rest.dropFirst(unit.count)
             switch unit {
-            case "h": total += .seconds(3600) * amount
-            case "m": total += .seconds(60) * amount
-            case "s": total += .seconds(1) * amount
-            case "ms": total += .milliseconds(1) * amount
+            case "h": total += .seconds(3600 * amount)
+            case "m": total += .seconds(60 * amount)
+            case "s": total += .seconds(amount)
+            case "ms": total += .milliseconds(amount)
             default: return nil
             }
         }

@@ -95,7 +95,8 @@ extension Kubeadm {
                 unless: kubeletCertificateIsValid),
             // kubelet uses the bootstrap credential only if it has no other.
             HostStep(
-                "remove kubelet's kubeconfig", .remove(path: Self.kubeletKubeconfig), unless: kubeletCertificateIsValid),
+                "remove kubelet's kubeconfig", .remove(path: Self.kubeletKubeconfig),
+                unless: kubeletCertificateIsValid),
             HostStep(
                 "remove kubelet's certificate", .remove(path: Self.kubeletFile), unless: kubeletCertificateIsValid),
             HostStep("restart kubelet", .restartService(Self.kubeletService), unless: kubeletCertificateIsValid),

@@ -2,55 +2,18 @@ import CorbelAPI
 
 /// One value that an object or a file contributes to a metric family.
 struct MetricSample: Sendable, Hashable {
-    enum Family: String, CaseIterable {
-        case hosts = "corbel_hosts"
-        case unreachableHosts = "corbel_host_unreachable_since_timestamp_seconds"
-        case clusters = "corbel_clusters"
-        case unhealthyClusters = "corbel_cluster_unhealthy"
-        case updates = "corbel_updates"
-        case blockedUpdates = "corbel_update_created_timestamp_seconds"
-        case certificates = "corbel_certificate_expiry_timestamp_seconds"
-        case backup = "corbel_backup_last_success_timestamp_seconds"
-        case freeSpace = "corbel_disk_free_bytes"
-
-        var descriptor: (labels: [String], help: String) {
-            switch self {
-            case .hosts: (["namespace", "state", "reachable"], "Number of hosts by state and reachability.")
-            case .unreachableHosts:
-                (["namespace", "cluster", "host"], "Unix time since which a ready or in-use host is unreachable.")
-            case .clusters:
-                (["namespace", "phase", "health"], "Number of clusters by phase and health.")
-            case .unhealthyClusters:
-                (["namespace", "cluster", "reason"], "1 if the cluster is Red or its site is unreachable.")
-            case .updates: (["namespace", "phase"], "Number of unfinished updates by phase.")
-            case .blockedUpdates:
-                (
-                    ["namespace", "cluster", "update", "phase"],
-                    "Unix creation time of an update that is halted or pending approval."
-                )
-            case .certificates:
-                (
-                    ["namespace", "cluster", "certificate"],
-                    "Unix expiry time of a certificate; for a cluster, the earliest expiry."
-                )
-            case .backup: ([], "Unix time of the last successful backup; 0 if there is none.")
-            case .freeSpace: ([], "Free bytes on the file system of the hub's data directory.")
-            }
-        }
-    }
-
-    var family: Family
+    var family: MetricFamily
     /// The label values. None comes from free text in a status, which a host could use to create unbounded series.
     var labels: [String]
     var value: Int
 
-    init(_ family: Family, _ labels: [String], _ value: Int = 1) {
+    init(_ family: MetricFamily, _ labels: [String], _ value: Int = 1) {
         self.family = family
         self.labels = labels
         self.value = value
     }
 
-    init(_ family: Family, _ labels: [String], _ time: Timestamp) {
+    init(_ family: MetricFamily, _ labels: [String], _ time: Timestamp) {
         self.init(family, labels, Int(time.microseconds / 1_000_000))
     }
 }

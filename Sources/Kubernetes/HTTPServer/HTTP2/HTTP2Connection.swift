@@ -52,7 +52,8 @@ final class HTTP2Connection: Sendable {
             Self.protocolHandler(),
             NIOHTTP2ServerConnectionManagementHandler(
                 eventLoop: channel.eventLoop,
-                configuration: .init(maxIdleTime: idleTimeout, maxAge: nil, maxGraceTime: stallTimeout, keepalive: nil)),
+                configuration: .init(
+                    maxIdleTime: idleTimeout, maxAge: nil, maxGraceTime: stallTimeout, keepalive: nil)),
             streams,
         ])
         self.channel = channel

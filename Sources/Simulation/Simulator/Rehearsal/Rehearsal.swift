@@ -61,7 +61,7 @@ public struct Rehearsal: Sendable {
                 throw RehearsalError(cluster: cluster.name, reasons: world.reasons)
             }
         }
-        if let leader = cluster.datastoreLeader.flatMap({ world.index(of: $0) }) { world.moveEtcdLeader(to: leader) }
+        if let leader = cluster.datastoreLeader.flatMap({ world.index(of: $0) }) { world.moveDatastoreLeader(to: leader) }
         self.world = world
         self.change = change
     }
@@ -171,7 +171,7 @@ extension SimulatedWorld {
     }
 
     /// Makes `host` etcd's leader, and waits for the agents to report it.
-    fileprivate mutating func moveEtcdLeader(to host: Int) {
+    fileprivate mutating func moveDatastoreLeader(to host: Int) {
         var etcd = sites[0].etcd
         if etcd.leader != host { etcd.moveLeader(to: host, where: memberIsAlive) }
         sites[0].etcd = etcd
@@ -183,7 +183,7 @@ extension SimulatedWorld {
     fileprivate mutating func partiallyUpdate(_ hosts: [String], to number: Int, within timeout: Duration) -> Bool {
         // The leader's host comes last in its pool.
         if let other = sites[0].etcd.members.first(where: { !hosts.contains(machines[$0].name) }) {
-            moveEtcdLeader(to: other)
+            moveDatastoreLeader(to: other)
         }
         requestRevision(number)
         let update = updateAtSite?.name

@@ -4,8 +4,8 @@ import Reports
 import ResourceClient
 import Revisions
 
-/// Reads the data of pages and runs their actions, with the permissions of one user.
-struct ConsoleSession {
+/// Routes a request to its page or action, and reads and writes the API with the permissions of one user.
+struct ConsoleRouter {
     private static let fieldManager = "corbel-console"
 
     let client: any ResourceClient
