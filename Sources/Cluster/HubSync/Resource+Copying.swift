@@ -1,6 +1,15 @@
 import CorbelAPI
 
 extension Resource {
+    /// The keys of `metadata` that each API server assigns, and that therefore differ between copies of an object.
+    static var serverAssignedMetadata: [String] {
+        ["uid", "resourceVersion", "generation", "creationTimestamp", "managedFields"]
+    }
+
+    mutating func removeServerAssignedMetadata() {
+        for key in Self.serverAssignedMetadata { json["metadata", key] = nil }
+    }
+
     /// Whether the object has a status, even an empty one.
     var hasStatus: Bool { json["status"] != nil }
 

@@ -43,7 +43,7 @@ public protocol Datastore: Sendable {
     func databaseSize() async throws -> Int64
     /// Saves a snapshot, and returns the result of ``snapshotStatus(at:)``. The file appears only once it is complete.
     func saveSnapshot(to path: String) async throws -> SnapshotResult
-    /// Verifies a snapshot, and returns its path, revision, size and digest.
+    /// Verifies a snapshot, and returns its path, revision and size.
     func snapshotStatus(at path: String) async throws -> SnapshotResult
 }
 

@@ -219,7 +219,7 @@ public actor HeartbeatMonitor {
         } catch {
             logger.warning(
                 "cannot record reachability; retrying",
-                metadata: ["host": "\(host.namespace)/\(host.name)", "error": "\(error)"])
+                metadata: ["namespace": "\(host.namespace)", "host": "\(host.name)", "error": "\(error)"])
         }
     }
 

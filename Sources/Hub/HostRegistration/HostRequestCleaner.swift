@@ -32,7 +32,9 @@ public struct HostRequestCleaner: Sendable {
                 } catch let error as StatusError {
                     logger.warning(
                         "cannot remove an expired host request",
-                        metadata: ["host": "\(host.namespace)/\(host.name)", "error": "\(error.message)"])
+                        metadata: [
+                            "namespace": "\(host.namespace)", "host": "\(host.name)", "error": "\(error.message)",
+                        ])
                 }
             }
         }

@@ -36,9 +36,9 @@ struct HostWriteTests {
     }
 
     @Test(
-        "A host cannot change what identifies it, or what its revocation needs",
-        arguments: ["registrationToken", "certificateExpires", "publicKeyDigest"])
-    func protectsIdentityFields(field: String) throws {
+        "A host cannot change the status fields that the hub writes",
+        arguments: ["registrationToken", "certificateExpires", "publicKeyDigest", "lastHeartbeatTime"])
+    func protectsHubFields(field: String) throws {
         let admission = HostWriteAdmission(budget: HostWriteBudget(time: time))
         var request = write(EdgeHost.self, 1)
         request.object.json["status", field] = "other"

@@ -13,10 +13,8 @@ enum LinkMirror {
     /// receive later values.
     static func copy<Kind: Resource>(_ object: Kind) -> Kind {
         var copy = object
-        for field in [
-            "uid", "resourceVersion", "generation", "creationTimestamp", "deletionTimestamp",
-            "deletionGracePeriodSeconds", "ownerReferences", "finalizers", "managedFields",
-        ] {
+        copy.removeServerAssignedMetadata()
+        for field in ["deletionTimestamp", "deletionGracePeriodSeconds", "ownerReferences", "finalizers"] {
             copy.json["metadata", field] = nil
         }
         copy.removeStatus()

@@ -110,7 +110,7 @@ public struct PivotBundle: Sendable, Hashable {
     /// of UID.
     static func canonical(_ object: Unstructured) -> JSONValue {
         var json = object.json
-        for field in ["uid", "resourceVersion", "generation", "creationTimestamp", "managedFields", "selfLink"] {
+        for field in Unstructured.serverAssignedMetadata + ["selfLink"] {
             json["metadata", field] = nil
         }
         let owners = object.ownerReferences.map { "\($0.apiVersion) \($0.kind) \($0.name) \($0.isController)" }

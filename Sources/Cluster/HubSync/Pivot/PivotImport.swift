@@ -194,9 +194,7 @@ extension PivotImport {
 
     private func stripped(_ object: Unstructured) -> Unstructured {
         var stripped = object
-        for field in ["uid", "resourceVersion", "generation", "creationTimestamp", "managedFields"] {
-            stripped.json["metadata", field] = nil
-        }
+        stripped.removeServerAssignedMetadata()
         return stripped
     }
 
@@ -204,7 +202,7 @@ extension PivotImport {
     /// has set there.
     private func merged(_ object: Unstructured, into stored: Unstructured) -> Unstructured {
         var merged = object
-        for field in ["uid", "resourceVersion", "generation", "creationTimestamp", "managedFields"] {
+        for field in Unstructured.serverAssignedMetadata {
             merged.json["metadata", field] = stored.json["metadata", field]
         }
         if PoolScale.isRequested(in: stored) { merged.copyReplicas(from: stored) }

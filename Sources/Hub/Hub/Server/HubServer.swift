@@ -256,13 +256,14 @@ public struct HubServer: Sendable {
     }
 
     private var heartbeats: HeartbeatMonitor.Configuration {
-        let timeout = configuration.heartbeatTimeout
-        guard configuration.sharesStore else { return .init(timeout: timeout) }
+        var heartbeats = HeartbeatMonitor.Configuration(
+            timeout: configuration.heartbeatTimeout, isShared: configuration.sharesStore)
+        guard heartbeats.isShared else { return heartbeats }
         // Heartbeats to other hubs become visible only with their checkpoints, so several checkpoints must fit into the
         // timeout.
-        return .init(
-            timeout: timeout, checkInterval: min(.seconds(5), timeout / 10),
-            checkpointInterval: min(.seconds(60), timeout / 5), isShared: true)
+        heartbeats.checkInterval = min(heartbeats.checkInterval, heartbeats.timeout / 10)
+        heartbeats.checkpointInterval = min(heartbeats.checkpointInterval, heartbeats.timeout / 5)
+        return heartbeats
     }
 
     private func apiServer(_ store: any ResourceStore, _ access: AccessControl, signer: Signer) -> APIServer {
