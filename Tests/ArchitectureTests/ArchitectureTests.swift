@@ -16,14 +16,14 @@ struct ArchitectureTests {
     }
 
     @Test("Every file follows the rule", arguments: fileRules.map(\.name))
-    func files(rule name: String) throws {
+    func filesFollowRule(rule name: String) throws {
         let repository = try Self.repository.get()
         let rules = Self.fileRules.filter { $0.name == name }
         report(repository.sources.flatMap { file in rules.flatMap { $0.violations(in: file) } })
     }
 
     @Test("The package follows the rule", arguments: packageRules.map(\.name))
-    func package(rule name: String) throws {
+    func packageFollowsRule(rule name: String) throws {
         let repository = try Self.repository.get()
         report(Self.packageRules.filter { $0.name == name }.flatMap { $0.violations(in: repository) })
     }

@@ -69,7 +69,7 @@ struct MakefileTests {
         """
 
     @Test("A release has all it needs, is the same when it is made again, and has nothing that is not committed")
-    func release() throws {
+    func releaseIsCompleteAndReproducible() throws {
         let (shell, output) = (Process(), Pipe())
         shell.executableURL = URL(fileURLWithPath: "/bin/bash")
         shell.arguments = ["-euo", "pipefail", "-c", Self.releases]

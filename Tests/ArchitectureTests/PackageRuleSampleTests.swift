@@ -18,7 +18,7 @@ struct PackageRuleSampleTests {
     }
 
     @Test("A manifest that agrees with the table")
-    func agrees() {
+    func acceptsMatchingManifest() {
         let targets =
             #"module("Core/CorbelAPI"), module("Core/YAML", ["CorbelAPI", yams]), module("Core/PKI", [logging])"#
         #expect(Self.manifest(targets, modules: ["CorbelAPI", "YAML"]).isEmpty)
@@ -53,10 +53,12 @@ struct PackageRuleSampleTests {
             ),
             (#"module("Host/HostStateMachine", [.target(name: "CorbelAPI")])"#, "this dependency is not a name"),
         ])
-    func disagrees(targets: String, message: String) { #expect(Self.manifest(targets).contains(message)) }
+    func reportsMismatchedManifest(targets: String, message: String) {
+        #expect(Self.manifest(targets).contains(message))
+    }
 
     @Test("A directory without a target, and an import without a dependency")
-    func strays() {
+    func reportsUndeclaredTargetAndDependency() {
         let file = SourceFile(
             path: "Sources/Host/Distributions/A.swift", text: "import CorbelAPI\nimport HostStateMachine")
         let found = Self.manifest(
@@ -108,7 +110,7 @@ struct PackageRuleSampleTests {
             ("Sources/Host/HostStateMachine/A.swift", "let root = \"/tmp/corbel\"", 1),
             ("Tests/Host/HostStateMachineTests/A.swift", "let root = \"/tmp/corbel\"", 0),
         ])
-    func places(path: String, code: String, count: Int) {
+    func reportsMachinePathsInCode(path: String, code: String, count: Int) {
         let repository = Repository(sources: [SourceFile(path: path, text: code)])
         #expect(PlaceRule().violations(in: repository).count == count)
     }

@@ -98,7 +98,7 @@ struct RuleSampleTests {
     ]
 
     @Test("Safety", arguments: unsafe)
-    func safety(_ sample: Sample) { expect(SafetyRule(), sample) }
+    func reportsUnsafeCode(_ sample: Sample) { expect(SafetyRule(), sample) }
 
     static let imports: [Sample] = [
         Sample(pure, "import CorbelAPI", 0),
@@ -122,7 +122,7 @@ struct RuleSampleTests {
     ]
 
     @Test("Imports", arguments: imports)
-    func layering(_ sample: Sample) { expect(ImportRule(), sample) }
+    func reportsForbiddenImports(_ sample: Sample) { expect(ImportRule(), sample) }
 
     static let names: [Sample] = [
         Sample("Sources/Host/HostStateMachine/StringUtils.swift", "", 1),
@@ -134,7 +134,7 @@ struct RuleSampleTests {
     ]
 
     @Test("Names", arguments: names)
-    func naming(_ sample: Sample) { expect(NameRule(), sample) }
+    func reportsVagueNames(_ sample: Sample) { expect(NameRule(), sample) }
 
     private static func function(_ head: String, lines: Int) -> String {
         "\(head) {\n" + String(repeating: "    step()\n", count: lines - 2) + "}\n"
@@ -160,10 +160,10 @@ struct RuleSampleTests {
     ]
 
     @Test("Lengths", arguments: lengths)
-    func length(_ sample: Sample) { expect(LengthRule(), sample) }
+    func reportsExcessiveLengths(_ sample: Sample) { expect(LengthRule(), sample) }
 
     @Test("A violation names the file, the line, the rule and the remedy")
-    func report() throws {
+    func formatsViolation() throws {
         let sample = Sample(Self.pure, "let a = 1\nlet now = Date(x)\n", 1)
         let violation = try #require(BannedCallRule().violations(in: sample.file).first)
         let place = "Sources/Host/HostStateMachine/Sample.swift:2: [banned-call]"

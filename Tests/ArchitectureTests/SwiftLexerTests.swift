@@ -22,17 +22,17 @@ struct SwiftLexerTests {
             ("`default`.a", ["`default`", ".", "a"]),
             ("\"unterminated", ["'unterminated'"]),
         ])
-    func words(code: String, words: [String]) { #expect(Self.words(code) == words) }
+    func splitsCodeIntoTokens(code: String, words: [String]) { #expect(Self.words(code) == words) }
 
     @Test("Tokens and comments have their line numbers")
-    func lines() {
+    func recordsLineNumbers() {
         let lexer = SwiftLexer("a\n/* b\n c */ d\n\"\"\"\ne\n\"\"\"\nf // g\n")
         #expect(lexer.tokens.map(\.line) == [1, 3, 4, 7])
         #expect(lexer.comments.map(\.line) == [2, 3, 7])
     }
 
     @Test("A token records whether it directly follows the previous one")
-    func attachment() {
+    func recordsAdjacentTokens() {
         let marks = SwiftLexer("a! !b\n!c (d)!").tokens.filter { $0.text == "!" }
         #expect(marks.map(\.isAttached) == [true, false, false, true])
     }

@@ -105,7 +105,7 @@ def check_untouched(test: Scenario, what: str, before: processes.Snapshot):
 
 def expect_web(test: Scenario, hosts: list[Host]):
     for host in hosts:
-        test.expect(f"the web application answers through {host.name}", lambda: ("web-" in fetch(host.address), ""))
+        test.expect(f"the web application responds through {host.name}", lambda: ("web-" in fetch(host.address), ""))
 
 
 def expect_rejoined(test: Scenario, hosts: list[Host]):

@@ -19,7 +19,7 @@ from lab.traffic import Traffic
 SOON = 240
 PROVISIONING = 1200
 ROLLOUT = 2400
-# The longest time for which the API's virtual IP may be unanswered during an update.
+# The longest time for which the API's virtual IP may be unreachable during an update.
 API_GAP = int(os.environ.get("API_GAP", 5))
 # How often a long wait says what it sees.
 PROGRESS_INTERVAL = 30
@@ -174,7 +174,7 @@ class Scenario:
 
     @contextmanager
     def under_traffic(self):
-        """Expects that the web application and the API answer for as long as the block runs."""
+        """Expects that the web application and the API respond for as long as the block runs."""
         with Traffic(self.lab.site) as traffic:
             self.expect("requests reach the web application", lambda: (traffic.succeeded > 0, ""))
             yield
@@ -182,7 +182,7 @@ class Scenario:
             "no request to the web application fails", not traffic.failures,
             "\n".join([f"{traffic.succeeded} succeeded", *traffic.failures[:20]]))
         self.check(
-            f"the API's virtual IP is never unanswered for more than {API_GAP} s", traffic.longest_api_gap <= API_GAP,
+            f"the API's virtual IP is never unreachable for more than {API_GAP} s", traffic.longest_api_gap <= API_GAP,
             f"at most {traffic.longest_api_gap:.1f} s, until {traffic.longest_api_gap_end}")
 
     def host_machines(self) -> dict[str, dict]:

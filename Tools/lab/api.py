@@ -36,7 +36,7 @@ class API:
         return kubectl(self.kubeconfig, *words, **options)
 
     def get(self, path: str, timeout: float = 10, server: str | None = None) -> dict:
-        """Returns the JSON at `path`. `server` is another `address:port` to ask than the kubeconfig's."""
+        """Returns the JSON at `path`. `server` is an `address:port` that overrides the kubeconfig's."""
         connection = http.client.HTTPSConnection(server or self._server, timeout=timeout, context=self._tls)
         try:
             connection.request("GET", path)

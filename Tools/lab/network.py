@@ -37,7 +37,7 @@ Name=eth0
 [Network]
 Address={address}/24
 Gateway={HUB_ADDRESS}
-# Nothing answers there, but CoreDNS does not start without an upstream server.
+# Nothing responds there, but CoreDNS does not start without an upstream server.
 DNS={HUB_ADDRESS}
 # Each boot would wait ten seconds for an IPv6 router.
 LinkLocalAddressing=no

@@ -91,7 +91,7 @@ def _write_files(root: Path, binaries: list[Path], broken: bool):
 
 
 def _containerd_configuration() -> str:
-    """Returns the product's configuration with one more option. Without it, pods that ask for protection from the OOM
+    """Returns the product's configuration with one more option. Without it, pods that request protection from the OOM
     killer do not start on machines where root lacks CAP_SYS_RESOURCE, such as in a container."""
     file = PACKAGING / "image/system" / CONTAINERD_CONFIGURATION
     section = '[plugins."io.containerd.grpc.v1.cri"]\n'

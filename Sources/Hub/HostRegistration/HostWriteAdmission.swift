@@ -13,10 +13,11 @@ public struct HostWriteAdmission: AdmissionPlugin {
 
     /// The fields of an EdgeHost that a compromised host must not change. A revocation needs the token, so that it can
     /// be revoked too, and the EdgeHost is kept until the certificate expires. The key identifies a host that has lost
-    /// its certificate. A heartbeat time in the future would end the soak time of a fleet rollout early.
+    /// its certificate. A heartbeat time in the future would end the soak time of a fleet rollout early. A forged
+    /// `Reachable` condition would hide that heartbeats are missing; the agent reports no conditions of its own.
     private static let protectedPaths = [
         EdgeHost.fields.registrationToken.path, EdgeHost.fields.certificateExpiry.path,
-        EdgeHost.fields.publicKeyDigest.path, EdgeHost.fields.lastHeartbeatTime.path,
+        EdgeHost.fields.publicKeyDigest.path, EdgeHost.fields.lastHeartbeatTime.path, FieldSchema.conditions.path,
     ]
 
     public let kinds: Set<GroupKind>? = nil

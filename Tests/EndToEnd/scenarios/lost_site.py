@@ -1,4 +1,4 @@
-"""etcd loses its quorum for good. The site is given up, the hub creates the cluster again, and then it is deleted."""
+"""etcd loses its quorum for good. The site is force-detached, and the cluster is created again and then deleted."""
 
 import checks
 import etcd

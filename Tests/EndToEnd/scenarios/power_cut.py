@@ -24,7 +24,7 @@ def run(test: Scenario):
     start = time.monotonic()
     for host in hosts:
         host.power_on()
-    test.expect("the API answers at its virtual IP", lambda: (bool(lab.nodes()), f"{time.monotonic() - start:.0f} s"))
+    test.expect("the API responds at its virtual IP", lambda: (bool(lab.nodes()), f"{time.monotonic() - start:.0f} s"))
     checks.expect_rejoined(test, hosts)
     lost = [host for host in hosts if not host.path(UNSYNCED).exists() or not host.path(UNSYNCED).read_text()]
     test.check("the hosts have lost what they had not synced", lost == hosts, lost)

@@ -21,7 +21,7 @@ def check_cluster(test: Scenario, hosts, version: str = programs.KUBERNETES):
     plane = field(test.lab.cluster(), "status", "owner")
     test.check("the site owns the cluster's objects", plane == "Site", plane)
     for host in hosts:
-        test.expect(f"the web application answers through {host.name}", lambda: ("web-" in fetch(host.address), ""))
+        test.expect(f"the web application responds through {host.name}", lambda: ("web-" in fetch(host.address), ""))
 
     pod = name(site.items("/api/v1/namespaces/web/pods?fieldSelector=status.phase%3DRunning")[0])
     request = ["exec", "-n", "web", pod, "--", "wget", "-qO-", "web.web.svc.cluster.local"]

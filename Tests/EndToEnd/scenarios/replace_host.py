@@ -27,7 +27,7 @@ def run(test: Scenario):
     leader.cut_power()
     start = time.monotonic()
     expect_leader(test, others)
-    test.say(f"the API answers at its virtual IP again after {time.monotonic() - start:.0f} s")
+    test.say(f"the API responds at its virtual IP again after {time.monotonic() - start:.0f} s")
     test.expect(f"the cluster reports {leader.name} as unreachable, and keeps it", lambda: is_missed(test, leader))
     checks.expect_web(test, others)
 
@@ -61,7 +61,7 @@ def expect_leader(test: Scenario, hosts: list[Host]) -> Host:
         leader = test.lab.site.get(LEASE, timeout=2)["spec"].get("holderIdentity")
         return checks.names(holders) == [leader], f"lease: {leader}, address: {holders}"
 
-    test.expect("the site's leader, and no other host, has the virtual IP and answers at it", has_both)
+    test.expect("the site's leader, and no other host, has the virtual IP and responds at it", has_both)
     return holders[0]
 
 

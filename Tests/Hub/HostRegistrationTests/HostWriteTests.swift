@@ -48,6 +48,22 @@ struct HostWriteTests {
         #expect(try admission.admit(request).json["status", field] == "other")
     }
 
+    @Test("A host cannot add, change or remove its Reachable condition")
+    func protectsReachableCondition() throws {
+        let admission = HostWriteAdmission(budget: HostWriteBudget(time: time))
+        var omitted = write(EdgeHost.self, 1)
+        var forged = omitted
+        forged.object.set(Condition(.reachable, .isTrue, reason: .heartbeatReceived), now: time.now)
+        #expect(try admission.admit(forged).condition(.reachable) == nil)
+
+        var stored = omitted.object
+        stored.set(Condition(.reachable, .isFalse, reason: .heartbeatMissing), now: time.now)
+        forged.old = stored
+        omitted.old = stored
+        #expect(try admission.admit(forged).conditions == stored.conditions)
+        #expect(try admission.admit(omitted).conditions == stored.conditions)
+    }
+
     @Test("A host that writes too much is throttled, and others are not")
     func throttlesEachHost() throws {
         let admission = HostWriteAdmission(budget: HostWriteBudget(time: time))

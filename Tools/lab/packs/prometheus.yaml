@@ -5,7 +5,7 @@ metadata:
 spec:
   name: prometheus
   displayName: Prometheus
-  description: Scrapes the kubelets and CoreDNS, and answers on port 30090 of every node. Its data ends with its pod.
+  description: Scrapes the kubelets and CoreDNS, and listens on port 30090 of every node. Its data ends with its pod.
   version: 1.0.0
   layer: addon
   images:

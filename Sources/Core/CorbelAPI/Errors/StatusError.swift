@@ -67,7 +67,7 @@ public struct StatusError: Error, Sendable, Hashable {
     public var group: String
     public var kind: String
     public var name: String
-    /// How long the server asks the client to wait before it retries.
+    /// How long the client should wait before it retries.
     public var retryAfter: Duration?
     /// A token that continues a list whose next page has expired, with the current state of the store.
     public var continueToken = ""
@@ -149,7 +149,7 @@ extension StatusError {
         let reason = json["reason"]?.stringValue.flatMap(Reason.init(rawValue:)) ?? Reason(statusCode: code)
         let details = json["details"]
         self.init(
-            reason, json["message"]?.stringValue ?? "the server answered \(code) without a message",
+            reason, json["message"]?.stringValue ?? "the server returned \(code) without a message",
             causes: (details?["causes"]?.arrayValue ?? []).map(Cause.init(json:)),
             group: details?["group"]?.stringValue ?? "", kind: details?["kind"]?.stringValue ?? "",
             name: details?["name"]?.stringValue ?? "",

@@ -43,7 +43,7 @@ struct ActionExecutor: Sendable {
             logger: logger)
     }
 
-    /// - Parameter isLeavingCluster: Whether the spec asks for a reset. The reset then does not wait for the datastore,
+    /// - Parameter isLeavingCluster: Whether the spec requests a reset. The reset then does not wait for the datastore,
     ///   which has already removed this host's member or is being deleted.
     /// - Throws: ``HostFailure``.
     func perform(

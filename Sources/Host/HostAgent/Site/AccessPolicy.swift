@@ -31,7 +31,7 @@ enum AccessPolicy {
         return others.isEmpty ? nil : "a user's certificate cannot be used for \(others.joined(separator: ", "))"
     }
 
-    /// Whether an existing request at the site asks for the same as our copy. Otherwise anyone who may create
+    /// Whether an existing request at the site is equivalent to our copy. Otherwise anyone who may create
     /// requests there could take the name first, and have their own approved.
     static func isSame(_ present: CertificateSigningRequest, as wanted: CertificateSigningRequest) -> Bool {
         present.request == wanted.request && present.signerName == wanted.signerName

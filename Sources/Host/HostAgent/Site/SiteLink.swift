@@ -7,7 +7,7 @@ import HubSync
 import PKI
 import ResourceClient
 
-/// The link between a site and its hub: reads what `LinkReadPlan` asks for, and writes what `LinkExchange` decides.
+/// The link between a site and its hub: reads what `LinkReadPlan` lists, and writes what `LinkExchange` decides.
 struct SiteLink: Sendable {
     /// The largest number of exchanges in a row: an object that differs in spec and status takes two.
     private static let rounds = 4

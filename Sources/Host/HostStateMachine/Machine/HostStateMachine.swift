@@ -148,7 +148,7 @@ public struct HostStateMachine: Sendable {
     public var committed: Slot { world?.variables.committed ?? .a }
     public var booted: Slot { world?.booted ?? .a }
 
-    /// Whether the spec asks for a reset. The host then no longer waits for its cluster, whose datastore has already
+    /// Whether the spec requests a reset. The host then no longer waits for its cluster, whose datastore has already
     /// removed this host's member or is being deleted.
     var isLeavingCluster: Bool { spec?.task.map { $0.type == .reset && !isForeign($0) } ?? false }
 

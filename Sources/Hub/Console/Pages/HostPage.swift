@@ -54,7 +54,7 @@ struct HostPage: Page {
         return all.compactMap { name, value in value.map { (name, $0) } }
     }
 
-    /// Asks the operator to compare the host's key with the one that the machine shows, since any machine could have
+    /// Prompts the operator to compare the host's key with the one that the machine shows, since any machine could have
     /// registered under this name.
     private var approval: HTML {
         let key = host.publicKeyDigest

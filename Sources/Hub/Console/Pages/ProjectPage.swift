@@ -1,6 +1,6 @@
 import HTML
 
-/// Asks for a project if the user may not see all of them.
+/// Prompts for a project if the user may not see all of them.
 struct ProjectPage: Page {
     let section: Section?
     let isLive = false

@@ -1,6 +1,6 @@
 import HTML
 
-/// Asks for a token, or links to the identity provider.
+/// Prompts for a token, or links to the identity provider.
 struct SignInPage: Page {
     /// The page to open after signing in.
     var destination = ConsolePath.root

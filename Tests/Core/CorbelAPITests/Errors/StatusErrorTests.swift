@@ -16,7 +16,7 @@ struct StatusErrorTests {
     }
 
     @Test("The Status object has the format that kubectl reads")
-    func json() {
+    func encodesStatusObject() {
         let error = StatusError.notFound(GroupResource("corbel.dev", "packs"), "a")
         #expect(
             error.json == [
@@ -61,12 +61,12 @@ struct StatusErrorTests {
         for json: JSONValue in [[:], .null, "text", ["code": "404"]] {
             let error = StatusError(json: json)
             #expect(error.reason == .internalError)
-            #expect(error.message == "the server answered 500 without a message")
+            #expect(error.message == "the server returned 500 without a message")
         }
     }
 
     @Test("An error is transient if it may pass without a change to the request")
-    func transient() {
+    func classifiesTransientErrors() {
         let transient = StatusError.Reason.allCases.filter { StatusError($0, "").isTransient }
         #expect(transient == [.tooManyRequests, .internalError, .serviceUnavailable, .timeout])
     }
@@ -87,7 +87,7 @@ struct StatusErrorTests {
     }
 
     @Test("Long values are truncated")
-    func excerpt() {
+    func truncatesLongValues() {
         let error = FieldError.invalid("spec.values", JSONValue(String(repeating: "x", count: 100)), "is too odd")
         #expect(
             error.description

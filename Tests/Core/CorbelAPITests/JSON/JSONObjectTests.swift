@@ -4,7 +4,7 @@ import Testing
 @Suite("JSON objects")
 struct JSONObjectTests {
     @Test("Fields are sorted by the bytes of their keys, whatever their original order")
-    func order() throws {
+    func sortsFieldsByKey() throws {
         // In bytes: 42, 61, 61 62, C3, EF, F0.
         let keys = ["B", "a", "ab", "\u{E9}", "\u{FFFD}", "\u{1F600}"]
         var generator = SeededGenerator(seed: 11)
@@ -57,7 +57,7 @@ struct JSONObjectTests {
     }
 
     @Test("The caller chooses between two values of the same key")
-    func duplicates() {
+    func resolvesDuplicateKeys() {
         let pairs: [(String, JSONValue)] = [("a", 1), ("b", 2), ("a", 3), ("b", 4), ("c", 5)]
         #expect(JSONObject(pairs) { first, _ in first } == ["a": 1, "b": 2, "c": 5])
         #expect(JSONObject(pairs) { $1 } == ["a": 3, "b": 4, "c": 5])
@@ -65,7 +65,7 @@ struct JSONObjectTests {
     }
 
     @Test("Fields are replaced and removed by key")
-    func changes() {
+    func replacesAndRemovesFields() {
         var object: JSONObject = ["b": 1, "d": 2]
         object["b"] = 3
         object["c"] = 4
@@ -78,7 +78,7 @@ struct JSONObjectTests {
     }
 
     @Test("Objects are merged, and fields changed or removed, in one pass")
-    func bulk() {
+    func mergesAndTransformsFields() {
         let old: JSONObject = ["a": 1, "c": 3, "e": 5]
         let merged = old.merging(["b": 2, "c": .null, "e": 6, "f": 7]) { key, old, new in
             #expect((old != nil) == (key == "c" || key == "e"))

@@ -30,7 +30,7 @@ struct JSONParserErrorTests {
             ("[0,-1e400]", 3, "number out of range"), ("0x10", 1, "unexpected text after the document"),
             ("1_000", 1, "unexpected text after the document"),
         ])
-    func numbers(text: String, offset: Int, message: String) throws {
+    func rejectsInvalidNumbers(text: String, offset: Int, message: String) throws {
         #expect(try refusal(of: text) == "\(message) at byte \(offset)")
     }
 
@@ -46,7 +46,7 @@ struct JSONParserErrorTests {
             (#""\u"#, 3, "expected four hexadecimal digits"), (#""\u00é""#, 5, "expected four hexadecimal digits"),
             (#""\ud800\u12""#, 11, "expected four hexadecimal digits"), ("'a'", 0, "unexpected character"),
         ])
-    func strings(text: String, offset: Int, message: String) throws {
+    func rejectsInvalidStrings(text: String, offset: Int, message: String) throws {
         #expect(try refusal(of: text) == "\(message) at byte \(offset)")
     }
 
@@ -62,7 +62,7 @@ struct JSONParserErrorTests {
             ("a sequence that an escape cuts short", Array("\"".utf8) + [0xC3] + Array(#"\u00a9""#.utf8), 1),
             ("a key", [0x7B, 0x22, 0xFF, 0x22, 0x3A, 0x31, 0x7D], 2),
         ] as [(String, [UInt8], Int)])
-    func encoding(what: String, bytes: [UInt8], offset: Int) throws {
+    func rejectsInvalidUTF8(what: String, bytes: [UInt8], offset: Int) throws {
         #expect(try refusal(of: bytes) == "invalid UTF-8 at byte \(offset)")
     }
 
@@ -78,7 +78,7 @@ struct JSONParserErrorTests {
             ("{}x", 2, "unexpected text after the document"), ("[]]", 2, "unexpected text after the document"),
             ("nullnull", 4, "unexpected text after the document"), ("\u{FEFF}{}", 0, "unexpected character"),
         ])
-    func documents(text: String, offset: Int, message: String) throws {
+    func requiresOneCompleteDocument(text: String, offset: Int, message: String) throws {
         #expect(try refusal(of: text) == "\(message) at byte \(offset)")
     }
 
@@ -94,7 +94,7 @@ struct JSONParserErrorTests {
             ("{1:2}", 1, "expected a key in quotes"), (#"{"a":1 "b":2}"#, 7, "expected `,` or `}`"),
             ("[1/**/]", 2, "expected `,` or `]`"), ("//", 0, "unexpected character"),
         ])
-    func structures(text: String, offset: Int, message: String) throws {
+    func rejectsMalformedContainers(text: String, offset: Int, message: String) throws {
         #expect(try refusal(of: text) == "\(message) at byte \(offset)")
     }
 
@@ -104,20 +104,20 @@ struct JSONParserErrorTests {
             (#"{"a":1,"a":2}"#, 7, "a"), (#"{"a":1,"\u0061":1}"#, 7, "a"), (#"{"b":1,"a":2,"b":3}"#, 13, "b"),
             (#"{"x":{"b":1,"c":2,"b":3}}"#, 18, "b"), (#"[{},{"":1,"":1}]"#, 10, ""),
         ])
-    func duplicates(text: String, offset: Int, key: String) throws {
+    func rejectsDuplicateKeys(text: String, offset: Int, key: String) throws {
         #expect(try refusal(of: text) == "duplicate field \"\(key)\" at byte \(offset)")
     }
 
     @Test(
         "Nesting beyond the limit",
         arguments: [(0, "[]", 0), (1, "[1,[]]", 3), (1, #"{"a": {}}"#, 6), (2, "[[[]]]", 2)])
-    func depth(limit: Int, text: String, offset: Int) throws {
+    func rejectsExcessiveNesting(limit: Int, text: String, offset: Int) throws {
         let refusal = try refusal(of: text, limits: JSONLimits(depth: limit))
         #expect(refusal == "nesting deeper than \(limit) at byte \(offset)")
     }
 
     @Test("Damaged documents never crash the parser, and errors have a valid offset")
-    func damage() throws {
+    func survivesDamagedDocuments() throws {
         var generator = SeededGenerator(seed: 20_261_121)
         for _ in 0..<2_000 {
             var bytes = generator.json(depth: 3).encoded

@@ -14,7 +14,7 @@ struct JSONParserTests {
             ("0e9", 0.0), ("1e05", 100_000.0), ("5e-324", .double(.leastNonzeroMagnitude)), ("1e-400", 0.0),
             ("1.7976931348623157e308", .double(.greatestFiniteMagnitude)),
         ] as [(String, JSONValue)])
-    func numbers(text: String, value: JSONValue) throws { #expect(try JSONValue(parsing: text) == value) }
+    func parsesNumbers(text: String, value: JSONValue) throws { #expect(try JSONValue(parsing: text) == value) }
 
     @Test(
         "Strings and their escapes",
@@ -25,7 +25,7 @@ struct JSONParserTests {
             ("\"\u{7F}\u{2028}\u{1F600}\"", "\u{7F}\u{2028}\u{1F600}"), (#""\u0065\u0301""#, "e\u{301}"),
             (#""a\u0301\n\u00e9""#, "a\u{301}\n\u{E9}"),
         ])
-    func strings(text: String, value: String) throws {
+    func parsesStrings(text: String, value: String) throws {
         #expect(try JSONValue(parsing: text) == .string(value))
     }
 
@@ -36,7 +36,7 @@ struct JSONParserTests {
             (#""\ud800x""#, "\u{FFFD}x"), (#""\ud800\n""#, "\u{FFFD}\n"), (#""\ud800\u0041""#, "\u{FFFD}A"),
             (#""\ud800\ud800\udc00""#, "\u{FFFD}\u{10000}"),
         ])
-    func surrogates(text: String, value: String) throws {
+    func replacesLoneSurrogates(text: String, value: String) throws {
         #expect(try JSONValue(parsing: text) == .string(value))
     }
 
@@ -49,10 +49,12 @@ struct JSONParserTests {
             (#"{"b":1,"a":{"a":2}}"#, ["a": ["a": 2], "b": 1]),
             ("{\"\u{E9}\":1,\"e\u{301}\":2}", ["e\u{301}": 2, "\u{E9}": 1]),
         ] as [(String, JSONValue)])
-    func structures(text: String, value: JSONValue) throws { #expect(try JSONValue(parsing: text) == value) }
+    func parsesLiteralsAndContainers(text: String, value: JSONValue) throws {
+        #expect(try JSONValue(parsing: text) == value)
+    }
 
     @Test("Any collection of bytes can be parsed")
-    func collections() throws {
+    func parsesAnyByteCollection() throws {
         let scattered = Array(#"{"a":"\u00e9"}"#.utf8).lazy.map { $0 }
         #expect(try JSONValue(parsing: scattered) == ["a": "\u{E9}"])
         #expect(try JSONValue(parsing: Array("xx[1]xx".utf8)[2..<5]) == [1])
@@ -63,7 +65,7 @@ struct JSONParserTests {
     @Test(
         "Nesting up to the limit",
         arguments: [(0, "1"), (1, "[]"), (1, #"{"a":1}"#), (2, "[[1]]"), (2, #"[{"a":1},[2]]"#)])
-    func depth(limit: Int, text: String) throws {
+    func acceptsNestingUpToLimit(limit: Int, text: String) throws {
         #expect(try refusal(of: text, limits: JSONLimits(depth: limit)) == nil)
     }
 
@@ -76,7 +78,7 @@ struct JSONParserTests {
     }
 
     @Test("A document may be as long as the limit, and no longer")
-    func length() throws {
+    func limitsDocumentLength() throws {
         let limits = JSONLimits(bytes: 4)
         #expect(try refusal(of: "[10]", limits: limits) == nil)
         #expect(try refusal(of: "[10] ", limits: limits) == "document of 5 bytes is longer than 4 at byte 0")

@@ -11,10 +11,10 @@ struct JSONSerializationTests {
             (-0.0, "-0.0"), (1e21, "1e+21"), (0.1, "0.1"), ([], "[]"), ([:], "{}"), ([1, [], "a"], #"[1,[],"a"]"#),
             (["b": [:], "a": .null], #"{"a":null,"b":{}}"#), (.double(.infinity), "null"), (.double(.nan), "null"),
         ] as [(JSONValue, String)])
-    func compact(value: JSONValue, text: String) { #expect(value.encodedText == text) }
+    func encodesCompactly(value: JSONValue, text: String) { #expect(value.encodedText == text) }
 
     @Test("Only the characters that JSON requires to be escaped are escaped")
-    func escapes() {
+    func escapesOnlyRequiredCharacters() {
         let value: JSONValue = ["\n\"": "\\\u{00}\u{08}\t\r\u{1F}/\u{7F}\u{E9}\u{2028}\u{1F600}"]
         #expect(
             value.encodedText
@@ -22,7 +22,7 @@ struct JSONSerializationTests {
     }
 
     @Test("Pretty text has one field per line, two spaces per level, and nothing inside empty values")
-    func pretty() {
+    func indentsPrettyText() {
         let value: JSONValue = ["b": [1, ["c": .null]], "a": [:], "d": [], "e": "x: y"]
         #expect(
             value.prettyText == """

@@ -12,10 +12,10 @@ struct JSONValueTests {
             (["a\u{323}\u{307}"], ["a\u{307}\u{323}"]), (["\u{E9}": 1], ["e\u{301}": 1]), (["a": 1], ["a": 1, "b": 2]),
             (["a": .null], [:]),
         ] as [(JSONValue, JSONValue)])
-    func differ(left: JSONValue, right: JSONValue) { #expect(left != right) }
+    func distinguishesValues(left: JSONValue, right: JSONValue) { #expect(left != right) }
 
     @Test("Equal values have equal hashes and encodings, however they were created")
-    func equal() throws {
+    func equalValuesHashAndEncodeAlike() throws {
         var built: JSONValue = ["b": 1]
         built["a"] = ["\u{E9}", 0.5, .null]
         let parsed = try JSONValue(parsing: #"{"a":["\u00e9",5e-1,null],"b":1}"#)
@@ -54,7 +54,7 @@ struct JSONValueTests {
     func intValue(value: JSONValue, integer: Int?) { #expect(value.intValue == integer) }
 
     @Test("A view as another type is nil")
-    func views() {
+    func mismatchedViewIsNil() {
         let all: [JSONValue] = [.null, true, 1, 1.5, "a", [], [:]]
         #expect(all.map(\.typeName) == ["null", "boolean", "integer", "number", "string", "array", "object"])
         #expect(all.map(\.isNull) == [true, false, false, false, false, false, false])
@@ -66,7 +66,7 @@ struct JSONValueTests {
     }
 
     @Test("Lists and maps of strings omit other values")
-    func strings() {
+    func stringViewsOmitOtherValues() {
         #expect((["a", 1, "b"] as JSONValue).stringList == ["a", "b"])
         #expect((["a": "1", "b": 2] as JSONValue).stringMap == ["a": "1"])
         #expect(("a" as JSONValue).stringList == nil)
@@ -84,7 +84,7 @@ struct JSONValueTests {
             ([], tree), (["a"], ["b": ["c": 1]]), (["a", "b", "c"], 1), (["a", "x"], nil), (["a", "b", "c", "d"], nil),
             (["list", "0"], nil), (["text", "x"], nil), (["none"], .null), (["none", "x"], nil), ([""], nil),
         ] as [([String], JSONValue?)])
-    func read(path: [String], value: JSONValue?) { #expect(Self.tree[path: path] == value) }
+    func readsPath(path: [String], value: JSONValue?) { #expect(Self.tree[path: path] == value) }
 
     struct Write: Sendable {
         var path: [String]
@@ -117,14 +117,14 @@ struct JSONValueTests {
             Write(["a": 1], [], "all", "all"),
             Write(["a": 1], [], nil, ["a": 1]),
         ])
-    func write(_ write: Write) {
+    func writesPath(_ write: Write) {
         var value = write.before
         value[path: write.path] = write.value
         #expect(value == write.after)
     }
 
     @Test("Several field names form a path")
-    func fields() {
+    func fieldNamesFormPath() {
         var value: JSONValue = [:]
         value["a", "b", "c"] = 1
         #expect(value["a", "b"] == ["c": 1])
@@ -133,7 +133,7 @@ struct JSONValueTests {
     }
 
     @Test("Changes to a copy do not affect the original")
-    func copies() {
+    func copiesAreIndependent() {
         let original: JSONValue = ["a": ["b": 1]]
         var copy = original
         copy["a", "b"] = 2

@@ -12,7 +12,7 @@ struct EdgeHostTests {
             (["approved": false, "maintenance": true], .unapproved),
             (["approved": true, "consumerRef": ["name": "shop-1"], "maintenance": true, "revoked": true], .revoked),
         ] as [(JSONValue, EdgeHost.State)])
-    func state(spec: JSONValue, expected: EdgeHost.State) {
+    func derivesStateFromSpec(spec: JSONValue, expected: EdgeHost.State) {
         var host = EdgeHost(namespace: "default", name: "host-1")
         host.spec = spec
         #expect(host.state == expected)

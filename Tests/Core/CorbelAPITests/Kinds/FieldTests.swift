@@ -4,7 +4,7 @@ import Testing
 @Suite("Field declarations")
 struct FieldTests {
     @Test("An absent or invalid field reads as its default")
-    func defaults() {
+    func fallsBackToDefault() {
         var cluster = EdgeCluster(namespace: "default", name: "edge")
         cluster.json["status", "owner"] = "Elsewhere"
         #expect(cluster.owner == .hub && cluster.epoch == 1 && cluster.latestRevision == nil)
@@ -23,7 +23,7 @@ struct FieldTests {
     }
 
     @Test("nil removes a field, and an empty value does so only if the field omits it")
-    func omission() {
+    func omitsNilAndEmptyValues() {
         var cluster = EdgeCluster(namespace: "default", name: "edge")
         cluster.status = ["latestRevision": "r1", "openUpdates": ["r1"], "members": ["a"]]
         cluster.latestRevision = nil
@@ -33,7 +33,7 @@ struct FieldTests {
     }
 
     @Test("Durations, timestamps and maps are stored in Kubernetes' notation")
-    func notation() {
+    func usesKubernetesNotation() {
         var cluster = EdgeCluster(namespace: "default", name: "edge")
         cluster.updatePolicy.validateLimit = .seconds(5400)
         cluster.hostsInMaintenance = ["a": Timestamp(seconds: 60)]
@@ -42,7 +42,7 @@ struct FieldTests {
     }
 
     @Test("The schema follows from the declarations")
-    func schema() throws {
+    func derivesSchemaFromDeclarations() throws {
         let spec = try #require(EdgeCluster.definition.schema.properties["spec"])
         #expect(spec.required == ["profiles", "pools"])
         #expect(spec.properties["update"]?.properties["drainTimeout"]?.defaultValue == "15m")

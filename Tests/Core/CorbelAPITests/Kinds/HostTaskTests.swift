@@ -8,14 +8,14 @@ struct HostTaskTests {
         kubernetesVersion: "1.33.6")
 
     @Test("A host state survives a round trip")
-    func state() {
+    func hostStateRoundTrips() {
         #expect(HostState(json: Self.state.json) == Self.state)
         #expect(HostState(json: [:]).revision == "")
         for json: JSONValue in [.null, "text", []] { #expect(HostState.decodeField(json) == nil) }
     }
 
     @Test("A task of any type survives a round trip", arguments: HostTask.TaskType.allCases)
-    func task(type: HostTask.TaskType) {
+    func taskRoundTrips(type: HostTask.TaskType) {
         let full = HostTask(
             id: "t1", type: type, target: Self.state, gate: .prepare, epoch: 3, leaseTransitions: 4,
             validateTimeout: .seconds(60), validateLimit: .seconds(120), parameters: TaskParameters { $0.member = "m1" }
@@ -37,7 +37,7 @@ struct HostTaskTests {
     }
 
     @Test("A task status in any phase survives a round trip", arguments: HostTaskStatus.Phase.allCases)
-    func status(phase: HostTaskStatus.Phase) {
+    func taskStatusRoundTrips(phase: HostTaskStatus.Phase) {
         let full = HostTaskStatus(
             id: "t1", phase: phase, cause: .cluster, reason: "NoQuorum", message: "a sentence",
             since: Timestamp(seconds: 1_000), progress: 40, result: SnapshotResult { $0.revision = 7 })
@@ -54,7 +54,7 @@ struct HostTaskTests {
     }
 
     @Test("A HostMachine stores states, a task and its status")
-    func machine() {
+    func machineStoresStatesAndTask() {
         var machine = HostMachine(namespace: "edge", name: "m")
         let task = HostTask(id: "t1", type: .repave, target: Self.state, epoch: 1, leaseTransitions: 2)
         let status = HostTaskStatus(id: "t1", phase: .writing, progress: 5)
@@ -69,7 +69,7 @@ struct HostTaskTests {
     }
 
     @Test("Encoded tasks have only fields that the schema describes")
-    func schema() {
+    func encodedTasksMatchSchema() {
         let status = HostTaskStatus(
             id: "t1", phase: .failed, cause: .host, reason: "R", message: "m", since: Timestamp(seconds: 0),
             progress: 1,

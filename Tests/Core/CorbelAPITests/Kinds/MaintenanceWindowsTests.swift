@@ -29,7 +29,7 @@ struct MaintenanceWindowsTests {
             ("<-02>2<-01>,M3.5.0/-1,M10.5.0/0", "2026-07-10T00:00:00Z", "2026-07-10T03:30:00Z"),
             ("<+0545>-5:45", "2026-07-09T12:00:00Z", "2026-07-09T20:45:00Z"),
         ])
-    func opens(rule: String, now: String, opening: String) throws {
+    func opensAtLocalTime(rule: String, now: String, opening: String) throws {
         let windows = try Self.windows([["start": "02:30", "duration": "1h"]], rule)
         let now = try #require(Timestamp(rfc3339: now))
         #expect(windows.opening(at: now, lasting: .zero).rfc3339 == opening)
@@ -45,7 +45,7 @@ struct MaintenanceWindowsTests {
             // The other window is open past midnight.
             ("2026-11-30T03:00:00Z", 0, nil), ("2026-11-30T06:00:00Z", 0, "2026-12-05T01:00:00Z"),
         ] as [(String, Int, String?)])
-    func fits(now: String, seconds: Int, opening: String?) throws {
+    func requiresEnoughRemainingTime(now: String, seconds: Int, opening: String?) throws {
         let windows = try Self.windows([
             ["days": ["Sat"], "start": "02:00", "duration": "4h"],
             ["days": ["Sun"], "start": "22:00", "duration": "8h"],
@@ -55,7 +55,7 @@ struct MaintenanceWindowsTests {
     }
 
     @Test("Without windows, there is no limit; without a time zone, they are in UTC")
-    func defaults() throws {
+    func defaultsToAlwaysOpenAndUTC() throws {
         var cluster = EdgeCluster(namespace: "default", name: "shop")
         #expect(cluster.maintenanceWindows == nil)
         cluster.json["spec", "update"] = ["windows": [["start": "02:00", "duration": "168h"]]]

@@ -14,7 +14,7 @@ struct NodeTests {
             (.isFalse, "container runtime is down", false), (.unknown, "Kubelet stopped posting node status.", false),
             (.isTrue, "kubelet is posting ready status", false),
         ] as [(Condition.Status, String, Bool)])
-    func network(status: Condition.Status, message: String, awaits: Bool) {
+    func detectsNodeAwaitingNetwork(status: Condition.Status, message: String, awaits: Bool) {
         var node = Node(name: "host-1")
         #expect(!node.awaitsNetwork)
         node.set(Condition(.ready, status, reason: "Kubelet", message: message), now: Timestamp(seconds: 0))

@@ -25,7 +25,7 @@ struct ReadinessProbeTests {
             (["path": "status.replicas", "condition": ["type": "Ready"]], false),
             (["path": "status.none", "condition": ["type": "Ready", "status": "False"]], false),
         ] as [(JSONValue, Bool)])
-    func agrees(json: JSONValue, expected: Bool) {
+    func evaluatesProbe(json: JSONValue, expected: Bool) {
         #expect(ReadinessProbe(json: json).isSatisfied(by: Self.object) == expected)
     }
 
@@ -37,7 +37,7 @@ struct ReadinessProbeTests {
     }
 
     @Test("A missing object never satisfies a probe")
-    func missing() { #expect(!ReadinessProbe(json: [:]).isSatisfied(by: nil)) }
+    func missingObjectFailsProbe() { #expect(!ReadinessProbe(json: [:]).isSatisfied(by: nil)) }
 
     @Test(
         "Probes in words",
@@ -47,14 +47,14 @@ struct ReadinessProbeTests {
             (["path": "status.x", "equals": 3], "Node a has 3 at status.x"),
             (["path": "status.x"], "Node a has status.x"),
         ] as [(JSONValue, String)])
-    func question(json: JSONValue, expected: String) {
+    func describesProbe(json: JSONValue, expected: String) {
         var json = json
         json["object"] = ["apiVersion": "v1", "kind": "Node", "name": "a"]
         #expect(ReadinessProbe(json: json).expectation == expected)
     }
 
     @Test("A probe names its object")
-    func key() {
+    func identifiesProbedObject() {
         let probe = ReadinessProbe(json: [
             "object": ["apiVersion": "apps/v1", "kind": "Deployment", "namespace": "n", "name": "a"]
         ])

@@ -6,13 +6,13 @@ struct NamesTests {
     @Test(
         "An apiVersion is a version, or a group and a version",
         arguments: [("v1", "", "v1"), ("apps/v1", "apps", "v1"), ("corbel.dev/v1alpha1", "corbel.dev", "v1alpha1")])
-    func reads(text: String, group: String, version: String) {
+    func parsesAPIVersion(text: String, group: String, version: String) {
         #expect(GroupVersion(apiVersion: text) == GroupVersion(group, version))
         #expect(GroupVersion(group, version).description == text)
     }
 
     @Test("Invalid apiVersions", arguments: ["", "/", "/v1", "apps/", "apps/v1/", "apps/v1/x", "apps//v1"])
-    func refuses(text: String) { #expect(GroupVersion(apiVersion: text) == nil) }
+    func rejectsInvalidAPIVersion(text: String) { #expect(GroupVersion(apiVersion: text) == nil) }
 
     @Test(
         "The group can be read alone, and is empty for an invalid apiVersion",
@@ -20,12 +20,12 @@ struct NamesTests {
             "v1", "apps/v1", "cluster.x-k8s.io/v1beta2", "", "/", "/v1", "apps/", "apps/v1/", "apps/v1/x", "apps//v1",
             "cluster.x-k8s.io/",
         ])
-    func groups(text: String) {
+    func extractsGroup(text: String) {
         #expect(GroupVersion.group(ofAPIVersion: text) == GroupVersion(apiVersion: text)?.group ?? "")
     }
 
     @Test("Names are formatted as in kubectl")
-    func descriptions() {
+    func formatsNamesLikeKubectl() {
         #expect(GroupKind("", "Secret").description == "Secret")
         #expect(GroupKind("apps", "Deployment").description == "Deployment.apps")
         #expect(GroupResource("", "secrets").description == "secrets")
@@ -35,7 +35,7 @@ struct NamesTests {
     }
 
     @Test("Keys are ordered by kind, then namespace, then name")
-    func order() {
+    func ordersObjectKeys() {
         let keys = [
             ObjectKey(GroupKind("", "Secret"), namespace: "b", name: "a"), ObjectKey(GroupKind("a", "Pack"), name: "a"),
             ObjectKey(GroupKind("a", "Pack"), namespace: "a", name: "b"),

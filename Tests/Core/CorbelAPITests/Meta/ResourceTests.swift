@@ -10,7 +10,7 @@ struct ResourceTests {
     // MARK: - Metadata
 
     @Test("A new resource has its type and its name")
-    func new() {
+    func newResourceHasTypeAndName() {
         #expect(
             EdgeCluster(namespace: "edge", name: "a").json == [
                 "apiVersion": "corbel.dev/v1alpha1", "kind": "EdgeCluster",
@@ -35,7 +35,7 @@ struct ResourceTests {
     }
 
     @Test("Fields that become empty are removed")
-    func empty() {
+    func removesEmptyFields() {
         var object = Unstructured(json: [
             "metadata": [
                 "namespace": "n", "uid": "u", "resourceVersion": "1", "labels": ["a": "b"], "annotations": ["a": "b"],
@@ -49,7 +49,7 @@ struct ResourceTests {
     }
 
     @Test("Missing fields read as empty")
-    func missing() {
+    func missingFieldsReadAsEmpty() {
         let object = Unstructured(json: "text")
         #expect([object.name, object.namespace, object.uid, object.kind, object.apiVersion] == ["", "", "", "", ""])
         #expect(object.spec == [:] && object.status == [:])
@@ -59,7 +59,7 @@ struct ResourceTests {
     }
 
     @Test("A resource with a deletion timestamp is being deleted")
-    func deletion() {
+    func deletionTimestampMarksDeleting() {
         let object = Unstructured(json: ["metadata": ["deletionTimestamp": "2026-11-21T09:30:00Z"]])
         #expect(object.deletionTimestamp == Timestamp(seconds: 1_795_253_400))
         #expect(object.isDeleting)
@@ -68,7 +68,7 @@ struct ResourceTests {
     // MARK: - Owners
 
     @Test("A resource has one reference to its controller")
-    func controller() {
+    func keepsOneControllerReference() {
         var object = Unstructured(json: [:])
         object.setController(Self.owner)
         object.setController(Self.owner)
@@ -98,7 +98,7 @@ struct ResourceTests {
     }
 
     @Test("Owner references survive a round trip", arguments: [(false, false), (true, false), (true, true)])
-    func references(isController: Bool, blocksDeletion: Bool) {
+    func ownerReferencesRoundTrip(isController: Bool, blocksDeletion: Bool) {
         let reference = OwnerReference(
             apiVersion: "apps/v1", kind: "DaemonSet", name: "d", uid: "u", isController: isController,
             blockOwnerDeletion: blocksDeletion)

@@ -12,7 +12,7 @@ struct DefinitionTests {
     }
 
     @Test("The schema is consistent", arguments: kinds)
-    func schema(kind: GroupKind) throws {
+    func schemaIsConsistent(kind: GroupKind) throws {
         #expect(SchemaAudit.problems(in: try definition(kind)) == [])
     }
 
@@ -34,13 +34,13 @@ struct DefinitionTests {
     }
 
     @Test("The description is a sentence, with which `kubectl explain` begins", arguments: kinds)
-    func sentence(kind: GroupKind) throws {
+    func descriptionIsSentence(kind: GroupKind) throws {
         let description = try definition(kind).objectSchema.description
         #expect(description.hasSuffix(".") && description.contains(" "))
     }
 
     @Test("The schema describes the values of all columns", arguments: kinds)
-    func columns(kind: GroupKind) throws {
+    func schemaCoversColumns(kind: GroupKind) throws {
         let definition = try definition(kind)
         #expect(!definition.columns.isEmpty)
         #expect(Set(definition.columns.map(\.name)).count == definition.columns.count)
@@ -81,7 +81,7 @@ struct DefinitionTests {
     }
 
     @Test("The schema describes selectable fields and the fields of scales", arguments: kinds)
-    func paths(kind: GroupKind) throws {
+    func schemaCoversSelectableAndScaleFields(kind: GroupKind) throws {
         let definition = try definition(kind)
         for path in definition.selectableFields { #expect(SchemaPlace(path, in: definition).isThere, "\(path)") }
         guard let scale = definition.scale else { return }
@@ -91,20 +91,20 @@ struct DefinitionTests {
     }
 
     @Test("The schema describes a status exactly if the kind has one", arguments: kinds)
-    func status(kind: GroupKind) throws {
+    func schemaMatchesStatusSubresource(kind: GroupKind) throws {
         let definition = try definition(kind)
         #expect((definition.schema.properties["status"] != nil) == definition.hasStatus)
         #expect(!definition.schema.required.contains("status"))
     }
 
     @Test("The schema leaves out the fields that all kinds share", arguments: kinds)
-    func common(kind: GroupKind) throws {
+    func schemaOmitsCommonFields(kind: GroupKind) throws {
         let properties = try definition(kind).schema.properties
         for name in ["apiVersion", "kind", "metadata"] { #expect(properties[name] == nil) }
     }
 
     @Test("The audit finds mistakes in a schema")
-    func audit() {
+    func auditFindsSchemaMistakes() {
         let wrong = Schema.object(
             "", required: ["absent"],
             [

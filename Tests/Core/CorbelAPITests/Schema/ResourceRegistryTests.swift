@@ -6,7 +6,7 @@ struct ResourceRegistryTests {
     @Test(
         "A definition is found by its kind and by its resource",
         arguments: ResourceRegistry.site.definitions.map(\.groupKind))
-    func lookups(kind: GroupKind) throws {
+    func findsDefinitionByKindAndResource(kind: GroupKind) throws {
         let definition = try #require(ResourceRegistry.site[kind])
         #expect(definition.groupKind == kind)
         #expect(ResourceRegistry.site[definition.groupResource] == definition)
@@ -14,7 +14,7 @@ struct ResourceRegistryTests {
     }
 
     @Test("Lookups require the exact group, version and name")
-    func misses() {
+    func lookupsRequireExactMatch() {
         #expect(ResourceRegistry.site[GroupKind("", "EdgeCluster")] == nil)
         #expect(ResourceRegistry.site[GroupKind("corbel.dev", "edgecluster")] == nil)
         #expect(ResourceRegistry.site[GroupResource("corbel.dev", "edgecluster")] == nil)
@@ -32,7 +32,7 @@ struct ResourceRegistryTests {
     }
 
     @Test("The hub has no workloads, and a few additional kinds for clients")
-    func hub() {
+    func hubRegistryHasNoWorkloads() {
         let site = Set(ResourceRegistry.site.definitions.map(\.groupKind))
         let hub = Set(ResourceRegistry.hub.definitions.map(\.groupKind))
         #expect(hub.subtracting(site).map(\.kind).sorted() == ["Event", "MachinePool", "Service"])
@@ -42,7 +42,7 @@ struct ResourceRegistryTests {
     }
 
     @Test("Short names, singulars and plurals are unique")
-    func words() {
+    func resourceNamesAreUnique() {
         let words = ResourceRegistry.site.definitions.flatMap { [$0.singular, $0.plural] + $0.shortNames }
         let repeated = Dictionary(grouping: words) { $0 }.filter { $0.value.count > 1 }.keys.sorted()
         #expect(repeated.isEmpty)
@@ -50,7 +50,7 @@ struct ResourceRegistryTests {
 
     @Test(
         "Names are valid in Kubernetes", arguments: ResourceRegistry.site.definitions.map(\.groupKind))
-    func names(kind: GroupKind) throws {
+    func namesAreValidInKubernetes(kind: GroupKind) throws {
         let definition = try #require(ResourceRegistry.site[kind])
         #expect(definition.kind.wholeMatch(of: /[A-Z][A-Za-z0-9]*/) != nil)
         for word in [definition.plural, definition.singular] + definition.shortNames {

@@ -11,7 +11,7 @@ struct ConditionTests {
     }
 
     @Test("The transition time changes only with the status")
-    func transition() {
+    func transitionTimeFollowsStatus() {
         var object = Unstructured(json: [:])
         object.set(Self.ready(.isTrue), now: Self.first)
         #expect(object.condition(.ready)?.lastTransitionTime == Self.first)
@@ -64,7 +64,7 @@ struct ConditionTests {
     }
 
     @Test("Setting a condition again changes nothing")
-    func idempotent() {
+    func settingIsIdempotent() {
         var object = Unstructured(json: [:])
         object.set(Self.ready(.isTrue), now: Self.first)
         let before = object
@@ -73,7 +73,7 @@ struct ConditionTests {
     }
 
     @Test("Incomplete conditions are read as far as possible")
-    func reading() {
+    func readsIncompleteConditions() {
         let object = Unstructured(json: [
             "status": ["conditions": ["text", ["status": "True"], ["type": "A"], ["type": "B", "status": "True"]]]
         ])
@@ -86,7 +86,7 @@ struct ConditionTests {
     }
 
     @Test("A condition is removed by its type")
-    func removal() {
+    func removesConditionByType() {
         var object = Unstructured(json: [:])
         object.removeCondition(.ready)
         #expect(object.json == [:])
@@ -97,5 +97,7 @@ struct ConditionTests {
     }
 
     @Test("A status can be created from a Boolean")
-    func truth() { #expect([true, false].map { Condition.Status($0).rawValue } == ["True", "False"]) }
+    func createsStatusFromBoolean() {
+        #expect([true, false].map { Condition.Status($0).rawValue } == ["True", "False"])
+    }
 }

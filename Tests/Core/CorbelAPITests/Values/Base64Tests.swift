@@ -10,13 +10,13 @@ struct Base64Tests {
             ("", ""), ("f", "Zg=="), ("fo", "Zm8="), ("foo", "Zm9v"), ("foob", "Zm9vYg=="), ("fooba", "Zm9vYmE="),
             ("foobar", "Zm9vYmFy"),
         ])
-    func vectors(text: String, encoded: String) {
+    func matchesRFCTestVectors(text: String, encoded: String) {
         #expect(Base64.encode(Array(text.utf8)) == encoded)
         #expect(Base64.decode(encoded) == Array(text.utf8))
     }
 
     @Test("The alphabet contains + and /")
-    func alphabet() {
+    func usesStandardAlphabet() {
         #expect(Base64.encode([0xFB, 0xFF, 0xBF]) == "+/+/")
         #expect(Base64.decode("+/+/") == [0xFB, 0xFF, 0xBF])
         #expect(Base64.decode("-_-_") == nil)
@@ -32,7 +32,7 @@ struct Base64Tests {
             "Z=g=",
             "=Zg=", "Zm 8", "Zm8 ", "Zm8é", "Zm8*", "Zm\u{00}8",
         ])
-    func invalid(text: String) { #expect(Base64.decode(text) == nil) }
+    func rejectsInvalidText(text: String) { #expect(Base64.decode(text) == nil) }
 
     @Test("Bytes survive a round trip")
     func roundTrip() {

@@ -6,7 +6,7 @@ struct EditDistanceTests {
     @Test(
         "Letters that are inserted, removed or replaced count",
         arguments: [("", "abc", 3), ("abc", "abc", 0), ("kitten", "sitting", 3), ("flaw", "lawn", 2)])
-    func edits(one: String, other: String, distance: Int) {
+    func countsSingleLetterEdits(one: String, other: String, distance: Int) {
         #expect(one.editDistance(to: other) == distance)
     }
 }

@@ -13,7 +13,7 @@ struct IPAddressTests {
             ("::ffff:192.0.2.1", "::ffff:c000:201"), ("1:2:3:4:5:6:192.0.2.1", "1:2:3:4:5:6:c000:201"),
             ("1:2:3:4:5:6:7::", "1:2:3:4:5:6:7:0"), ("::2:3:4:5:6:7:8", "0:2:3:4:5:6:7:8"),
         ])
-    func parsing(text: String, canonical: String) throws {
+    func parsesAndFormatsCanonically(text: String, canonical: String) throws {
         #expect(IPAddress(text)?.description == canonical)
         let bytes = try #require(IPAddress(text)).bytes
         #expect(IPAddress(bytes: bytes)?.bytes == bytes)
@@ -28,7 +28,7 @@ struct IPAddressTests {
             "::1%eth0",
             "1.2.3.4::", "::1.2.3.4:5", "[::1]", "１.2.3.4", "localhost",
         ])
-    func malformed(text: String) {
+    func rejectsMalformedAddresses(text: String) {
         #expect(IPAddress(text) == nil)
     }
 }

@@ -17,7 +17,7 @@ struct SemanticVersionTests {
     ]
 
     @Test("Valid versions survive a round trip", arguments: valid)
-    func reads(text: String) {
+    func validVersionsRoundTrip(text: String) {
         #expect(SemanticVersion(text)?.description == text)
         #expect(SemanticVersion("v" + text, allowingV: true)?.description == text)
         #expect(SemanticVersion(text, allowingV: true)?.description == text)
@@ -25,7 +25,7 @@ struct SemanticVersionTests {
     }
 
     @Test("Invalid versions are refused", arguments: invalid)
-    func refuses(text: String) { #expect(SemanticVersion(text) == nil) }
+    func rejectsInvalidVersions(text: String) { #expect(SemanticVersion(text) == nil) }
 
     @Test("A second v, and a number beyond the range of integers, are refused")
     func refusesFurther() {
@@ -35,7 +35,7 @@ struct SemanticVersionTests {
     }
 
     @Test("The parts of a version")
-    func parts() throws {
+    func exposesVersionParts() throws {
         let version = try #require(SemanticVersion("1.20.3-rc.1-x.0+build.05"))
         #expect([version.major, version.minor, version.patch] == [1, 20, 3])
         #expect(version.prerelease == ["rc", "1-x", "0"])
@@ -51,7 +51,7 @@ struct SemanticVersionTests {
     ]
 
     @Test("Versions are ordered by precedence")
-    func precedence() {
+    func ordersByPrecedence() {
         let versions = Self.ascending.compactMap { SemanticVersion($0) }
         #expect(versions.count == Self.ascending.count)
         for (lower, left) in versions.enumerated() {
@@ -62,7 +62,7 @@ struct SemanticVersionTests {
     }
 
     @Test("The build does not affect precedence")
-    func build() throws {
+    func precedenceIgnoresBuild() throws {
         let left = try #require(SemanticVersion("1.0.0+a"))
         let right = try #require(SemanticVersion("1.0.0+b"))
         #expect(!(left < right) && !(right < left))
@@ -70,7 +70,7 @@ struct SemanticVersionTests {
     }
 
     @Test("The schema for the version of a profile accepts the same versions")
-    func schema() throws {
+    func profileSchemaAcceptsSameVersions() throws {
         let spec = ClusterProfile.definition.schema.properties["spec"]
         let pattern = try Regex(#require(spec?.properties["version"]?.pattern))
         for text in Self.valid { #expect(text.contains(pattern), "\(text)") }

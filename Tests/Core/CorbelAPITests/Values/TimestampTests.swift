@@ -16,7 +16,7 @@ struct TimestampTests {
             ("2026-11-21T09:30:00-00:00", 1_795_253_400), ("1990-12-31T23:59:60Z", 662_688_000),
             ("1990-12-31T15:59:60-08:00", 662_688_000),
         ] as [(String, Int64)])
-    func reads(text: String, seconds: Int64) {
+    func parsesRFC3339(text: String, seconds: Int64) {
         #expect(Timestamp(rfc3339: text) == Timestamp(seconds: seconds))
     }
 
@@ -26,7 +26,7 @@ struct TimestampTests {
             (".5", 500_000), (".000001", 1), (".123456", 123_456), (".1234569", 123_456), (".999999999999999", 999_999),
             (".0", 0), (".0000009", 0),
         ] as [(String, Int64)])
-    func decimals(fraction: String, microseconds: Int64) {
+    func truncatesToMicroseconds(fraction: String, microseconds: Int64) {
         #expect(Timestamp(rfc3339: "1970-01-01T00:00:00\(fraction)Z")?.microseconds == microseconds)
         #expect(Timestamp(rfc3339: "1969-12-31T23:59:59\(fraction)Z")?.microseconds == microseconds - 1_000_000)
         #expect(Timestamp(rfc3339: "1970-01-01T01:00:00\(fraction)+01:00")?.microseconds == microseconds)
@@ -41,7 +41,7 @@ struct TimestampTests {
             "-026-11-21T09:30:00Z", "2026/11/21T09:30:00Z", "２０２６-11-21T09:30:00Z", "2026-11-21T09:30:00+0100",
             "2026-11-21T09:30:00+01", "2026-11-21T09:30:00+24:00", "2026-11-21T09:30:00+01:60", "2026-11-21T09:30:00 Z",
         ])
-    func malformed(text: String) { #expect(Timestamp(rfc3339: text) == nil) }
+    func rejectsMalformedText(text: String) { #expect(Timestamp(rfc3339: text) == nil) }
 
     @Test(
         "Dates and times that do not exist are refused",
@@ -52,7 +52,7 @@ struct TimestampTests {
             "2026-01-01T12:00:60Z", "1990-12-31T23:59:60-08:00", "0000-01-01T00:00:00+00:01",
             "9999-12-31T23:59:59-00:01", "9999-12-31T23:59:60Z",
         ])
-    func impossible(text: String) { #expect(Timestamp(rfc3339: text) == nil) }
+    func rejectsNonexistentDates(text: String) { #expect(Timestamp(rfc3339: text) == nil) }
 
     @Test(
         "Timestamps are formatted in whole seconds, rounded down, or in microseconds",
@@ -63,7 +63,7 @@ struct TimestampTests {
             (-62_135_596_800_000_000, "0001-01-01T00:00:00", "000000"),
             (951_782_400_000_001, "2000-02-29T00:00:00", "000001"),
         ] as [(Int64, String, String)])
-    func writes(microseconds: Int64, seconds: String, decimals: String) {
+    func formatsSecondsAndMicroseconds(microseconds: Int64, seconds: String, decimals: String) {
         let moment = Timestamp(microseconds: microseconds)
         #expect(moment.rfc3339 == seconds + "Z")
         #expect(moment.description == seconds + "Z")
@@ -71,7 +71,7 @@ struct TimestampTests {
     }
 
     @Test("Every month of four centuries survives a round trip")
-    func months() {
+    func everyMonthRoundTrips() {
         for month in 0..<4_800 {
             let year = 1800 + month / 12
             let text = "\(year)-\(month % 12 < 9 ? "0" : "")\(month % 12 + 1)-01T00:00:00Z"
@@ -98,7 +98,7 @@ struct TimestampTests {
     }
 
     @Test("Adding and subtracting durations stops at the limits of the range")
-    func arithmetic() {
+    func arithmeticSaturates() {
         let moment = Timestamp(seconds: 100)
         #expect(moment + .milliseconds(1500) == Timestamp(microseconds: 101_500_000))
         #expect(moment - .milliseconds(1500) == Timestamp(microseconds: 98_500_000))

@@ -75,15 +75,6 @@ public struct ClusterRevision: TypedResource, JSONView {
     public var kubernetesValues: JSONValue { layer(.k8s)?.values ?? [:] }
 }
 
-/// The Kubernetes distribution on the hosts.
-public enum Distribution: String, CaseIterable, FieldValue {
-    /// Palette eXtended Kubernetes Edge (PXK-E).
-    case kubeadm
-    case k3s
-    case rke2
-    case canonical
-}
-
 /// A profile that a revision was built from.
 public struct RevisionProfile: NestedObject {
     public final class Fields: Sendable {

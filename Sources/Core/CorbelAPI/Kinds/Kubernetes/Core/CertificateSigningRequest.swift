@@ -24,8 +24,6 @@ public struct CertificateSigningRequest: TypedResource {
         ],
         isBuiltIn: true, selectableFields: [["spec", "signerName"]])
 
-    /// The signer of nodes' client certificates, which also approves those that a node may request.
-    public static let kubeletClientSigner = "kubernetes.io/kube-apiserver-client-kubelet"
     /// The signer of client certificates that a user has approved.
     public static let clientSigner = "kubernetes.io/kube-apiserver-client"
     /// The signer for certificates of a site, requested at the hub. The site of the cluster in the request's
