@@ -124,7 +124,9 @@ let package = Package(
 
         module(
             "Cluster/ClusterControllers",
-            ["CorbelAPI", "Digests", "APIMachinery", "ControlLoop", "Revisions", "Distributions"], settings: optimised),
+            ["CorbelAPI", "Digests", "APIMachinery", "ControlLoop", "Disruption", "Revisions", "Distributions"],
+            settings: optimised),
+        module("Cluster/Disruption", ["CorbelAPI", "ControlLoop"], settings: optimised),
         module(
             "Cluster/EdgeClusterController",
             ["CorbelAPI", "ControlLoop", "ClusterControllers", "HubSync", "Revisions", "HostStateMachine"],
@@ -141,7 +143,7 @@ let package = Package(
         module(
             "Cluster/Profiles", ["CorbelAPI", "YAML", "APIMachinery", "Revisions", "Distributions", "HostStateMachine"]),
         module("Cluster/Reports", ["CorbelAPI", "APIMachinery", "ClusterControllers", "Revisions"]),
-        module("Cluster/Revisions", ["CorbelAPI", "Digests", "Distributions"], settings: optimised),
+        module("Cluster/Revisions", ["CorbelAPI", "Digests", "Disruption", "Distributions"], settings: optimised),
 
         module("Host/Datastores", ["CorbelAPI", "Effects", "Distributions", "HostStateMachine"]),
         module("Host/Distributions", ["CorbelAPI", "HostStateMachine"]),
@@ -153,7 +155,7 @@ let package = Package(
                 "Distributions", "HostStateMachine", logging,
             ]),
         module("Host/HostLinux", ["CorbelAPI", "Digests", "Effects", "HostStateMachine"]),
-        module("Host/HostStateMachine", ["CorbelAPI"], settings: optimised),
+        module("Host/HostStateMachine", ["CorbelAPI", "Disruption"], settings: optimised),
 
         module("Hub/Audit", ["CorbelAPI", "Digests", "Effects", "PKI", "APIServer", logging]),
         module(
@@ -256,6 +258,7 @@ let package = Package(
                 "CorbelAPI", "Digests", "APIMachinery", "ControlLoop", "ClusterControllers", "EdgeClusterController",
                 "HubSync", "Revisions", "ControllerTestSupport",
             ]),
+        tests("Cluster/DisruptionTests", ["CorbelAPI", "ControlLoop", "Disruption"]),
         tests(
             "Cluster/EdgeClusterControllerTests",
             [

@@ -69,7 +69,8 @@ extension Layering {
             shell("ResourceClient"), shell("ResourceStore"), shell("StoreEtcd"),
             shell("StoreSQLite", and: ["Foundation"]),
 
-            pure("ClusterControllers"), pure("EdgeClusterController"), pure("HubSync"), pure("Profiles"),
+            pure("ClusterControllers"), pure("Disruption"), pure("EdgeClusterController"), pure("HubSync"),
+            pure("Profiles"),
             pure("Reports"), pure("Revisions"),
             shell("Planning"),
 

@@ -131,7 +131,7 @@ import Testing
         world.setHosts([down, others[0]], pool: 1)
         world.run(rounds: 10)
         #expect(world.members == ["a", "b", "c", "u", "v", "w"])
-        let remedy = "\(down) comes back or leaves the pool too, or the pool's maxUnavailable is raised"
+        let remedy = "\(down) comes back, or its pool no longer names it, or the pool's maxUnavailable is raised"
         #expect(world.remedies(of: "MaxUnavailable") == [remedy])
         world.setHosts([others[0]], pool: 1)
         world.run(rounds: 120) { $0.members.count == 4 }

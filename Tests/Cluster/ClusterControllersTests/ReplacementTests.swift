@@ -74,6 +74,21 @@ import Testing
         #expect(world.members.count == 5, "\(world.waitReasons)")
     }
 
+    @Test("Without a health check, a member that is down yields to a waiting host only once it is revoked")
+    func removesRevokedMemberForWaitingHost() {
+        var world = TestWorld.running()
+        world.powerOff("b")
+        world.setHosts(["d", "b", "c"])
+        world.run(rounds: 5)
+        world.approveUpdate(of: "os", to: "2.0.0")
+        world.run(rounds: 100)
+        #expect(world.members == ["a", "b", "c"], "b may come back")
+        world.hub.change(EdgeHost.self, "b") { $0.isRevoked = true }
+        world.run(rounds: 300) { $0.update?.phase == .completed }
+        #expect(world.update?.phase == .completed, "\(world.waitReasons)")
+        #expect(world.site.get(EdgeControlPlane.self, "edge-control-plane")?.datastore?.members == ["a", "c", "d"])
+    }
+
     @Test("A revoked spare replaces no host")
     func skipsRevokedSpare() {
         var world = TestWorld.running(spares: ["s"])

@@ -107,9 +107,6 @@ public struct ClusterScope {
         machine.isControlPlane ? controlPlanePool : workerPool(named: machine.pool)
     }
 
-    /// Returns `maxUnavailable` of a pool, or the default if the pool has been removed.
-    func maxUnavailable(of pool: HostPool?) -> Int { (pool ?? HostPool()).maxUnavailable }
-
     /// Returns the hosts that the pool of a machine should have.
     func membership(ofPoolWith machine: Machine) -> PoolMembership? {
         guard let pool = pool(of: machine) else { return nil }

@@ -1,5 +1,6 @@
 import ControlLoop
 import CorbelAPI
+import Disruption
 
 /// Renews the Kubernetes certificates of a control plane, one host at a time.
 ///
@@ -113,9 +114,9 @@ struct CertificateRenewal {
 
     /// Returns a reason to postpone the renewal, or `nil` if there is none.
     private func reasonToPostpone(of host: Host) -> Wait? {
-        if let maintenance = scope.maintenance(of: host.machine) { return maintenance }
-        let machines = scope.machines.filter(\.isControlPlane).map { MachineView($0, in: scope) }
-        if let blocker = machines.lazy.filter(\.hasStartedJoining).compactMap(\.blocker).first { return blocker }
+        if let wait = scope.controlPlaneBudget(now: now).verdict(on: .renewCertificates, of: host.name).wait {
+            return wait
+        }
         guard let update = scope.updateOfHosts else { return nil }
         return Wait(
             .updateInProgress, "certificates are renewed between updates, not during one", on: update.key,

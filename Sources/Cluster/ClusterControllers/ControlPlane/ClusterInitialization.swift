@@ -4,6 +4,9 @@ import CorbelAPI
 /// Chooses the host that initialises a cluster: the first available host of the control plane's pool.
 ///
 ///     situation, first match                                  step
+///     the infrastructure is not provisioned                   wait
+///     the admitted host keeps failing, or is being deleted    let another host initialise the cluster
+///     a host is admitted                                      wait for the pivot
 ///     the pool no longer names a candidate                    remove the candidate
 ///     orphans are expected, and a removed host is not reset   wait: that host may still run the cluster
 ///     orphans are expected                                    make every host a candidate, and give each a minute to
@@ -32,9 +35,32 @@ struct ClusterInitialization {
         self.now = now
     }
 
-    var next: ControlPlanePlan.Step {
+    /// The next step towards a host that initialises the cluster; `nil` if there is such a host.
+    var next: ControlPlanePlan.Step? {
+        guard scope.cluster?.infrastructureProvisioned == true else { return .wait(infrastructureWait) }
+        guard let first = candidates.first(where: \.hasStartedJoining) else { return choice }
+        guard scope.awaitsPivot, !first.hasBootstrapped else { return nil }
+        let hasSuccessor = candidates.contains(where: \.canStartJoining)
+        if first.machine.isDeleting { return hasSuccessor ? .wait(pivotWait) : nil }
+        guard membership.hosts.contains(first.host), first.keepsFailingToJoin(now: now) else { return nil }
+        if hasSuccessor { return .remove(first.machine) }
+        let free = membership.hosts.first(where: scope.isFree)
+        return free.map { .create(host: $0, .initialize) } ?? first.blocker.map { .wait($0) }
+    }
+
+    /// The step while only the first host runs. If the pool no longer names that host, it is removed, but only while it
+    /// has not bootstrapped: afterwards, it has the only etcd member.
+    var untilPivot: ControlPlanePlan.Step {
+        if !candidates.contains(where: \.hasBootstrapped), let unwanted { return .remove(unwanted.machine) }
+        return .wait(candidates.compactMap(\.blocker).first { $0.reason == .hostBooting } ?? pivotWait)
+    }
+
+    private var unwanted: MachineView? {
+        candidates.first { !membership.hosts.contains($0.host) && !$0.machine.isDeleting }
+    }
+
+    private var choice: ControlPlanePlan.Step {
         let hosts = membership.hosts
-        let unwanted = candidates.first { !hosts.contains($0.host) && !$0.machine.isDeleting }
         if let unwanted { return .remove(unwanted.machine) }
         let inOrder = hosts.compactMap { host in candidates.first { $0.host == host } }
         let expectsOrphans = orphansExpectedSince != nil
@@ -81,6 +107,19 @@ struct ClusterInitialization {
             .hostNotReset, "the cluster starts once \(host), which has left it, is reset",
             on: EdgeHost.key(namespace: scope.namespace, name: host),
             unblockedBy: "the agent of \(host) reaches the hub and finishes its task Reset, or the host is revoked")
+    }
+
+    private var infrastructureWait: Wait {
+        Wait(
+            .waitingForInfrastructure, "the HostCluster is not provisioned",
+            on: HostCluster.key(namespace: scope.namespace, name: scope.name),
+            unblockedBy: "the HostCluster reports status.initialization.provisioned")
+    }
+
+    private var pivotWait: Wait {
+        Wait(
+            .waitingForPivot, "the other hosts join after the pivot", on: scope.edgeCluster?.key,
+            unblockedBy: "the pivot commits")
     }
 
     private var noHosts: Wait {

@@ -1,5 +1,6 @@
 import ControlLoop
 import CorbelAPI
+import Disruption
 
 /// The part of an EdgeControlPlane's status that reflects its machines.
 struct ControlPlaneStatus {
@@ -50,8 +51,7 @@ struct ControlPlaneStatus {
 
     private func writeConditions(into controlPlane: inout EdgeControlPlane, waits: [Wait], now: Timestamp) {
         let isEtcdHealthy = !quorum.voters.isEmpty && quorum.unhealthyHosts.isEmpty
-        let isAvailable =
-            controlPlane.isInitialized && quorum.healthy >= DatastoreQuorum.majority(of: quorum.voters.count)
+        let isAvailable = controlPlane.isInitialized && quorum.isMet
         let ready = machines.filter { $0.isTrue(.ready) }.count
         let desired = PoolScale.activeReplicas(of: controlPlane) ?? controlPlane.replicas
         func set(
@@ -67,7 +67,7 @@ struct ControlPlaneStatus {
             "unhealthy: \(quorum.unhealthyHosts.joined(separator: ", "))")
         set(
             .available, isAvailable, (.available, .notAvailable),
-            "\(quorum.healthy) of \(quorum.voters.count) etcd members are healthy")
+            "\(quorum.healthyHosts.count) of \(quorum.voters.count) etcd members are healthy")
         set(
             .machinesReady, ready == machines.count && ready > 0, (.ready, .notReady),
             "\(ready) of \(machines.count) machines are ready")

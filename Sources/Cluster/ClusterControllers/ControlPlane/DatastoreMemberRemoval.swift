@@ -1,5 +1,6 @@
 import ControlLoop
 import CorbelAPI
+import Disruption
 
 /// Removes a host's etcd member through a task on another member's host.
 struct DatastoreMemberRemoval {
@@ -27,38 +28,24 @@ struct DatastoreMemberRemoval {
 
     func advance(_ decision: inout Decision) -> State {
         if scope.awaitsPivot { return .waiting(pivotWait) }
-        let quorum = scope.quorum
-        let healthy = Set(quorum.voters.filter(\.isHealthy).map(\.host))
+        let healthy = scope.quorum.healthyHosts
         let others = scope.hostMachines.filter { $0.hostName != host.hostName && healthy.contains($0.hostName) }
         let attempts = (others + [host]).compactMap { host in
             host.task.flatMap { removal.attempt(in: $0.id) }.map { (host, number: $0) }
         }
         let last = attempts.max { $0.number < $1.number }
         if let (executor, number) = last, let state = state(of: executor, number, &decision) { return state }
-        let busy = scope.hostMachines.first {
-            $0.hostName != host.hostName && $0.mayBeDown && !isBlockedByQuorum($0, quorum)
-        }
-        // A learner has no vote, so etcd can spare it even while another member is down.
-        if let busy, !member.isLearner {
-            // No event marks the end of the timeout in `isBlockedByQuorum`.
+        let budget = scope.controlPlaneBudget(now: now)
+        if let wait = budget.verdict(on: .removeMember(isLearner: member.isLearner), of: host.hostName).wait {
+            // No event marks the moment from which a task counts as stalled.
             decision.requeue(after: .seconds(60))
-            return .waiting(
-                Wait(
-                    .waitingForHost,
-                    "the etcd member of \(host.hostName) is kept while that of \(busy.hostName) may be down",
-                    on: busy.key, since: busy.currentTaskStatus?.since,
-                    unblockedBy: "the agent of \(busy.hostName) finishes its task \(busy.task?.type.rawValue ?? "")"))
-        }
-        guard quorum.survivesRemoval(of: host.hostName) else {
-            let message = quorum.lossMessage(of: "removing", host: host.hostName)
-            return .waiting(
-                Wait(.quorumAtRisk, message, on: host.key, unblockedBy: "the unhealthy members become healthy"))
+            return .waiting(wait)
         }
         // The removal may replace a prepared update task, which the rollout assigns again afterwards.
         let free = others.filter { $0.canTakeUpdateTask && !scope.isAboutToHaltUpdate($0) }
         // If all other hosts are blocked until this removal, the member has to remove itself.
         let mustRemoveItself =
-            healthy.contains(host.hostName) && others.allSatisfy { $0.mayBeDown && isBlockedByQuorum($0, quorum) }
+            healthy.contains(host.hostName) && others.allSatisfy { $0.awaitsQuorum && !$0.canTakeUpdateTask }
         guard let executor = free.first(where: \.isIdle) ?? free.first ?? (mustRemoveItself && host.isIdle ? host : nil)
         else {
             return .waiting(
@@ -79,16 +66,6 @@ struct DatastoreMemberRemoval {
         updated.attempt(task, now: now)
         decision.update(updated, from: executor)
         return .waiting(wait(on: executor))
-    }
-
-    /// Whether `busy` has not gone down, and cannot until this member is removed, because etcd would lose its quorum.
-    /// Either its agent reports that, or this member is unhealthy and `busy` has made no progress for `validateLimit`.
-    private func isBlockedByQuorum(_ busy: HostMachine, _ quorum: DatastoreQuorum) -> Bool {
-        let unhealthy = quorum.unhealthyHosts
-        guard !unhealthy.contains(busy.hostName), let status = busy.currentTaskStatus else { return false }
-        if status.reason == HostTaskStatus.waitingForDatastore { return true }
-        guard unhealthy.contains(host.hostName), let since = status.since else { return false }
-        return now - since >= scope.validateLimit
     }
 
     /// Returns the state of an attempt, or `nil` if it has failed and the next one is due.
@@ -122,15 +99,5 @@ struct DatastoreMemberRemoval {
         return Wait(
             .removingDatastoreMember, "\(executor.hostName) is removing the etcd member of \(host.hostName)\(detail)",
             on: executor.key, since: status?.since, unblockedBy: "the agent of \(executor.hostName) finishes its task")
-    }
-}
-
-extension HostMachine {
-    /// Whether the host has passed the gate of a step that may take its etcd member down.
-    fileprivate var mayBeDown: Bool {
-        guard self.role == .controlPlane, hasBootstrapped, self.task?.target != nil, mayProceed else {
-            return false
-        }
-        return currentTaskStatus?.phase.isFinal != true
     }
 }

@@ -68,8 +68,7 @@ public struct EdgeControlPlaneReconciler: Reconciler {
             decision.create(creation.machine(for: host, mode: mode, owner: controlPlane))
             decision.recordEvent(
                 EventDraft(about: controlPlane, reason: "HostJoining", message: "\(host) joins the control plane"))
-        case .replace(let machine, let spare, let membership):
-            HostReplacement(machine: machine, spare: spare, membership: membership).decide(for: controlPlane, &decision)
+        case .replace(let replacement): replacement.decide(for: controlPlane, &decision)
         case .remove(let machine):
             decision.delete(machine)
             decision.recordEvent(

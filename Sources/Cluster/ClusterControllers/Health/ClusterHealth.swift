@@ -1,5 +1,6 @@
 import ControlLoop
 import CorbelAPI
+import Disruption
 
 /// Computes `status.health` of an EdgeCluster: Green without findings, otherwise the level of the worst finding.
 /// Unknown is a state of its own: a cluster without reports is neither healthy nor failed.
@@ -91,8 +92,8 @@ struct ClusterHealth {
     private static func datastore(_ scope: ClusterScope) -> [Finding] {
         let quorum = scope.quorum
         guard !quorum.voters.isEmpty else { return [] }
-        if quorum.healthy < DatastoreQuorum.majority(of: quorum.voters.count) {
-            let message = "etcd has no quorum: \(quorum.healthy) of \(quorum.voters.count) members are healthy"
+        if !quorum.isMet {
+            let message = "etcd has no quorum: \(quorum.summary)"
             return [Finding(level: .red, reason: .quorumLost, message: message)]
         }
         return quorum.unhealthyHosts.map {

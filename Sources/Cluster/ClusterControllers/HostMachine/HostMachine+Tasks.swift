@@ -67,6 +67,9 @@ extension HostMachine {
         return phase?.isFinal == true || task.gate == .prepare && phase?.isPastGate != true
     }
 
+    /// Whether the agent postpones its task, because the datastore would lose its quorum without this host.
+    var awaitsQuorum: Bool { currentTaskStatus?.reason == HostTaskStatus.waitingForDatastore }
+
     /// Whether the host reports a running Kubernetes version.
     public var hasBootstrapped: Bool { self.running?.kubernetesVersion.isEmpty == false }
 

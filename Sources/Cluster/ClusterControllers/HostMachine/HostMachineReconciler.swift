@@ -1,5 +1,6 @@
 public import ControlLoop
 public import CorbelAPI
+import Disruption
 import Revisions
 
 /// Assigns a host's Bootstrap and Reset tasks. Updates assign the tasks in between.

@@ -1,9 +1,13 @@
 import ControlLoop
 import CorbelAPI
+import Disruption
 import Revisions
 
 /// A Machine together with its HostMachine and its Node.
 struct MachineView {
+    /// How long after its admission a host may keep failing to join before it yields to the next host.
+    private static let joinTimeout = Duration.seconds(900)
+
     let machine: Machine
     let hostMachine: HostMachine?
     let node: Node?
@@ -25,37 +29,38 @@ struct MachineView {
     var hasJoined: Bool { hostMachine?.hasJoined ?? false }
 
     /// Whether the host has joined, its Node is ready, and no task is disrupting it.
-    var isAvailable: Bool { hasJoined && node?.isReady == true && hostMachine?.canTakeUpdateTask == true }
+    var runsWorkloads: Bool { hasJoined && node?.isReady == true && hostMachine?.canTakeUpdateTask == true }
 
     /// Whether the host may be joining the cluster, or is a member.
     var hasStartedJoining: Bool { hostMachine?.hasStartedJoining ?? false }
 
-    /// Whether the host's last attempt to become a member has failed.
-    var hasFailedToJoin: Bool {
-        !hasBootstrapped && !machine.isDeleting && hostMachine?.currentTaskStatus?.phase.isFailure == true
+    /// Whether the host's last attempt to become a member has failed, and `joinTimeout` is over.
+    func keepsFailingToJoin(now: Timestamp) -> Bool {
+        guard !hasBootstrapped, !machine.isDeleting, hostMachine?.currentTaskStatus?.phase.isFailure == true,
+            let admitted = hostMachine?.admittedAt
+        else { return false }
+        return admitted.remaining(of: Self.joinTimeout, now: now) == nil
     }
 
     var isInMaintenance: Bool { scope.edgeCluster?.hostsInMaintenance[host] != nil }
 
-    /// Whether a spare should replace the host. The `remediate` annotation may be stale: the Node may be ready again,
-    /// or the pool may have turned `replaceFailedHosts` off.
-    var awaitsReplacement: Bool {
-        machine.annotation(Annotation.remediate) != nil && node?.isReady != true
-            && scope.pool(of: machine)?.replacesFailedHosts == true
+    /// Whether the host is down and not expected back: its MachineHealthCheck has marked it, or a user has revoked it.
+    /// The mark is stale if the pool has turned `replaceFailedHosts` off since.
+    var hasFailed: Bool {
+        guard node?.isReady != true else { return false }
+        return machine.annotation(Annotation.remediate) != nil && isReplaceable
+            || scope.edgeCluster?.revokedHosts.contains(host) == true
     }
+
+    /// Whether a spare should replace the host.
+    var awaitsReplacement: Bool { hasFailed && isReplaceable }
+
+    private var isReplaceable: Bool { scope.pool(of: machine)?.replacesFailedHosts == true }
 
     /// Whether the agent has accepted its HostMachine, and the host could start to join if it were admitted.
     var canStartJoining: Bool {
         guard let hostMachine, !machine.isDeleting, !hostMachine.isDeleting, !isInMaintenance else { return false }
         return hostMachine.isProvisioned && !hasStartedJoining
-    }
-
-    /// Returns how much longer an unavailable host that is leaving its pool may take to return before its Machine is
-    /// deleted; `nil` while it is available. Without this grace period, a brief network failure would remove all
-    /// leaving hosts at once, regardless of `maxUnavailable`.
-    func gracePeriod(of limit: Duration, now: Timestamp) -> Duration? {
-        if isAvailable { return nil }
-        return hasJoined && node?.isReady == false ? timeToReturn(within: limit, now: now) : .zero
     }
 
     /// Returns how much longer a host whose node is not ready may take to come back.
@@ -157,6 +162,8 @@ extension Machine {
     var hostName: String { annotation(Annotation.host) ?? "" }
     var pool: String { label(WellKnown.poolName) ?? "" }
     var bootstrapMode: HostConfig.Mode { annotation(Annotation.bootstrapMode).flatMap(HostConfig.Mode.init) ?? .join }
+    /// Whether a user has chosen this Machine for the next scale-down, as in Cluster API.
+    var leavesFirst: Bool { annotation(WellKnown.deleteMachine) != nil }
     /// Whether the host is marked as dead, so that nothing waits for its agent.
     var hostIsDead: Bool { annotation(Annotation.hostIsDead) != nil }
 }

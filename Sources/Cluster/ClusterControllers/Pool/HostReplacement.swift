@@ -4,9 +4,17 @@ import CorbelAPI
 /// Replaces a failed host with a spare. The replacement is recorded in an annotation of the pool's EdgeControlPlane or
 /// MachineSet, so that it survives a restart of the controller.
 struct HostReplacement {
-    let machine: Machine
-    let spare: String
-    let membership: PoolMembership
+    private let machine: Machine
+    private let spare: String
+    private let membership: PoolMembership
+
+    /// Returns `nil` if no spare is free.
+    init?(of machine: Machine, _ membership: PoolMembership, in scope: ClusterScope) {
+        guard let spare = membership.freeSpare(for: machine.hostName, in: scope) else { return nil }
+        self.machine = machine
+        self.spare = spare
+        self.membership = membership
+    }
 
     func decide<Owner: Resource>(for owner: Owner, _ decision: inout Decision) {
         var changed = owner

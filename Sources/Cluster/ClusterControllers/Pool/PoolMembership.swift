@@ -1,3 +1,4 @@
+import ControlLoop
 import CorbelAPI
 
 /// The hosts that a pool should have: its active hosts, with spares in place of those that failed.
@@ -36,6 +37,12 @@ struct PoolMembership {
         let next = pool.spares.firstIndex(of: host).map { $0 + 1 } ?? 0
         let candidates = pool.spares[next...] + pool.activeHosts + pool.spares[..<next]
         return candidates.first { !taken.contains($0) && scope.isFree($0) }
+    }
+
+    func noSpareWait(for failed: Machine) -> Wait {
+        Wait(
+            .noSpare, "\(failed.hostName) has failed, and the pool \(pool.name) has no free spare", on: failed.key,
+            unblockedBy: "the host comes back, or the pool names another spare")
     }
 
     /// Returns the annotation's value after `spare` has replaced `host`. If `spare` is a returning host of the pool,

@@ -1,4 +1,5 @@
 public import CorbelAPI
+import Disruption
 
 /// The number of a pool's active hosts, and its record in the scaled object (MachineDeployment or EdgeControlPlane).
 ///
@@ -67,7 +68,9 @@ public struct PoolScale: Sendable, Hashable {
     var bounds: String {
         let range = Self.range(of: pool)
         guard pool.role == .controlPlane else { return "\(range.lowerBound) to \(range.upperBound)" }
-        let sizes = PoolValidation.controlPlaneSizes.filter { range.contains($0) && ($0 >= 3 || activeReplicas < 3) }
+        let sizes = Redundancy.supportedSizes.filter {
+            range.contains($0) && !Redundancy.isLost(from: activeReplicas, to: $0)
+        }
         return sizes.map { String($0) }.joined(separator: " or ")
     }
 
@@ -81,10 +84,10 @@ public struct PoolScale: Sendable, Hashable {
         if let maximum = pool.maximum, requested > maximum { return "maxReplicas is \(maximum)" }
         if let minimum = pool.minimum, requested < minimum { return "minReplicas is \(minimum)" }
         guard pool.role == .controlPlane else { return nil }
-        guard PoolValidation.controlPlaneSizes.contains(requested) else {
+        guard Redundancy.supportedSizes.contains(requested) else {
             return "a control plane has 1, 3 or 5 hosts: etcd needs an odd number to survive the loss of one"
         }
-        guard before >= 3, requested < 3 else { return nil }
+        guard Redundancy.isLost(from: before, to: requested) else { return nil }
         return "a control plane that shrinks below 3 no longer survives the loss of a host"
     }
 
@@ -94,7 +97,7 @@ public struct PoolScale: Sendable, Hashable {
         guard let scaledTo else { return all }
         let range = range(of: pool)
         let bounded = min(max(scaledTo, range.lowerBound), range.upperBound)
-        let isSize = pool.role == .worker || PoolValidation.controlPlaneSizes.contains(bounded)
+        let isSize = pool.role == .worker || Redundancy.supportedSizes.contains(bounded)
         return isSize ? bounded : all
     }
 }

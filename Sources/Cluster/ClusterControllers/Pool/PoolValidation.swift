@@ -1,11 +1,9 @@
 public import CorbelAPI
+import Disruption
 
 /// Rules for a cluster's pools that go beyond the schema. The API server rejects violations; the reconciler checks
 /// again, because an object may be older than a rule.
 public enum PoolValidation {
-    /// The control-plane sizes that make sense for etcd's quorum.
-    public static let controlPlaneSizes = [1, 3, 5]
-
     /// Returns the problems of `pools`; `accepted` are the pools that the cluster runs with.
     public static func problems(of pools: [HostPool], accepted: [HostPool] = []) -> [FieldError] {
         let each = pools.indices.flatMap { index in
@@ -72,12 +70,12 @@ public enum PoolValidation {
 
     private static func controlPlaneSize(_ pool: HostPool, at field: String, accepted: [HostPool]) -> [FieldError] {
         let replicas = JSONValue(pool.replicas)
-        guard controlPlaneSizes.contains(pool.replicas) else {
+        guard Redundancy.supportedSizes.contains(pool.replicas) else {
             let detail = "a control plane has 1, 3 or 5 hosts: etcd needs an odd number to survive the loss of one"
             return [.invalid("\(field).replicas", replicas, detail)]
         }
         let before = accepted.first { $0.role == .controlPlane }?.replicas ?? 0
-        guard before >= 3, pool.replicas < 3 else { return [] }
+        guard Redundancy.isLost(from: before, to: pool.replicas) else { return [] }
         let detail =
             "must be 3 or more: a control plane of \(before) that shrinks below 3 no longer survives the loss of a host"
         return [.invalid("\(field).replicas", replicas, detail)]

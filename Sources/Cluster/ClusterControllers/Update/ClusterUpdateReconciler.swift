@@ -189,7 +189,7 @@ public struct ClusterUpdateReconciler: Reconciler {
         rollout.finish(&decision)
         rollout.withdraw(tasks: true, &decision)
         // Until this update has started, the tasks of other updates belong to one that is still running.
-        let awaitsEarlierTasks = update.isActive && rollout.hosts.contains(where: \.runsEarlierTask)
+        let awaitsEarlierTasks = update.isActive && rollout.hosts.contains { $0.stage == .finishing }
         guard decision.isEmpty, !rollout.disruptsHosts, !awaitsEarlierTasks else {
             return decision.wait(
                 Wait(

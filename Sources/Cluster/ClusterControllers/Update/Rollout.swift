@@ -1,18 +1,24 @@
 import ControlLoop
 import CorbelAPI
+import Disruption
 import Distributions
 import Revisions
 
 /// Runs an approved update, host by host. All of its state is in HostMachines and Nodes, so a new leader continues
 /// where the last one stopped.
 ///
-///     step                       code               done when
-///     assign the task            `prepare`          the agent reports Prepared
-///     wait for the host's turn   ``RolloutGates``   no gate returns a wait
-///     move etcd's leadership     `moveLeadership`   another member leads
-///     cordon and drain           ``NodeDrain``      no evictable pod remains
-///     open the task's gate       `openGate`         the agent reports Done
-///     uncordon                   `finish`           the Node and its system pods are ready
+///     stage               condition                       step                              next stage
+///     pending             the host can take a task        assign the task, gate Prepare     preparing
+///     preparing           the agent reports Prepared                                        prepared
+///     prepared            no gate has a wait              cordon, or else open the gate     draining, applying
+///     draining                                            evict pods                        drained
+///     drained             no gate has a wait              open the gate                     applying
+///     draining, drained   the host is absent or blocked   uncordon                          prepared
+///     awaitingQuorum      the host is blocked             close the gate                    drained, prepared
+///     applying            the agent reports Done                                            settling
+///     settling            Node and system pods are ready  uncordon                          done
+///
+/// A host keeps its cordon and its open gate only while it waits for something that ends by itself. See `Verdict`.
 struct Rollout {
     private let context: RolloutContext
     let hosts: [HostRollout]
@@ -37,7 +43,7 @@ struct Rollout {
 
     /// The maintenance window that the next host waits for; `nil` if it may go down now, or if there is none.
     var closedWindow: AwaitedWindow? {
-        let remaining = hosts.filter { [.pending, .preparing, .prepared].contains($0.stage) }
+        let remaining = hosts.filter { $0.stage.isBeforeGate }
         guard !context.update.approval.ignoresWindows, let impact = remaining.map(\.impact).max(),
             let cluster = scope.edgeCluster
         else { return nil }
@@ -79,9 +85,12 @@ struct Rollout {
     func finish(_ decision: inout Decision) {
         for host in hosts {
             guard let node = host.node else { continue }
-            if host.stage == .failed || host.stage == .settling && isReadyForPods(host) || host.wasUncordonedByUser {
-                uncordon(node, author: host.author, &decision)
-            } else if !host.runsEarlierTask, let former = node.annotation(Annotation.cordonedBy),
+            // If a user has uncordoned the Node, remove the annotation, or the user's next cordon would be taken for
+            // the update's. During the drain, `NodeDrain` cordons the Node again.
+            let isLifted = host.isCordoned && !node.isUnschedulable && host.stage != .draining && host.stage != .drained
+            if host.stage == .failed || host.stage == .settling && isReadyForPods(host) || isLifted {
+                uncordon(node, author: context.update.name, &decision)
+            } else if host.stage != .finishing, let former = node.annotation(Annotation.cordonedBy),
                 context.isOver(update: former)
             {
                 uncordon(node, author: former, &decision)
@@ -118,7 +127,7 @@ struct Rollout {
     /// whose current task is a member removal.
     func prepare(_ decision: inout Decision) {
         for host in hosts where host.stage == .pending && host.machine.canTakeUpdateTask {
-            if removal(by: host) != nil || host.maintenance != nil { continue }
+            if removal(by: host) != nil || scope.maintenance(of: host.machine) != nil { continue }
             var updated = host.machine
             updated.task = task(for: host)
             decision.update(updated, from: host.machine)
@@ -156,53 +165,62 @@ struct Rollout {
         case halted(reason: ConditionReason, message: String)
     }
 
+    private enum Step {
+        case wait(Wait)
+        /// Gives up the host's cordon or its open gate, and waits.
+        case yield(Wait)
+        case takeDown
+    }
+
+    /// Returns the next step of a host; `nil` if it has none.
+    private func step(for host: HostRollout, _ gates: RolloutGates) -> Step? {
+        // The drain of an unreachable host would only time out, and a host in maintenance may still run pods.
+        if host.stage.isWithdrawable, let absence = host.absence { return .yield(absence) }
+        switch host.stage {
+        case .done, .failed: return nil
+        case .joining, .finishing, .pending, .preparing, .applying, .settling: return .wait(wait(for: host))
+        case .prepared: return gates.wait(before: host).map(Step.wait) ?? .takeDown
+        case .draining, .drained, .awaitingQuorum:
+            if case .blocked(let wait) = gates.verdict(on: host) { return .yield(wait) }
+            return host.stage == .awaitingQuorum ? .wait(wait(for: host)) : .takeDown
+        }
+    }
+
     /// Continues with hosts in flight, and starts the next one if the gates allow it.
     func proceed(_ decision: inout Decision) -> Progress {
         let gates = RolloutGates(context: context, hosts: hosts)
-        var started: Set<String> = []
-        for host in hosts where host.stage != .done {
-            if host.isWithdrawable, let wait = host.maintenance ?? host.unreachableWait {
-                // Either may last for weeks. A host in maintenance may be able to run pods for most of that time, and
-                // the drain of an unreachable host would only time out.
-                if let node = host.node { uncordon(node, author: host.author, &decision) }
+        var hasStarted = false
+        // Start at most one host per pass, because the gates see its cordon only in the next snapshot.
+        for host in hosts where host.stage != .prepared || host.absence != nil || !hasStarted {
+            switch step(for: host, gates) {
+            case nil: break
+            case .yield(let wait):
+                yield(host, &decision)
                 decision.wait(wait)
-                continue
-            }
-            // The agent may wait for quorum indefinitely, and its open gate would block the host that restores it.
-            if host.awaitsQuorum, let wait = gates.waitToYield(host) {
-                closeGate(host, &decision)
+            case .wait(let wait):
+                if host.stage.isApplying, context.update.approval.ignoresSystemPods {
+                    waiveSystemPods(on: host, &decision)
+                }
+                // The probed object's kind is not watched, so poll.
+                if wait.reason == .probeFailed { decision.requeue(after: .seconds(10)) }
                 decision.wait(wait)
-                continue
-            }
-            if host.stage == .applying, context.update.approval.ignoresSystemPods {
-                waiveSystemPods(on: host, &decision)
-            }
-            switch host.stage {
-            case .preparing, .applying, .settling, .pending: decision.wait(wait(for: host))
-            case .failed, .done: break
-            case .prepared:
-                let isDraining = host.isCordoned
-                // Start at most one host per pass, because the gates see its cordon only in the next snapshot.
-                if !isDraining, !started.isEmpty { continue }
-                // A draining host checks only the gates that can block for long, and is uncordoned if one does.
-                if isDraining, let node = host.node, let wait = gates.waitToYield(host) {
-                    uncordon(node, author: host.author, &decision)
-                    decision.wait(wait)
-                    continue
-                }
-                if !isDraining, let wait = gates.wait(before: host) {
-                    decision.wait(wait)
-                    // The probed object's kind is not watched, so poll.
-                    if wait.reason == .probeFailed { decision.requeue(after: .seconds(10)) }
-                    continue
-                }
-                started.insert(host.host)
-                if case .halted(let reason, let message) = takeDown(host, gates, &decision) {
-                    return .halted(reason: reason, message: message)
-                }
+            case .takeDown:
+                hasStarted = true
+                let progress = takeDown(host, gates, &decision)
+                if case .halted = progress { return progress }
             }
         }
         return .continuing
+    }
+
+    /// Uncordons a host that is still up, or closes the gate of one that waits for quorum. The agent ignores that if it
+    /// has passed the gate meanwhile.
+    private func yield(_ host: HostRollout, _ decision: inout Decision) {
+        if host.stage == .awaitingQuorum {
+            setGate(.prepare, of: host, desired: host.machine.running, &decision)
+        } else if host.stage.isWithdrawable, let node = host.node {
+            uncordon(node, author: context.update.name, &decision)
+        }
     }
 
     /// Lets the agent validate the host without its system pods. A user may approve that while the task is running.
@@ -218,13 +236,14 @@ struct Rollout {
             decision.wait(leadership)
             return .continuing
         }
-        if host.needsDrain, !isSingleHost, let node = host.node {
+        if host.impact >= .rollingUpgrade, !isSingleHost, let node = host.node {
             let since = entry(of: host)?.drainStart
             // A dead kubelet never confirms a pod's termination, and the update may be the only way to repair it. So
             // after the drain timeout, terminating pods on an unready Node no longer block.
             let awaitsTermination = node.isReady || !isOverdue(host)
             let drain = NodeDrain(
-                of: node, in: scope.snapshot, author: host.author, since: since, awaitsTermination: awaitsTermination)
+                of: node, in: scope.snapshot, author: context.update.name, since: since,
+                awaitsTermination: awaitsTermination)
             switch drain.advance(&decision) {
             case .cordoning: return .continuing
             case .drained: break
@@ -232,6 +251,8 @@ struct Rollout {
             }
             // Check all gates again: the drain may have taken minutes.
             if let wait = gates.wait(before: host) {
+                // No event marks the moment from which another host's task counts as stalled.
+                decision.requeue(after: .seconds(60))
                 decision.wait(wait)
                 return .continuing
             }
@@ -264,7 +285,7 @@ struct Rollout {
     /// so this replaces the update's task, and `prepare` assigns that again afterwards.
     private func moveLeadership(from host: HostRollout, _ decision: inout Decision) -> Wait? {
         guard host.impact.interruptsHosts, host.machine.datastoreMember?.isLeader == true,
-            DatastoreQuorum(hosts.map(\.machine)).voters.count > 1
+            scope.quorum.redundancy != .single
         else { return nil }
         var updated = host.machine
         updated.task = HostTask(
@@ -286,7 +307,7 @@ struct Rollout {
     }
 
     private func wait(for host: HostRollout) -> Wait {
-        if host.stage == .pending, let leaving = removal(by: host) {
+        if host.phase == .pending, let leaving = removal(by: host) {
             return Wait(
                 .machineDeleting, "\(host.host) is updated once \(leaving.hostName) has left the control plane",
                 on: leaving.key, since: leaving.deletionTimestamp,
@@ -297,30 +318,24 @@ struct Rollout {
         }
         let status = host.taskStatus
         let detail = status?.messageSuffix ?? ""
-        let state =
-            switch host.stage {
-            case .pending: "has not started its update"
-            case .preparing, .prepared: "is preparing\(detail)"
-            case .applying, .failed: "is updating\(detail)"
-            case .settling, .done: "has finished, but its node is not ready"
+        let (reason, state): (WaitReason, String) =
+            switch host.phase {
+            case .pending: (.hostPending, "has not started its update")
+            case .preparing: (.hostPreparing, "is preparing\(detail)")
+            case .settling: (.hostSettling, "has finished, but its node is not ready")
+            default: (.hostApplying, "is updating\(detail)")
             }
         return Wait(
-            host.stage.waitReason, "\(host.host) \(state)", on: host.machine.key, since: status?.since,
-            unblockedBy: unblockedBy(host))
+            reason, "\(host.host) \(state)", on: host.machine.key, since: status?.since, unblockedBy: unblockedBy(host))
     }
 
     private func unblockedBy(_ host: HostRollout) -> String {
         if host.node?.isUnreachable == true { return host.returnOrRemoval }
-        return switch host.stage {
+        return switch host.phase {
         case .settling: "the node \(host.host) is ready and schedulable"
         case .pending: "\(host.host) finishes its task \(host.machine.task?.type.rawValue ?? "")"
         default: "the agent of \(host.host) reports progress"
         }
-    }
-
-    /// Closes the gate of a host that waits for quorum. The agent ignores that if it has passed the gate meanwhile.
-    private func closeGate(_ host: HostRollout, _ decision: inout Decision) {
-        setGate(.prepare, of: host, desired: host.machine.running, &decision)
     }
 
     private func setGate(
@@ -334,13 +349,11 @@ struct Rollout {
         decision.update(updated, from: host.machine)
     }
 
-    /// Withdraws the steps that have not started: closes the gates of hosts that wait for quorum, uncordons hosts that
-    /// are still up and, if `tasks` is set, removes their prepared tasks.
+    /// Makes every host yield and, if `tasks` is set, removes the tasks that have not started.
     func withdraw(tasks: Bool, _ decision: inout Decision) {
-        for host in hosts where host.awaitsQuorum { closeGate(host, &decision) }
-        for host in hosts where host.isWithdrawable {
-            if let node = host.node { uncordon(node, author: host.author, &decision) }
-            guard tasks, host.hasTask else { continue }
+        for host in hosts {
+            yield(host, &decision)
+            guard tasks, host.stage.isWithdrawable, host.task != nil else { continue }
             var updated = host.machine
             updated.task = nil
             decision.update(updated, from: host.machine)
@@ -350,8 +363,8 @@ struct Rollout {
     /// Whether every remaining host is absent, or prepared and held back by the gates. That may last for weeks.
     var awaitsAbsentHosts: Bool {
         let remaining = hosts.filter { $0.stage != .done }
-        return remaining.contains(where: \.isAbsent)
-            && remaining.allSatisfy { $0.isAbsent || $0.stage == .prepared && !$0.isCordoned }
+        return remaining.contains { $0.gracePeriod == .zero }
+            && remaining.allSatisfy { $0.gracePeriod == .zero || $0.stage == .prepared }
     }
 
     /// Whether the update is making any host unavailable.

@@ -78,7 +78,7 @@ struct UpdateEtcdSnapshot {
 
     /// The hosts that can run a task now: they have joined, are reachable, and are not in maintenance.
     private var available: [HostRollout] {
-        hosts.filter { $0.machine.hasJoined && $0.maintenance == nil && $0.unreachableWait == nil }
+        hosts.filter { $0.machine.hasJoined && $0.absence == nil }
     }
 
     /// The available hosts with a healthy member.

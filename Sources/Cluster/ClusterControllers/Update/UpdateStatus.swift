@@ -79,7 +79,7 @@ public struct UpdateStatus {
         entry.drainedSeconds = interruptedDrains(of: host, previous, watchedSince, now: now)
         entry.startedAt = previous?.startedAt ?? (host.hasStartedDisruption ? now : nil)
         if host.taskStatus?.phase == .done || host.stage == .done {
-            entry.completedAt = previous?.completedAt ?? (host.hasTask ? now : nil)
+            entry.completedAt = previous?.completedAt ?? (host.task != nil ? now : nil)
         }
         entry.hasFailed = host.stage == .failed || previous?.hasFailed == true && host.stage != .done
         if let task = host.taskStatus {
@@ -111,7 +111,9 @@ public struct UpdateStatus {
     private func interruptedDrains(
         of host: HostRollout, _ previous: HostRolloutStatus?, _ watchedSince: Timestamp?, now: Timestamp
     ) -> Int? {
-        guard let previous, update.phase == .progressing, host.isWithdrawable, !host.isDrained else { return nil }
+        guard let previous, update.phase == .progressing, host.stage.isWithdrawable, host.stage != .drained else {
+            return nil
+        }
         if host.phase == .draining { return previous.drainedSeconds }
         let seconds = previous.totalDrainSeconds(watchedSince: watchedSince, now: now)
         return seconds > 0 ? seconds : nil

@@ -1,4 +1,5 @@
 import CorbelAPI
+import Disruption
 
 // The checks of the cluster as a whole.
 extension Preflight {
@@ -71,10 +72,12 @@ extension Preflight {
     /// - Parameter unhealthy: The health messages about the datastore.
     private static func quorum(of plan: UpdatePlan, unhealthy: [String]) -> [PreflightFinding] {
         let members = plan.hosts.filter { $0.role == .controlPlane }
-        guard plan.fromRevision != nil, members.count > 1, members.contains(where: { $0.impact.interruptsHosts }) else {
+        let redundancy = Redundancy(voters: members.count)
+        guard plan.fromRevision != nil, redundancy != .single, members.contains(where: { $0.impact.interruptsHosts })
+        else {
             return []
         }
-        if members.count == 2 {
+        if redundancy == .interdependent {
             return [
                 PreflightFinding(
                     .blocks, .quorumAtRisk, message: "the datastore has two members, and needs both for its quorum",

@@ -1,4 +1,5 @@
 public import CorbelAPI
+import Disruption
 
 /// Computes what an update will do to each layer and each host. ``record`` is its stored form.
 public struct UpdatePlan: Sendable, Hashable {
@@ -107,7 +108,8 @@ public struct UpdatePlan: Sendable, Hashable {
 
     private static func downtime(hosts: [PlannedHost], impact: Impact) -> String? {
         let controlPlane = hosts.filter { $0.role == .controlPlane }
-        guard controlPlane.count == 1, let host = controlPlane.first, impact.interruptsHosts else { return nil }
+        guard Redundancy(voters: controlPlane.count) == .single, let host = controlPlane.first, impact.interruptsHosts
+        else { return nil }
         return "\(host.name) is the only control-plane host: the API server is down during its \(impact.rawValue)"
             + (hosts.count == 1 ? ", and so are all workloads" : "")
     }

@@ -1,3 +1,5 @@
+import Disruption
+
 /// Whether a host may go down along with its datastore member, given the datastore's current state.
 ///
 ///     own member                             other members                       the host
@@ -35,7 +37,7 @@ public struct DatastoreDowntimeCheck: Sendable, Hashable {
             if uptime >= Self.startupGracePeriod { return nil }
             return HostFailure(.unavailable, "the local \(datastore) member may still be starting")
         }
-        guard voters > 1, healthyOthers < voters / 2 + 1 else { return nil }
+        if Redundancy(voters: voters) == .single || DatastoreQuorum.isMet(by: healthyOthers, of: voters) { return nil }
         return HostFailure(
             .unavailable,
             "\(datastore) would lose its quorum without this host: "

@@ -1,0 +1,66 @@
+import ControlLoop
+import CorbelAPI
+import Disruption
+
+// The input of the module `Disruption`, which decides whether a host may go down.
+extension ClusterScope {
+    /// The cluster's voters. Members on unreachable Nodes count as unhealthy, because their last reports may be stale.
+    var quorum: DatastoreQuorum {
+        DatastoreQuorum(
+            voters: hostMachines.compactMap { host in
+                guard host.role == .controlPlane, let member = host.datastoreMember, !member.isLearner else {
+                    return nil
+                }
+                let isHealthy = member.isHealthy && node(ofHost: host.hostName)?.isUnreachable != true
+                return DatastoreQuorum.Voter(host: host.hostName, isHealthy: isHealthy)
+            })
+    }
+
+    func controlPlaneBudget(now: Timestamp) -> PoolBudget {
+        let pool = controlPlanePool
+        return PoolBudget(
+            pool: pool?.name ?? "", role: .controlPlane(quorum, desiredSize: pool?.activeHosts.count ?? 0),
+            hosts: machines.filter(\.isControlPlane).map { poolHost($0, now: now) })
+    }
+
+    /// Returns the budget of a worker pool, which has the default `maxUnavailable` once it is removed from the spec.
+    func workerBudget(ofPool name: String, now: Timestamp) -> PoolBudget {
+        PoolBudget(
+            pool: name, role: .workers(maxUnavailable: (workerPool(named: name) ?? HostPool()).maxUnavailable),
+            hosts: workers(ofPool: name).map { poolHost($0, now: now) })
+    }
+
+    /// Whether updates wait for hosts to join or leave the control plane.
+    var updatesAwaitControlPlane: Bool {
+        let size = machines.count { $0.isControlPlane && MachineView($0, in: self).hasStartedJoining }
+        return Redundancy.requiresResize(from: size, to: controlPlanePool?.activeHosts.count ?? 0)
+    }
+
+    private func poolHost(_ machine: Machine, now: Timestamp) -> PoolHost {
+        let view = MachineView(machine, in: self)
+        let isMember = machine.isControlPlane && (view.hasStartedJoining || machine.isDeleting)
+        return PoolHost(
+            view.host, key: view.hostMachine?.key ?? machine.key, availability: availability(of: view, now: now),
+            maintenance: view.hostMachine.flatMap(maintenance), problem: isMember ? view.blocker : nil)
+    }
+
+    /// A control-plane host counts from its bootstrap, when it may have a vote. A worker counts once it has joined.
+    func availability(of view: MachineView, now: Timestamp) -> Availability {
+        let machine = view.machine
+        if machine.isDeleting {
+            return machine.isControlPlane || view.hasJoined && !machine.hostIsDead ? .leaving : .abandoned
+        }
+        guard let host = view.hostMachine, machine.isControlPlane ? host.hasBootstrapped : host.hasJoined else {
+            return .notJoined
+        }
+        if host.task?.target != nil, !host.canTakeUpdateTask {
+            if host.awaitsQuorum, view.node?.isUnreachable != true { return .awaitingQuorum }
+            let isOverdue = host.currentTaskStatus?.since.map { now - $0 >= validateLimit } ?? false
+            return isOverdue ? .stalled : .disrupted
+        }
+        let cordonedBy: ClusterUpdate? = view.node?.annotation(Annotation.cordonedBy).flatMap { find($0) }
+        if cordonedBy?.isFinal == false { return .cordoned }
+        guard view.node?.isReady == true else { return .unready }
+        return view.isInMaintenance ? .maintenance : .available
+    }
+}
