@@ -29,7 +29,7 @@ extension SimulatedWorld {
     }
 
     /// Replaces a host by a free machine, or else removes it from its pool. A control plane keeps an odd size: with
-    /// five hosts it shrinks to three, and with three it takes a worker.
+    /// five hosts it shrinks to three, and with three it takes a worker, or keeps a host that was about to leave.
     mutating func replace(_ name: String, in pool: HostPool, at site: Int) {
         let cluster = clusterAtHub(site)
         if let free = freeHost(of: site) { return perform(.replace(name, by: free), on: cluster.name) }
@@ -39,10 +39,18 @@ extension SimulatedWorld {
         }
         let workers = cluster.pools.filter { $0.role == .worker }.flatMap(\.hosts)
         guard let worker = workers.last(where: { !isLost($0) }) else {
-            return perform(.remove([name]), on: cluster.name)
+            let action = surplusMember(besides: name, in: pool, at: site).map { UserAction.replace(name, by: $0) }
+            return perform(action ?? .remove([name]), on: cluster.name)
         }
         perform(.remove([worker]), on: cluster.name)
         perform(.replace(name, by: worker), on: cluster.name)
+    }
+
+    /// Returns an etcd member that `pool` no longer names, once all of the pool's hosts but `name` have joined.
+    private func surplusMember(besides name: String, in pool: HostPool, at site: Int) -> String? {
+        let members = sites[site].etcd.members.map { machines[$0].name }
+        guard pool.hosts.allSatisfy({ $0 == name || members.contains($0) }) else { return nil }
+        return members.first { !pool.hosts.contains($0) && !isLost($0) }
     }
 
     /// Whether a site's etcd is gone, or has lost its quorum permanently.
