@@ -46,7 +46,7 @@ check: packages
 	swift test --filter ArchitectureTests
 
 # The pure modules come first: they only need the processor, and would delay tests that wait for external events.
-PURE_TESTS := ^(CorbelAPI|YAML|ControlLoop|APIMachinery|Revisions|Profiles|HostStateMachine|Distributions|ClusterControllers|HubSync|EdgeClusterController|Reports|HTML|Digests|Architecture)Tests\.
+PURE_TESTS := ^(CorbelAPI|YAML|ControlLoop|APIMachinery|Revisions|Profiles|HostStateMachine|Distributions|ClusterControllers|Disruption|HubSync|EdgeClusterController|Reports|HTML|Digests|Architecture)Tests\.
 # Stores, the API server and its transport load this process heavily; programs started next to them would time out.
 SERVER_TESTS := ^(ResourceStore|StoreSQLite|StoreEtcd|APIServer|HTTPServer|ControllerRuntime|HostRegistration)Tests\.
 # Simulated worlds are pure, too, but take longer.

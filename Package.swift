@@ -141,7 +141,8 @@ let package = Package(
                 "ClusterControllers", "HubSync", "Profiles", "Reports", "Revisions",
             ]),
         module(
-            "Cluster/Profiles", ["CorbelAPI", "YAML", "APIMachinery", "Revisions", "Distributions", "HostStateMachine"]),
+            "Cluster/Profiles",
+            ["CorbelAPI", "YAML", "APIMachinery", "Revisions", "Distributions", "HostStateMachine"]),
         module("Cluster/Reports", ["CorbelAPI", "APIMachinery", "ClusterControllers", "Revisions"]),
         module("Cluster/Revisions", ["CorbelAPI", "Digests", "Disruption", "Distributions"], settings: optimised),
 
