@@ -5,8 +5,8 @@ import EffectsLinux
 import KubeClient
 import Logging
 import ResourceClient
-import TestSupport
 import TestKubernetes
+import TestSupport
 
 @testable import HostAgent
 

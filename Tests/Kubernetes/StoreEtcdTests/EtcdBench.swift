@@ -1,11 +1,11 @@
 import CorbelAPI
 import Effects
 import EffectsLinux
-import Networking
 import Logging
+import Networking
 import ResourceStore
-import TestSupport
 import StoreEtcd
+import TestSupport
 
 let quiet = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 

@@ -61,7 +61,9 @@ public struct Rehearsal: Sendable {
                 throw RehearsalError(cluster: cluster.name, reasons: world.reasons)
             }
         }
-        if let leader = cluster.datastoreLeader.flatMap({ world.index(of: $0) }) { world.moveDatastoreLeader(to: leader) }
+        if let leader = cluster.datastoreLeader.flatMap({ world.index(of: $0) }) {
+            world.moveDatastoreLeader(to: leader)
+        }
         self.world = world
         self.change = change
     }
