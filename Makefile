@@ -25,17 +25,20 @@ help:
 	@echo 'make lab-test     tests of the lab itself: downloads, image import, cleanup'
 	@echo 'make store-test-long  kills a server two hundred times in the middle of writes'
 	@echo 'make conformance  stock clients against `corbel serve`, and a comparison with kube-apiserver'
+	@echo 'make corpus       tries the Palette packs in PACKS=DIR on a hub and kube-apiserver; ONLY=word selects some'
+	@echo 'make stack        the same for examples/, with copies of their charts in PACKS=DIR'
 	@echo 'make browser-test the console in a real browser, over the demo'
 	@echo 'make vm-test      hosts as virtual machines: real boot loader, kernel and disk'
 	@echo 'make format       formats the Swift sources in place'
 	@echo 'make reference    regenerates the API and CLI reference in docs/reference'
 	@echo 'make tools        installs what building and testing need, where it is missing'
 	@echo 'make clean        removes what was built'
-	@echo 'make build        release binaries in bin/: $(PROGRAMS)'
+	@echo 'make build        release binaries in bin/: $(PROGRAMS), and helm'
 	@echo 'make release      builds, then packs an archive for machines without Swift, in dist/'
 	@echo 'make fresh-seeds  a thousand simulated worlds, named by the commit'
 	@echo 'make sim          builds, then simulates: FOR=10m, from the seed FIRST=1 on'
 	@echo 'make bench        builds, then measures the hub beside an etcd on the same disk'
+	@echo 'make bench-registry   builds, then pushes and pulls 1 GB at the hub and at docker-registry'
 	@echo 'make bench-rehearsal  builds, then times plans and rehearsals in a fleet of a thousand clusters'
 
 # `check` and `test` build the same products with the same flags, so the second one finds them built.
@@ -84,13 +87,31 @@ CONFORMANCE := $(CURDIR)/.build/conformance
 PYTHONS := $(CURDIR)/.build/pythons
 OLD_KUBECTL := $(CONFORMANCE)/kubernetes-client/usr/bin/kubectl
 PROMTOOL := $(CONFORMANCE)/prometheus/usr/bin/promtool
+DOCKER_REGISTRY := $(CONFORMANCE)/docker-registry/usr/bin/docker-registry
+WEED := $(CONFORMANCE)/seaweedfs/bin/weed
 # `make conformance ONLY=apply` runs the tests whose names contain the word.
 ONLY ?=
 
 .PHONY: conformance
-conformance: tools $(PYTHONS)/Conformance/installed $(OLD_KUBECTL) $(PROMTOOL)
+conformance: tools $(PYTHONS)/Conformance/installed $(OLD_KUBECTL) $(PROMTOOL) $(WEED)
 	swift build --product corbel
-	KUBECTL_1_20=$(OLD_KUBECTL) PROMTOOL=$(PROMTOOL) $(PYTHONS)/Conformance/bin/python -B -m pytest Tests/Conformance -k '$(ONLY)'
+	KUBECTL_1_20=$(OLD_KUBECTL) PROMTOOL=$(PROMTOOL) WEED=$(WEED) \
+	    $(PYTHONS)/Conformance/bin/python -B -m pytest Tests/Conformance -k '$(ONLY)'
+
+# The packs of other projects: docs/development/conformance.md. CORBEL=PATH names a program other than the debug build.
+CORPUS_PYTHON := PYTHONPATH=Tests/Support:Tests/Conformance $(PYTHONS)/Corpus/bin/python -B
+
+.PHONY: corpus stack
+corpus: ARGUMENTS = $(TEST_KUBERNETES) --only '$(ONLY)'
+corpus stack: tools $(PYTHONS)/Corpus/installed
+	@[ -d '$(PACKS)' ] || { echo 'Name the directory of the packs: make $@ PACKS=DIR' >&2; exit 1; }
+	[ -n '$(CORBEL)' ] || swift build --product corbel
+	$(CORPUS_PYTHON) Tests/Corpus/$@.py '$(PACKS)' $(ARGUMENTS)
+
+# An S3 server, which Debian does not have.
+$(WEED):
+	@command -v micromamba > /dev/null || { echo 'Install micromamba, or name a SeaweedFS binary with WEED=PATH' >&2; exit 1; }
+	micromamba create --yes --quiet --prefix $(CONFORMANCE)/seaweedfs --override-channels --channel conda-forge seaweedfs==4.18
 
 # Each Python suite has its own virtual environment, with its requirements.
 $(PYTHONS)/%/installed: Tests/%/requirements.txt
@@ -134,10 +155,11 @@ $(MACHINES)/system.img: .build/debug/corbel-agent packaging/make-slot-image pack
 	    --kernel-arguments 'console=ttyS0 quiet mitigations=off random.trust_cpu=on' --files $(MACHINE_FILES) \
 	    $(addprefix --without ,containerd containernetworking-plugins openssh-server conntrack socat ethtool)
 
-# Debian's kubectl 1.20 and Prometheus' promtool are unpacked, not installed: the machine's own packages stay.
+# Debian's kubectl 1.20, promtool and docker-registry are unpacked, not installed: the machine's own packages stay.
 $(OLD_KUBECTL): PACKAGE := kubernetes-client
 $(PROMTOOL): PACKAGE := prometheus
-$(OLD_KUBECTL) $(PROMTOOL):
+$(DOCKER_REGISTRY): PACKAGE := docker-registry
+$(OLD_KUBECTL) $(PROMTOOL) $(DOCKER_REGISTRY):
 	rm -rf $(CONFORMANCE)/$(PACKAGE)
 	mkdir -p $(CONFORMANCE)/$(PACKAGE)
 	$(SUDO) apt-get update -q
@@ -152,6 +174,11 @@ format:
 reference: packages
 	UPDATE_REFERENCE=1 swift test --filter '^CLITests\.ReferenceTests'
 
+# The schemas of Kubernetes' built-in kinds, against which plans check objects. Run it when TEST_KUBERNETES changes.
+.PHONY: kubernetes-schemas
+kubernetes-schemas: kubernetes
+	python3 -B Tools/kubernetes_schemas.py
+
 .PHONY: clean
 clean:
 	swift package clean
@@ -161,8 +188,9 @@ clean:
 # No program loads these as libraries. Without the table of exported symbols they are a tenth smaller, also in memory.
 # Debug information would be a large part of each, and of every system that hosts download.
 .PHONY: build
-build: packages
+build: packages helm
 	mkdir -p bin
+	install -m 755 $(TOOLS)/helm bin/
 	for program in $(PROGRAMS); do \
 	    swift build -c release --static-swift-stdlib -Xlinker --no-export-dynamic -Xlinker --strip-debug \
 	        --product "$$program"; \
@@ -179,13 +207,14 @@ release:
 	    printf 'A release is made from a commit. Commit or remove these changes first:\n%s\n' "$$changes" >&2; exit 1; }
 	$(MAKE) build
 	export LC_ALL=C; shopt -s globstar; \
-	tail -n +1 packaging/licenses/* .build/checkouts/**/{LICENSE,NOTICE}* > .build/THIRD-PARTY-LICENSES
+	tail -n +1 packaging/licenses/* .build/tools/helm-LICENSE \
+	    .build/checkouts/**/{LICENSE,NOTICE}* > .build/THIRD-PARTY-LICENSES
 	rm -rf dist
 	mkdir dist
 	version=$$(bin/corbel version --client); \
 	name=corbel-$${version##* }-linux-$$(dpkg --print-architecture); \
 	git -c tar.umask=0022 archive --output "dist/$$name.tar.gz" \
-	    --prefix "$$name/bin/" $(addprefix --add-file bin/,$(PROGRAMS)) \
+	    --prefix "$$name/bin/" $(addprefix --add-file bin/,$(PROGRAMS) helm) \
 	    --prefix "$$name/" --add-file .build/THIRD-PARTY-LICENSES --add-file Package.resolved \
 	    HEAD LICENSE $(wildcard *.md) docs examples packaging; \
 	cd dist; sha256sum "$$name.tar.gz" | tee SHA256SUMS
@@ -203,6 +232,10 @@ sim: build
 bench: build
 	@command -v h2load > /dev/null || $(SUDO) apt-get install -q -y --no-install-recommends nghttp2-client
 	python3 Tests/Bench/bench.py bin/corbel
+
+.PHONY: bench-registry
+bench-registry: build $(DOCKER_REGISTRY)
+	python3 Tests/Bench/registry.py bin/corbel $(DOCKER_REGISTRY)
 
 .PHONY: bench-rehearsal
 bench-rehearsal: build
@@ -262,10 +295,17 @@ install-packages:
 	    apt-get install -q -y --no-install-recommends "$${missing[@]}" 2>&1) || { echo "$$output" >&2; exit 1; }
 
 .PHONY: tools
-tools: packages kubernetes
+tools: packages kubernetes helm
 
-# Debian packages: SQLite and zlib for the build; etcd, openssl, curl, Python, and GRUB's emulator with tools for its
-# disk for the tests. A policy prevents the installation from starting etcd as a service.
+.PHONY: helm
+helm: packages
+	@mkdir -p $(TOOLS)
+	@helm=$$(PYTHONPATH=Tools python3 -B -m lab.programs helm); \
+	ln -srf "$$helm/helm" $(TOOLS); \
+	ln -srf "$$helm/LICENSE" $(TOOLS)/helm-LICENSE
+
+# Debian packages: SQLite and zlib for the build; etcd, openssl, skopeo, curl, Python, and GRUB's emulator with tools
+# for its disk for the tests. A policy prevents the installation from starting etcd as a service.
 .PHONY: packages
 packages:
 	@missing=(); \
@@ -274,6 +314,7 @@ packages:
 	command -v etcd > /dev/null || missing+=(etcd-server); \
 	command -v etcdctl > /dev/null || missing+=(etcd-client); \
 	command -v openssl > /dev/null || missing+=(openssl); \
+	command -v skopeo > /dev/null || missing+=(skopeo); \
 	command -v curl > /dev/null || missing+=(curl); \
 	command -v python3 > /dev/null || missing+=(python3); \
 	command -v grub-emu > /dev/null || missing+=(grub-emu); \

@@ -122,6 +122,19 @@ let package = Package(
         module("Kubernetes/StoreEtcd", ["CorbelAPI", "Effects", "ResourceStore", logging]),
         module("Kubernetes/StoreSQLite", ["CorbelAPI", "Effects", "EffectsLinux", "ResourceStore", grdb]),
 
+        module("Content/Bundles", ["CorbelAPI", "Digests", "Effects", "PKI", "ContentStore", "OCI"]),
+        module("Content/ContentStore", ["CorbelAPI", "OCI"]),
+        module("Content/Helm", ["CorbelAPI", "Effects", "EffectsLinux", "YAML", "OCI"]),
+        module("Content/OCI", ["CorbelAPI", "Digests"]),
+        module(
+            "Content/Packs",
+            [
+                "CorbelAPI", "Effects", "EffectsLinux", "Networking", "YAML", "ContentStore", "Helm", "OCI",
+                "RegistryClient",
+            ]),
+        module("Content/Registry", ["CorbelAPI", "Digests", "Effects", "APIServer", "ContentStore", "OCI"]),
+        module("Content/RegistryClient", ["CorbelAPI", "Effects", "ContentStore", "OCI"]),
+
         module(
             "Cluster/ClusterControllers",
             ["CorbelAPI", "Digests", "APIMachinery", "ControlLoop", "Disruption", "Revisions", "Distributions"],
@@ -134,15 +147,17 @@ let package = Package(
         module(
             "Cluster/HubSync", ["CorbelAPI", "Digests", "ControlLoop", "ClusterControllers", "Revisions"],
             settings: optimised),
+        module("Cluster/ObjectChecks", ["CorbelAPI", "APIMachinery", "Revisions"]),
         module(
             "Cluster/Planning",
             [
                 "CorbelAPI", "Digests", "Effects", "PKI", "YAML", "APIMachinery", "KubeClient", "ResourceClient",
-                "ClusterControllers", "HubSync", "Profiles", "Reports", "Revisions",
+                "Bundles", "ContentStore", "OCI", "ClusterControllers", "EdgeClusterController", "HubSync", "Profiles",
+                "Reports", "Revisions",
             ]),
         module(
             "Cluster/Profiles",
-            ["CorbelAPI", "YAML", "APIMachinery", "Revisions", "Distributions", "HostStateMachine"]),
+            ["CorbelAPI", "Digests", "YAML", "APIMachinery", "OCI", "Revisions", "Distributions", "HostStateMachine"]),
         module("Cluster/Reports", ["CorbelAPI", "APIMachinery", "ClusterControllers", "Revisions"]),
         module("Cluster/Revisions", ["CorbelAPI", "Digests", "Disruption", "Distributions"], settings: optimised),
 
@@ -151,9 +166,10 @@ let package = Package(
         module(
             "Host/HostAgent",
             [
-                "CorbelAPI", "Digests", "Effects", "PKI", "APIMachinery", "ControlLoop", "ControllerRuntime",
-                "KubeClient", "ResourceClient", "ClusterControllers", "HubSync", "Revisions", "Datastores",
-                "Distributions", "HostStateMachine", logging,
+                "CorbelAPI", "Digests", "Effects", "PKI", "APIMachinery", "APIServer", "ControlLoop",
+                "ControllerRuntime", "HTTPServer", "KubeClient", "ResourceClient", "ContentStore", "OCI", "Registry",
+                "RegistryClient", "ClusterControllers", "HubSync", "Revisions", "Datastores", "Distributions",
+                "HostStateMachine", logging,
             ]),
         module("Host/HostLinux", ["CorbelAPI", "Digests", "Effects", "HostStateMachine"]),
         module("Host/HostStateMachine", ["CorbelAPI", "Disruption"], settings: optimised),
@@ -173,9 +189,9 @@ let package = Package(
             [
                 "CorbelAPI", "Daemon", "Digests", "Effects", "EffectsLinux", "Networking", "PKI", "YAML",
                 "APIMachinery", "APIServer", "ControlLoop", "ControllerRuntime", "HTTPServer", "KubeClient",
-                "ResourceClient", "ResourceStore", "StoreEtcd", "StoreSQLite", "ClusterControllers",
-                "EdgeClusterController", "HubSync", "Planning", "Profiles", "Revisions", "Audit", "Console",
-                "HostRegistration", logging,
+                "ResourceClient", "ResourceStore", "StoreEtcd", "StoreSQLite", "ContentStore", "Helm", "OCI", "Packs",
+                "Registry", "ClusterControllers", "EdgeClusterController", "HubSync", "ObjectChecks", "Planning",
+                "Profiles", "Revisions", "Distributions", "Audit", "Console", "HostRegistration", logging,
             ]),
 
         module(
@@ -189,7 +205,8 @@ let package = Package(
             "Programs/CLI",
             [
                 "CorbelAPI", "Daemon", "Effects", "EffectsLinux", "Networking", "PKI", "YAML", "APIMachinery",
-                "KubeClient", "ResourceClient", "ClusterControllers", "Planning", "Reports", "Revisions", "Audit",
+                "KubeClient", "ResourceClient", "Bundles", "ContentStore", "Helm", "OCI", "Packs", "Registry",
+                "RegistryClient", "ClusterControllers", "Planning", "Profiles", "Reports", "Revisions", "Audit",
                 "HostRegistration", "Hub", "Simulator", argumentParser, logging,
             ]),
         program("Programs/corbel", ["CorbelAPI", "CLI", argumentParser]),
@@ -210,7 +227,7 @@ let package = Package(
             ["CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "KubeClient", "TestSupport"]),
         support("Support/TestSupport", ["CorbelAPI", "Effects", "EffectsLinux"]),
 
-        tests("ArchitectureTests", []),
+        tests("ArchitectureTests", ["CorbelAPI"]),
         tests("Core/CorbelAPITests", ["CorbelAPI", "TestSupport"]),
         tests("Core/DaemonTests", ["CorbelAPI", "Daemon", "Effects", "TestSupport", logging]),
         tests("Core/DigestsTests", ["Digests"]),
@@ -254,6 +271,25 @@ let package = Package(
             "Kubernetes/StoreSQLiteTests",
             ["CorbelAPI", "ResourceStore", "StoreSQLite", "StoreConformance", "TestSupport", grdb]),
         tests(
+            "Content/BundlesTests",
+            [
+                "CorbelAPI", "Effects", "EffectsLinux", "PKI", "Bundles", "ContentStore", "OCI", "Registry",
+                "TestSupport",
+            ]),
+        tests("Content/HelmTests", ["CorbelAPI", "Effects", "EffectsLinux", "Helm", "TestSupport"]),
+        tests(
+            "Content/PacksTests",
+            [
+                "CorbelAPI", "Effects", "EffectsLinux", "YAML", "ContentStore", "Helm", "OCI", "Packs", "Registry",
+                "TestSupport",
+            ]),
+        tests(
+            "Content/RegistryClientTests",
+            ["CorbelAPI", "Effects", "ContentStore", "OCI", "RegistryClient", "TestSupport"]),
+        tests(
+            "Content/RegistryTests",
+            ["CorbelAPI", "Effects", "EffectsLinux", "APIServer", "ContentStore", "OCI", "Registry", "TestSupport"]),
+        tests(
             "Cluster/ClusterControllersTests",
             [
                 "CorbelAPI", "Digests", "APIMachinery", "ControlLoop", "ClusterControllers", "EdgeClusterController",
@@ -263,13 +299,20 @@ let package = Package(
         tests(
             "Cluster/EdgeClusterControllerTests",
             [
-                "CorbelAPI", "ControlLoop", "ClusterControllers", "EdgeClusterController", "HubSync",
+                "CorbelAPI", "ControlLoop", "ClusterControllers", "EdgeClusterController", "HubSync", "Revisions",
                 "ControllerTestSupport",
             ]),
         tests(
             "Cluster/HubSyncTests",
             ["CorbelAPI", "ControlLoop", "ClusterControllers", "HubSync", "ControllerTestSupport"]),
-        tests("Cluster/PlanningTests", ["CorbelAPI", "YAML", "Planning", "Profiles", "Reports", "Revisions"]),
+        tests(
+            "Cluster/ObjectChecksTests",
+            [
+                "CorbelAPI", "YAML", "APIMachinery", "KubeClient", "ResourceClient", "ObjectChecks", "Revisions",
+                "TestKubernetes", "TestSupport",
+            ]),
+        tests(
+            "Cluster/PlanningTests", ["CorbelAPI", "Effects", "YAML", "Planning", "Profiles", "Reports", "Revisions"]),
         tests("Cluster/ProfilesTests", ["CorbelAPI", "YAML", "Profiles", "Revisions", "TestSupport"]),
         tests("Cluster/ReportsTests", ["CorbelAPI", "Reports"]),
         tests("Cluster/RevisionsTests", ["CorbelAPI", "Revisions"]),
@@ -280,8 +323,9 @@ let package = Package(
         tests(
             "Host/HostAgentTests",
             [
-                "CorbelAPI", "Digests", "Effects", "EffectsLinux", "PKI", "APIMachinery", "APIServer", "KubeClient",
-                "ResourceClient", "ResourceStore", "ClusterControllers", "HubSync", "Revisions", "Distributions",
+                "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "APIMachinery", "APIServer", "ControlLoop",
+                "ControllerRuntime", "HTTPServer", "KubeClient", "ResourceClient", "ResourceStore", "ContentStore",
+                "OCI", "Registry", "RegistryClient", "ClusterControllers", "HubSync", "Revisions", "Distributions",
                 "HostAgent", "HostStateMachine", "HostRegistration", "Simulator", "TestKubernetes", "TestSupport",
                 logging,
             ]),
@@ -299,15 +343,17 @@ let package = Package(
         tests(
             "Hub/HostRegistrationTests",
             [
-                "CorbelAPI", "Effects", "EffectsLinux", "PKI", "APIMachinery", "APIServer", "ResourceClient",
-                "ResourceStore", "HostAgent", "HostRegistration", "TestSupport", logging,
+                "CorbelAPI", "Effects", "EffectsLinux", "PKI", "APIMachinery", "APIServer", "KubeClient",
+                "ResourceClient", "ResourceStore", "Revisions", "HostAgent", "HostRegistration", "TestKubernetes",
+                "TestSupport", logging,
             ]),
         tests(
             "Hub/HubTests",
             [
                 "CorbelAPI", "Digests", "Effects", "EffectsLinux", "Networking", "PKI", "APIMachinery", "APIServer",
-                "KubeClient", "ResourceClient", "ResourceStore", "Revisions", "Audit", "HostRegistration", "Hub",
-                "corbel", "ClientConformance", "TestKubernetes", "TestSupport", crypto, logging,
+                "ControlLoop", "KubeClient", "ResourceClient", "ResourceStore", "ContentStore", "OCI", "Packs",
+                "Registry", "Revisions", "Audit", "HostRegistration", "Hub", "corbel", "ClientConformance",
+                "TestKubernetes", "TestSupport", crypto, logging,
             ]),
         tests(
             "Simulation/SimulatorTests",
@@ -322,15 +368,16 @@ let package = Package(
             "Programs/CLITests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "YAML", "APIMachinery", "APIServer",
-                "KubeClient", "ResourceClient", "ResourceStore", "ClusterControllers", "HubSync", "Planning", "Reports",
-                "Revisions", "Hub", "CLI", "TestSupport", argumentParser, logging,
+                "KubeClient", "ResourceClient", "ResourceStore", "OCI", "RegistryClient", "ClusterControllers",
+                "HubSync", "Planning", "Reports", "Revisions", "Hub", "CLI", "TestSupport", argumentParser, logging,
             ]),
         tests(
             "Programs/ServeTests",
             [
-                "CorbelAPI", "Digests", "Effects", "EffectsLinux", "Networking", "PKI", "APIMachinery", "APIServer",
-                "HTTPServer", "KubeClient", "ResourceClient", "ResourceStore", "StoreEtcd", "StoreSQLite", "Revisions",
-                "Audit", "corbel", "TestKubernetes", "TestSupport", crypto, logging,
+                "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "APIMachinery", "APIServer", "HTTPServer",
+                "KubeClient", "ResourceClient", "ResourceStore", "StoreEtcd", "StoreSQLite", "ContentStore", "Helm",
+                "OCI", "RegistryClient", "Planning", "Revisions", "Audit", "corbel", "TestKubernetes", "TestSupport",
+                crypto, logging,
             ]),
     ]
 )

@@ -33,7 +33,7 @@ class Demo:
         self.web_port = PortForward(8080)
         self.prometheus_port = PortForward(9090)
         self.checklist = Checklist([
-            f"Get Kubernetes {programs.KUBERNETES}, etcd and CoreDNS",
+            f"Get Kubernetes {programs.KUBERNETES}, etcd, CoreDNS and Helm",
             f"Build the system images {FIRST_VERSION} and {NEXT_VERSION}",
             "Start the hub",
             f"Boot and register {HOSTS} hosts",
@@ -47,6 +47,7 @@ class Demo:
             programs.kubernetes(programs.KUBERNETES)
             programs.etcd()
             programs.coredns()
+            programs.helm()
         with self.checklist.step():
             self.checklist.show("this takes a few minutes the first time")
             systems.system(FIRST_VERSION)

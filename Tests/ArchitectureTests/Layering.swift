@@ -5,7 +5,9 @@ struct Layering: Sendable {
     ///
     /// `Cluster` and `Host` are peers: the controllers write the tasks that the host's state machine defines, and the
     /// agent runs the controllers after the pivot.
-    static let ranks = ["Core": 0, "Kubernetes": 1, "Cluster": 2, "Host": 2, "Hub": 3, "Simulation": 3, "Programs": 4]
+    static let ranks = [
+        "Core": 0, "Kubernetes": 1, "Content": 2, "Cluster": 3, "Host": 3, "Hub": 4, "Simulation": 4, "Programs": 5,
+    ]
 
     struct Module: Sendable {
         var name: String
@@ -69,9 +71,13 @@ extension Layering {
             shell("ResourceClient"), shell("ResourceStore"), shell("StoreEtcd"),
             shell("StoreSQLite", and: ["Foundation"]),
 
+            pure("OCI"),
+            shell("Bundles"), shell("ContentStore"), shell("Packs"), shell("Helm"), shell("Registry"),
+            shell("RegistryClient"),
+
             pure("ClusterControllers"), pure("Disruption"), pure("EdgeClusterController"), pure("HubSync"),
             pure("Profiles"),
-            pure("Reports"), pure("Revisions"),
+            pure("ObjectChecks"), pure("Reports"), pure("Revisions"),
             shell("Planning"),
 
             pure("Distributions"), pure("HostStateMachine"),

@@ -48,15 +48,17 @@ struct MakefileTests {
         trap 'rm -rf "$copy"' EXIT
         cp -r .gitignore Makefile *.md LICENSE docs examples packaging "$copy"
         cd "$copy"
-        mkdir -p bin .build/checkouts/swift-nio/Sources/CNIOLLHTTP
-        printf '#!/bin/sh\\necho client: corbel 1.2.3\\n' | tee bin/corbel{,-agent} > /dev/null
+        mkdir -p bin .build/tools .build/checkouts/swift-nio/Sources/CNIOLLHTTP
+        printf '#!/bin/sh\\necho client: corbel 1.2.3\\n' | tee bin/{corbel,corbel-agent,helm} > /dev/null
         chmod 755 bin/*
+        touch .build/tools/helm-LICENSE
         touch Package.resolved .build/checkouts/swift-nio/{LICENSE,NOTICE,Sources/CNIOLLHTTP/LICENSE}
         git init --quiet
         git add .
         git -c user.name=Test -c user.email=test@example.com commit --quiet --message 'The package'
         make release MAKE=true > /dev/null
         grep --quiet CNIOLLHTTP/LICENSE .build/THIRD-PARTY-LICENSES
+        grep --quiet helm-LICENSE .build/THIRD-PARTY-LICENSES
         grep --quiet 'UNICODE LICENSE' .build/THIRD-PARTY-LICENSES
         cp dist/SHA256SUMS .build
         touch --date 2001-01-01 bin/*
@@ -84,7 +86,7 @@ struct MakefileTests {
         let directory = try #require(paths.first)
         #expect(directory.hasPrefix("corbel-1.2.3-linux-"))
         for file in [
-            "bin/corbel", "bin/corbel-agent", "packaging/corbel.service", "examples/site.yaml",
+            "bin/corbel", "bin/corbel-agent", "bin/helm", "packaging/corbel.service", "examples/site.yaml",
             "docs/README.md", "README.md", "LICENSE", "THIRD-PARTY-LICENSES", "Package.resolved",
         ] {
             #expect(paths.contains(directory + file), "\(file) is missing")

@@ -1,3 +1,4 @@
+import CorbelAPI
 import Testing
 
 /// Shows that each rule reports violations, with similar code that it must accept.

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """How long it takes to plan and rehearse a change, for one cluster and for a fleet. `make bench-rehearsal` runs it.
 
-A hub holds clusters of three hosts on the example profiles, each with a variable of its own. The change is to a
-setting of the kubelet, in the profile that all of them use. The hosts are only announced, so the clusters have their
+A hub holds clusters of three hosts on a profile of eight small layers, each cluster with a variable of its own. The
+change is to a setting of the kubelet in that profile. The hosts are only announced, so the clusters have their
 revisions but do not run; a rehearsal starts from a healthy cluster either way.
 """
 import argparse
@@ -14,20 +14,50 @@ import subprocess
 import tempfile
 import time
 
-EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "examples"
 HAS_CHANGES = 2  # the exit code of `corbel plan`
+
+
+def manifest(kind: str, name: str, spec: dict, api_version: str = "corbel.dev/v1alpha1") -> dict:
+    return {"apiVersion": api_version, "kind": kind, "metadata": {"name": name}, "spec": spec}
+
+
+def documents(objects: list[dict]) -> str:
+    return "\n---\n".join(map(json.dumps, objects))
+
+
+def workloads(name: str) -> list[dict]:
+    """Returns the manifests of a layer with a Deployment and a DaemonSet."""
+    labels = {"app": name}
+    container = {"name": name, "image": "registry.k8s.io/pause:3.10", "args": ["{{ .corbel.var.network }}"]}
+    template = {"metadata": {"labels": labels}, "spec": {"containers": [container]}}
+    spec = {"selector": {"matchLabels": labels}, "template": template}
+    objects = [manifest(kind, name, spec, "apps/v1") for kind in ("Deployment", "DaemonSet")]
+    return [{"name": "workloads", "content": documents(objects)}]
+
+
+def profile(max_pods: int) -> list[dict]:
+    """Returns the manifests of the profile and its packs."""
+    values = {
+        "os": {"options": {"system": {"uri": "corbel/system:1.0.0@sha256:" + "0" * 64}}},
+        "k8s": {"cluster": {"config": {"kubeletConfiguration": {"maxPods": max_pods}}}},
+    }
+    packs, layers = [], []
+    for layer, name in (("os", "system"), ("k8s", "edge-k8s"), ("cni", "network"), ("csi", "storage"),
+                        *(("addon", f"add-on-{letter}") for letter in "abcd")):
+        reference = {"name": name, "version": "1.33.6"}
+        content = {} if layer in values else {"manifests": workloads(name)}
+        packs.append(manifest("Pack", f"{name}-1.33.6", {**reference, "layer": layer, **content}))
+        layers.append({"name": name, "type": layer, "pack": reference, "values": json.dumps(values.get(layer, {}))})
+    spec = {"type": "full", "version": "1.0.0", "variables": [{"name": "network"}], "layers": layers}
+    return [*packs, manifest("ClusterProfile", "shop", spec)]
 
 
 def site(number: int) -> list[dict]:
     """Returns the manifests of three hosts and their cluster."""
-    def manifest(kind: str, name: str, spec: dict) -> dict:
-        return {"apiVersion": "corbel.dev/v1alpha1", "kind": kind, "metadata": {"name": name}, "spec": spec}
-
     hosts = [f"shop-{number}-{letter}" for letter in "abc"]
-    network = f"10.{number // 256}.{number % 256}"
     cluster = {
-        "profiles": [{"name": name, "version": "1.0.0"} for name in ("infrastructure", "core-add-ons")],
-        "variables": {"loadBalancerAddresses": f"{network}.100-{network}.120"},
+        "profiles": [{"name": "shop", "version": "1.0.0"}],
+        "variables": {"network": f"10.{number // 256}.{number % 256}.0/24"},
         "pools": [{"name": "control-plane", "role": "control-plane", "hosts": hosts}],
     }
     return [*(manifest("EdgeHost", host, {}) for host in hosts), manifest("EdgeCluster", f"shop-{number}", cluster)]
@@ -62,16 +92,15 @@ class Hub:
             items = json.loads(self.output("get", "edgeclusters"))["items"]
             return sum("latestRevision" in item.get("status", {}) for item in items) == clusters
 
-        self.output("apply", "--no-wait", "-f", EXAMPLES / "packs", "-f", EXAMPLES / "profiles")
-        manifests = [json.dumps(manifest) for number in range(1, clusters + 1) for manifest in site(number)]
-        self.output("apply", "--no-wait", "-f", "-", text="\n---\n".join(manifests))
+        sites = [item for number in range(1, clusters + 1) for item in site(number)]
+        for objects in (profile(max_pods=110), sites):
+            self.output("apply", "--no-wait", "-f", "-", text=documents(objects))
         wait("every cluster to have a revision", have_revisions, seconds=60 + clusters)
 
     def seconds_of_plan(self, *arguments: str, forecasts: int) -> float:
         """Plans the change, and checks that as many clusters as expected have a forecast with the ending Completes."""
-        profile = (EXAMPLES / "profiles" / "infrastructure.yaml").read_text().replace("default: 110", "default: 120")
         start = time.monotonic()
-        plan = self.output("plan", *arguments, "-f", "-", text=profile, code=HAS_CHANGES)
+        plan = self.output("plan", *arguments, "-f", "-", text=documents(profile(max_pods=120)), code=HAS_CHANGES)
         seconds = time.monotonic() - start
         endings = [(cluster.get("forecast") or {}).get("ending") for cluster in json.loads(plan)["clusters"]]
         if endings.count("Completes") != forecasts:

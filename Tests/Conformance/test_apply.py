@@ -75,9 +75,11 @@ def test_from_client_side_to_server_side(new_kubectl):
 
 def test_the_examples(kubectl):
     examples = Path(__file__).parents[2] / "examples"
-    kubectl("apply", "--server-side", "-f", examples / "packs", "-f", examples / "profiles")
-    names = kubectl("get", "packs,clusterprofiles", "-o", "name").split()
-    assert len(names) == len(list(examples.glob("*/*.yaml")))
+    # A dry run, because the hub would contact the registries.
+    files = ["-f", examples / "packs", "-f", examples / "profiles"]
+    output = kubectl("apply", "--server-side", "--dry-run=server", *files)
+    objects = sum(path.read_text().count("\nkind: ") for path in examples.glob("*/*.yaml"))
+    assert output.count("(server dry run)") == objects
 
 
 def test_dry_runs(kubectl):

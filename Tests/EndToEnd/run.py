@@ -9,7 +9,7 @@ import sys
 import time
 from pathlib import Path
 
-from lab import requirements, systems
+from lab import programs, requirements, systems
 from lab.isolation import INTERRUPTED, isolated
 from lab.lab import FIRST_VERSION, Lab, claim_directory
 from lab.shell import PROJECT, LabError
@@ -45,12 +45,16 @@ def passes(name: str) -> bool:
     print(f"{name}: {module.__doc__.splitlines()[0]}")
     # The lab has no route to the package archives.
     print("         building system images", flush=True)
+    programs.helm()
     for arguments in [{"version": FIRST_VERSION}, *getattr(module, "SYSTEMS", [])]:
         systems.system(**arguments)
 
     def in_lab(groups: list[Path]) -> int:
         with Lab(directory, groups) as lab:
-            lab.start_hub()
+            if getattr(module, "EMPTY_HUB", False):
+                lab.hub.start()
+            else:
+                lab.start_hub()
             return 0 if Scenario(lab).play(module.run) else 1
 
     start = time.monotonic()

@@ -1,9 +1,7 @@
 """A hub on this machine, and qemu machines that know it."""
 
-import hashlib
 import json
 import os
-import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -29,7 +27,6 @@ class Site:
         # `make vm-test` builds it: Debian with the agent, in version 1.0.0.
         self.image = Path(os.environ["SYSTEM_IMAGE"])
         self.hub = serving.Hub(serving.program(), directory, ["--tls-san", HOST_ADDRESS]).start()
-        (self.hub.data / "images").mkdir()
 
     def corbel(self, *words, **options) -> str:
         environment = os.environ | {"CORBEL_KUBECONFIG": str(self.hub.kubeconfig)}
@@ -64,10 +61,7 @@ class Site:
 
     def publish(self, image: Path) -> str:
         """Publishes an image where hosts download it, and returns its digest."""
-        with open(image, "rb") as file:
-            digest = hashlib.file_digest(file, "sha256").hexdigest()
-        shutil.copy(image, self.hub.data / "images" / digest)
-        return f"sha256:{digest}"
+        return self.corbel("image", "push", image, "corbel/system:2.0.0").strip().partition("@")[2]
 
     def order(self, cluster: str, host: str, digest: str):
         """Creates a cluster of one host, which is to run the system with that digest."""

@@ -98,14 +98,16 @@ def test_hub_accepts_pack(site, tmp_path, capsys, version, name, contained):
         (tmp_path / "usr/bin/kubeadm").write_text(f"#!/bin/sh\necho v{contained[0]}\n")
         (tmp_path / "usr/bin/kubeadm").chmod(0o755)
     image = tmp_path / "system.img"
-    image.write_bytes(b"a system")
-    digest = hashlib.sha256(b"a system").hexdigest()
+    image.write_bytes(b"hsqs, the magic number of a system image")
+    digest = hashlib.sha256(image.read_bytes()).hexdigest()
     maker.write_pack(tmp_path, Namespace(output=image, name="sample", version=version))
-    assert f"{image} /var/lib/corbel/images/{digest}\n" in capsys.readouterr().out
+    reference = f"corbel/sample:{version.replace('+', '_')}"
+    assert f"corbel image push {image} {reference}\n" in capsys.readouterr().out
+    assert site.corbel("image", "push", image, reference) == f"docker.io/{reference}@sha256:{digest}\n"
     site.corbel("apply", "--no-wait", "-f", tmp_path / f"{name}.yaml")
     spec = site.get("packs", name)["spec"]
     assert (spec["name"], spec["version"], spec.get("kubernetesVersions")) == ("sample", version, contained)
-    assert spec["values"].endswith(f"uri: corbel/sample:{version}@sha256:{digest}\n")
+    assert spec["values"].endswith(f"uri: {reference}@sha256:{digest}\n")
 
 
 def archive(path, manifest):

@@ -38,7 +38,7 @@ def image(directory, files):
         (root / path).parent.mkdir(parents=True, exist_ok=True)
         (root / path).write_bytes(content)
     image = directory / "image"
-    subprocess.run(["mke2fs", "-q", "-t", "ext4", "-O", "^has_journal", "-d", root, image, "32M"], check=True)
+    subprocess.run(["mksquashfs", root, image, "-quiet", "-no-progress", "-noappend"], check=True)
     return image
 
 

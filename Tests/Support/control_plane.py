@@ -80,7 +80,7 @@ class ControlPlane:
             # The endpoints of the Service `kubernetes` cannot have a loopback address.
             "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none",
             "--tls-cert-file=server.crt", "--tls-private-key-file=server.key", "--client-ca-file=ca.crt",
-            "--authorization-mode=Node,RBAC", "--service-cluster-ip-range=10.96.0.0/24",
+            "--authorization-mode=Node,RBAC", "--service-cluster-ip-range=10.96.0.0/24", "--allow-privileged",
             "--service-account-issuer=https://kubernetes.default.svc", "--service-account-key-file=server.crt",
             "--service-account-signing-key-file=server.key")
 

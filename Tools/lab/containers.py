@@ -7,6 +7,7 @@ import hashlib
 import io
 import json
 import os
+import random
 import re
 import tarfile
 import tempfile
@@ -46,8 +47,8 @@ class Symlink:
     target: str
 
 
-# The files of a layer by their paths: a file to copy, a text, or a link.
-Layer = dict[str, Path | str | Symlink]
+# The files of a layer by their paths: a file to copy, a text, bytes, or a link.
+Layer = dict[str, Path | str | bytes | Symlink]
 
 
 @dataclass
@@ -66,6 +67,40 @@ def archives(kubernetes: str) -> list[Path]:
         _archive("common", _common_images, programs.etcd()),
         _archive(f"kubernetes-{kubernetes}", _kubernetes_images, programs.kubernetes(kubernetes), programs.coredns()),
     ]
+
+
+def bridge_image() -> Image:
+    root = _debian_root()
+    base = _base_layer(root)
+    return Image(BRIDGE_IMAGE, [base, _program_layer(root, base, root / "usr/bin/curl", root / "usr/bin/jq")])
+
+
+def idle_image(name: str, size: int) -> Image:
+    """Returns an image that no system has. It only sleeps, and has a layer of its own with `size` random bytes."""
+    return Image(name, [_base_layer(_debian_root()), {"data": random.Random(name).randbytes(size)}],
+                 {"Cmd": ["sh", "-c", "trap exit TERM; sleep 86400 & wait"]})
+
+
+def write_layout(directory: Path, image: Image) -> str:
+    """Writes an image as an OCI layout, and returns its digest."""
+    blobs, scratch = directory / "blobs/sha256", directory / "blob"
+    blobs.mkdir(parents=True)
+
+    def store(kind: str, content: str | Layer) -> dict:
+        scratch.write_text(content) if isinstance(content, str) else _write_layer(scratch, content)
+        blob = scratch.rename(blobs / sha256(scratch))
+        return {"mediaType": f"application/vnd.oci.image.{kind}", "digest": f"sha256:{blob.name}",
+                "size": blob.stat().st_size}
+
+    layers = [store("layer.v1.tar", layer) for layer in image.layers]
+    configuration = _configuration(image, [layer["digest"].removeprefix("sha256:") for layer in layers])
+    manifest = store("manifest.v1+json", json.dumps({
+        "schemaVersion": 2, "mediaType": "application/vnd.oci.image.manifest.v1+json",
+        "config": store("config.v1+json", configuration), "layers": layers,
+    }))
+    (directory / "index.json").write_text(json.dumps({"schemaVersion": 2, "manifests": [manifest]}))
+    (directory / "oci-layout").write_text(json.dumps({"imageLayoutVersion": "1.0.0"}))
+    return manifest["digest"]
 
 
 def _archive(name: str, images, *directories: Path) -> Path:
@@ -96,7 +131,7 @@ def _common_images(root: Path, scratch: Path, etcd: Path) -> list[Image]:
     prometheus = _program_layer(root, base, root / "usr/bin/prometheus") | _prometheus_pages(root)
     return [
         Image(ETCD_IMAGE, [base, _program_layer(root, base, etcd / "etcd")]),
-        Image(BRIDGE_IMAGE, [base, _program_layer(root, base, root / "usr/bin/curl", root / "usr/bin/jq")]),
+        bridge_image(),
         Image(NGINX_IMAGE, [base, _program_layer(root, base, root / "usr/sbin/nginx")], {"StopSignal": "SIGQUIT"}),
         Image(PROMETHEUS_IMAGE, [base, prometheus], {"Entrypoint": ["prometheus"], "User": "65534:65534"}),
     ]
@@ -206,17 +241,7 @@ def _write_archive(archive: Path, images: list[Image], scratch: Path):
     with tarfile.open(archive, "w") as tar:
         for image in images:
             digests = [_add_layer(tar, layer, scratch / "layer.tar") for layer in image.layers]
-            configuration = json.dumps({
-                "architecture": "amd64",
-                "os": "linux",
-                # The label gives each name an image of its own, which containerd removes without affecting others.
-                "config": {
-                    "Env": [f"PATH=/{PROGRAMS}:/bin"],
-                    "Labels": {"org.opencontainers.image.ref.name": image.name},
-                    **image.config,
-                },
-                "rootfs": {"type": "layers", "diff_ids": [f"sha256:{digest}" for digest in digests]},
-            })
+            configuration = _configuration(image, digests)
             name = f"{hashlib.sha256(configuration.encode()).hexdigest()}.json"
             _add(tar, name, configuration)
             layers = [f"{digest}.tar" for digest in digests]
@@ -224,29 +249,49 @@ def _write_archive(archive: Path, images: list[Image], scratch: Path):
         _add(tar, "manifest.json", json.dumps(manifest))
 
 
-def _add_layer(archive: tarfile.TarFile, layer: Layer, scratch: Path) -> str:
-    """Adds a layer unless the archive has it already, and returns its digest."""
-    with tarfile.open(scratch, "w") as tar:
+def _configuration(image: Image, digests: list[str]) -> str:
+    return json.dumps({
+        "architecture": "amd64",
+        "os": "linux",
+        # The label gives each name an image of its own, which containerd removes without affecting others.
+        "config": {
+            "Env": [f"PATH=/{PROGRAMS}:/bin"],
+            "Labels": {"org.opencontainers.image.ref.name": image.name},
+            **image.config,
+        },
+        "rootfs": {"type": "layers", "diff_ids": [f"sha256:{digest}" for digest in digests]},
+    })
+
+
+def _write_layer(file: Path, layer: Layer) -> str:
+    """Writes a layer as a tar archive, and returns its digest."""
+    with tarfile.open(file, "w") as tar:
         for directory in sorted({str(parent) for path in layer for parent in Path(path).parents} - {"."}):
             entry = tarfile.TarInfo(directory)
             entry.type, entry.mode = tarfile.DIRTYPE, 0o755
             tar.addfile(entry)
         for path in sorted(layer):
             _add(tar, path, layer[path])
-    digest = sha256(scratch)
+    return sha256(file)
+
+
+def _add_layer(archive: tarfile.TarFile, layer: Layer, scratch: Path) -> str:
+    """Adds a layer unless the archive has it already, and returns its digest."""
+    digest = _write_layer(scratch, layer)
     if f"{digest}.tar" not in archive.getnames():
         _add(archive, f"{digest}.tar", scratch)
     return digest
 
 
-def _add(tar: tarfile.TarFile, path: str, content: Path | str | Symlink):
+def _add(tar: tarfile.TarFile, path: str, content: Path | str | bytes | Symlink):
     """Adds a file that belongs to root, and has no time."""
     entry = tarfile.TarInfo(path)
     if isinstance(content, Symlink):
         entry.type, entry.linkname = tarfile.SYMTYPE, content.target
         tar.addfile(entry)
         return
-    data = content.read_bytes() if isinstance(content, Path) else content.encode()
+    data = content.read_bytes() if isinstance(content, Path) else content
+    data = data.encode() if isinstance(data, str) else data
     entry.size = len(data)
     entry.mode = 0o755 if data.startswith((b"\x7fELF", b"#!")) else 0o644
     tar.addfile(entry, io.BytesIO(data))

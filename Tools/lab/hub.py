@@ -2,11 +2,11 @@
 
 import json
 import os
-import shutil
 import subprocess
 import time
 from pathlib import Path
 
+from . import programs
 from .api import API
 from .network import HUB_ADDRESS
 from .shell import PROJECT, LabError, run
@@ -37,6 +37,7 @@ class Hub:
             self._process = subprocess.Popen(
                 ["nice", CORBEL, "serve", "--data-dir", self.data, "--listen", f"0.0.0.0:{self.port}",
                  "--tls-san", HUB_ADDRESS, "--image-rate-per-site", str(LINK_RATE)],
+                env=self._environment,
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
         deadline = time.monotonic() + START_SECONDS
         # This line appears once the kubeconfig exists.
@@ -66,14 +67,13 @@ class Hub:
 
     def publish(self, system: System):
         """Makes a system available to clusters, as docs/how-to/prepare-hosts.md describes."""
-        images = self.data / "images"
-        images.mkdir(exist_ok=True)
-        shutil.copyfile(system.image, images / system.digest)
+        self.corbel("image", "push", system.image, f"corbel/system:{system.version}@sha256:{system.digest}")
         self.corbel("apply", "-f", system.pack)
 
     @property
     def _environment(self) -> dict[str, str]:
-        return os.environ | {"CORBEL_KUBECONFIG": str(self.kubeconfig)}
+        path = f"{programs.helm()}:{os.environ['PATH']}"
+        return os.environ | {"CORBEL_KUBECONFIG": str(self.kubeconfig), "PATH": path}
 
 
 def documents(objects) -> str:

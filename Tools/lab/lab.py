@@ -46,7 +46,7 @@ class Lab:
             host.cut_power()
             host.disk.remove()
         self.hub.kill()
-        shutil.rmtree(self.hub.data / "images", ignore_errors=True)
+        shutil.rmtree(self.hub.data / "registry", ignore_errors=True)
 
     def start_hub(self):
         """Starts a new hub with the first system, the lab's packs and its profile."""

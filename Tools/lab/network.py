@@ -1,5 +1,6 @@
 """The site's network: a bridge in the lab's own network namespace, without a route to anywhere else."""
 
+import json
 import socket
 import threading
 from collections.abc import Callable
@@ -19,6 +20,11 @@ def create_bridge():
     run("ip", "link", "add", BRIDGE, "address", mac_address(0), "type", "bridge")
     run("ip", "address", "add", f"{HUB_ADDRESS}/24", "dev", BRIDGE)
     run("ip", "link", "set", BRIDGE, "up")
+
+
+def bytes_from_hub() -> int:
+    """Returns how much the hub and the tests have sent to hosts. Traffic between hosts does not count."""
+    return json.loads(run("ip", "-json", "-statistics", "link", "show", BRIDGE))[0]["stats64"]["tx"]["bytes"]
 
 
 def host_address(number: int) -> str:

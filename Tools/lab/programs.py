@@ -1,11 +1,12 @@
 """Gets the programs that the lab runs, and caches them.
 
-Kubernetes and CoreDNS come from conda-forge if `micromamba` is installed, and otherwise from their official releases.
-CORBEL_KUBERNETES_MIRROR and CORBEL_COREDNS_MIRROR name other servers with the same layout as the official ones, and
-take precedence over `micromamba`."""
+Kubernetes, CoreDNS and Helm come from conda-forge if `micromamba` is installed, and otherwise from their official
+releases. CORBEL_KUBERNETES_MIRROR, CORBEL_COREDNS_MIRROR and CORBEL_HELM_MIRROR name other servers with the same layout
+as the official ones, and take precedence over `micromamba`."""
 
 import argparse
 import http.client
+import json
 import os
 import shutil
 import sys
@@ -26,6 +27,8 @@ COREDNS_RELEASES = "https://github.com/coredns/coredns/releases/download"
 # The version that kubeadm 1.33 installs, and the only one that conda-forge has.
 COREDNS = "1.12.0"
 CONDA_COREDNS = "1.8.4"
+HELM = "4.2.0"
+HELM_RELEASES = "https://get.helm.sh"
 DEBIAN_ARCHIVE = "http://deb.debian.org/debian"
 DEBIAN_KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg"
 # Seconds that a server may send nothing.
@@ -62,6 +65,24 @@ def coredns() -> Path:
         archive.unlink()
 
     return cached(CACHE / "programs/coredns", build)
+
+
+def helm() -> Path:
+    """Returns a directory with `helm` and its `LICENSE`."""
+    def build(directory: Path):
+        mirror = os.environ.get("CORBEL_HELM_MIRROR")
+        if not mirror and shutil.which("micromamba"):
+            _install_from_conda([f"kubernetes-helm=={HELM}"], ["helm"], directory, with_licenses=True)
+            return
+        archive = directory / f"helm-v{HELM}-linux-amd64.tar.gz"
+        _download_verified(f"{mirror or HELM_RELEASES}/{archive.name}", archive)
+        with tarfile.open(archive) as tar:
+            for name in ["helm", "LICENSE"]:
+                (directory / name).write_bytes(tar.extractfile(f"linux-amd64/{name}").read())
+        (directory / "helm").chmod(0o755)
+        archive.unlink()
+
+    return cached(CACHE / "programs" / f"helm-{HELM}", build)
 
 
 def etcd() -> Path:
@@ -105,13 +126,20 @@ def unpack_debian(suite: str, packages: list[str], root: Path, dependencies: boo
             run("dpkg-deb", "--extract", package, root)
 
 
-def _install_from_conda(packages: list[str], names: list[str], directory: Path):
+def _install_from_conda(packages: list[str], names: list[str], directory: Path, with_licenses: bool = False):
     with tempfile.TemporaryDirectory(dir=directory) as scratch:
         prefix = Path(scratch, "prefix")
         run("micromamba", "create", "--yes", "--quiet", "--no-deps", "--root-prefix", scratch, "--prefix", prefix,
             "--override-channels", "--channel", "conda-forge", *packages)
         for name in names:
             shutil.copy(prefix / "bin" / name, directory)
+        if with_licenses:
+            record = json.loads(next(prefix.glob("conda-meta/*.json")).read_text())
+            licenses = Path(record["extracted_package_dir"], "info/licenses")
+            # Some libraries require that their source is included, which makes for many other files.
+            files = sorted(file for file in licenses.rglob("*") if file.name.startswith(("LICENSE", "NOTICE")))
+            (directory / "LICENSE").write_bytes(b"\n".join(
+                f"--- {file.relative_to(licenses)}\n".encode() + file.read_bytes() for file in files if file.is_file()))
 
 
 def _download_verified(url: str, file: Path):
@@ -132,7 +160,7 @@ def _download(url: str, file: Path):
             missing = response.length
     except (OSError, ValueError, http.client.HTTPException) as error:
         raise LabError(f"cannot download {url}: {error}. Check the connection, or name a mirror with "
-                       "CORBEL_KUBERNETES_MIRROR or CORBEL_COREDNS_MIRROR.") from error
+                       "CORBEL_KUBERNETES_MIRROR, CORBEL_COREDNS_MIRROR or CORBEL_HELM_MIRROR.") from error
     if missing:
         raise LabError(f"the download of {url} was interrupted, with {missing} bytes missing. Try again.")
 
@@ -144,6 +172,7 @@ def main():
     command.add_argument("version", nargs="?", default=KUBERNETES)
     command.set_defaults(get=lambda options: kubernetes(options.version))
     programs.add_parser("coredns", help="coredns").set_defaults(get=lambda _: coredns())
+    programs.add_parser("helm", help="helm").set_defaults(get=lambda _: helm())
     programs.add_parser("etcd", help="etcd, etcdctl, etcdutl").set_defaults(get=lambda _: etcd())
     options = parser.parse_args()
     try:

@@ -1,10 +1,8 @@
-# A sample of the pack of this name, with kubeadm's configuration. Hosts install Kubernetes by it, real ones too.
+# Kubernetes, set up by kubeadm. The programs are in the system image, so the version must be the one that it contains.
 apiVersion: corbel.dev/v1alpha1
 kind: Pack
 metadata:
   name: edge-k8s-1.33.6
-  annotations:
-    corbel.dev/sample: A sample of Palette eXtended Kubernetes Edge (PXK-E); it installs Kubernetes' own release.
 spec:
   name: edge-k8s
   displayName: Kubernetes
@@ -12,11 +10,6 @@ spec:
   version: 1.33.6
   layer: k8s
   values: |
-    pack:
-      palette:
-        config:
-          oidc:
-            identityProvider: none
     cluster:
       # kubeadm's own configuration documents, by name.
       config:
@@ -25,6 +18,3 @@ spec:
             extraArgs:
               - name: profiling
                 value: "false"
-        kubeletConfiguration:
-          maxPods: 110
-    clientConfig: {}

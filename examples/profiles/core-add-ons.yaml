@@ -11,7 +11,7 @@ spec:
     - name: loadBalancerAddresses
       displayName: Addresses for load balancers
       description: A range of addresses of the site's network that nothing else uses.
-      default: 10.10.10.100-10.10.10.120
+      required: true
       regex: ^[0-9.]+-[0-9.]+$
     - name: ingressReplicas
       displayName: Ingress controllers
@@ -32,44 +32,96 @@ spec:
     - name: metallb
       type: addon
       installPriority: 0
-      pack:
-        name: metallb
-        version: 0.15.2
+      pack: {name: metallb, version: 0.15.2, registry: metallb}
       values: |
-        addresses: '{{ .corbel.var.loadBalancerAddresses }}'
-    - name: nginx-ingress
+        pack:
+          namespace: metallb-system
+        charts:
+          metallb:
+            # FRR is only for BGP.
+            speaker:
+              frr: {enabled: false}
+              # The hosts are all in the control plane, which Kubernetes excludes from load balancers.
+              ignoreExcludeLB: true
+      manifests:
+        - name: addresses
+          content: |
+            apiVersion: metallb.io/v1beta1
+            kind: IPAddressPool
+            metadata: {name: site}
+            spec:
+              addresses: ['{{ .corbel.var.loadBalancerAddresses }}']
+            ---
+            apiVersion: metallb.io/v1beta1
+            kind: L2Advertisement
+            metadata: {name: site}
+            spec:
+              ipAddressPools: [site]
+    # The chart of the controller 1.14.1.
+    - name: ingress-nginx
       type: addon
       installPriority: 10
-      pack:
-        name: nginx-ingress
-        version: 1.14.1
+      pack: {name: ingress-nginx, version: 4.14.1, registry: ingress-nginx}
       values: |
-        replicas: {{ .corbel.var.ingressReplicas }}
+        charts:
+          ingress-nginx:
+            controller:
+              replicaCount: {{ .corbel.var.ingressReplicas }}
+              ingressClassResource: {default: true}
+    # Grafana's password is generated for each cluster, and is in the Secret kube-prometheus-stack-grafana.
     - name: prometheus-operator
       type: addon
       installPriority: 20
-      pack:
-        name: prometheus-operator
-        version: 80.4.2
+      pack: {name: kube-prometheus-stack, version: 80.4.2, registry: prometheus-community}
       values: |
-        retention: '{{ .corbel.var.metricsRetention }}'
-        externalUrl: 'https://prometheus.{{ .corbel.system.cluster.name }}.internal'
-    - name: vmo
+        pack:
+          namespace: monitoring
+        charts:
+          kube-prometheus-stack:
+            prometheus:
+              prometheusSpec:
+                retention: '{{ .corbel.var.metricsRetention }}'
+                externalLabels:
+                  cluster: '{{ .corbel.system.cluster.name }}'
+            # With kubeadm's defaults, these serve their metrics only on the loopback interface.
+            kubeControllerManager: {enabled: false}
+            kubeScheduler: {enabled: false}
+            kubeEtcd: {enabled: false}
+            kubeProxy: {enabled: false}
+    # KubeVirt stands for Palette's Virtual Machine Orchestrator (VMO), which is proprietary and built on it.
+    # ../push-packs makes this pack and the next.
+    - name: kubevirt
       type: addon
       installPriority: 30
-      pack:
-        name: vmo
-        version: 4.8.9
-      values: |
-        parallelMigrations: 2
+      pack: {name: kubevirt, version: 1.6.3}
+      manifests:
+        - name: kubevirt
+          content: |
+            apiVersion: kubevirt.io/v1
+            kind: KubeVirt
+            metadata: {name: kubevirt, namespace: kubevirt}
+            spec:
+              configuration:
+                # A drain moves the virtual machines that can move, and restarts the others elsewhere.
+                evictionStrategy: LiveMigrateIfPossible
+              workloadUpdateStrategy:
+                workloadUpdateMethods: [LiveMigrate]
       # The next host is updated only when virtual machines can move again.
       readyToProceed:
         - name: virtual-machines-move
-          object:
-            apiVersion: apps/v1
-            kind: Deployment
-            namespace: vm-system
-            name: virt-controller
-          condition:
-            type: Available
-            status: "True"
+          object: {apiVersion: kubevirt.io/v1, kind: KubeVirt, namespace: kubevirt, name: kubevirt}
+          condition: {type: Available}
+    # KubeVirt's Containerized Data Importer, which fills the disks of virtual machines.
+    - name: cdi
+      type: addon
+      installPriority: 30
+      pack: {name: cdi, version: 1.64.0}
+      manifests:
+        - name: cdi
+          content: |
+            apiVersion: cdi.kubevirt.io/v1beta1
+            kind: CDI
+            metadata: {name: cdi}
+            spec:
+              config:
+                featureGates: [HonorWaitForFirstConsumer]

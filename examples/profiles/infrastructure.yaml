@@ -1,11 +1,10 @@
 # The base platform of a bare-metal cluster: operating system, Kubernetes, network and storage.
-# Portworx has no version in the source that this profile follows; 3.5.0 is our choice.
 apiVersion: corbel.dev/v1alpha1
 kind: ClusterProfile
 metadata:
   name: infrastructure
 spec:
-  description: Ubuntu with Kairos, Kubernetes by kubeadm, Cilium and Portworx.
+  description: Your system image, Kubernetes by kubeadm, Cilium and Portworx.
   type: infra
   version: 1.0.0
   variables:
@@ -22,9 +21,7 @@ spec:
   layers:
     - name: os
       type: os
-      pack:
-        name: edge-native-byoi
-        version: 2.1.0
+      pack: {name: edge-native-byoi, version: 2.1.0}
       values: |
         stages:
           # Runs at every boot, so a change reboots the hosts.
@@ -39,9 +36,7 @@ spec:
                 NTP: '{{ .corbel.var.timeServer }}'
     - name: k8s
       type: k8s
-      pack:
-        name: edge-k8s
-        version: 1.33.6
+      pack: {name: edge-k8s, version: 1.33.6}
       values: |
         cluster:
           config:
@@ -50,26 +45,30 @@ spec:
               maxPods: {{ .corbel.var.maxPods }}
     - name: cni
       type: cni
-      pack:
-        name: cni-cilium-oss
-        version: 1.18.4
+      pack: {name: cilium, version: 1.18.4, registry: cilium}
       values: |
-        mtu: 1500
+        pack:
+          namespace: kube-system
+        charts:
+          cilium:
+            # Pods get their addresses from the cluster's `podCIDR`.
+            ipam: {mode: kubernetes}
+            # The chart's certificates for Hubble would expire after a year. To enable it, set `tls.auto.method` too.
+            hubble: {enabled: false}
+    # Portworx Enterprise 3.5.0, which is commercial and starts with a trial licence. It takes all unused disks.
     - name: csi
       type: csi
-      pack:
-        name: portworx
-        version: 3.5.0
+      pack: {name: portworx, version: 8.0.0, registry: portworx}
       values: |
-        replication: 3
+        charts:
+          portworx:
+            clusterName: portworx
+            internalKVDB: true
+            # The chart would send diagnostics to the vendor.
+            monitoring: {telemetry: false}
       # The next host is updated only when storage has recovered.
       readyToProceed:
         - name: storage-serves
-          object:
-            apiVersion: apps/v1
-            kind: Deployment
-            namespace: portworx
-            name: portworx-operator
-          condition:
-            type: Available
-            status: "True"
+          object: {apiVersion: core.libopenstorage.org/v1, kind: StorageCluster, namespace: portworx, name: portworx}
+          path: status.phase
+          equals: Running

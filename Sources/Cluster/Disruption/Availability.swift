@@ -1,4 +1,4 @@
-/// What a host currently contributes to its pool. It does not depend on which controller asks.
+/// What a host currently contributes to its pool. It is the same for all controllers.
 ///
 ///     availability                counts against updates   against removals   verdict if the budget is used up
 ///     available                   no                       no

@@ -4,8 +4,7 @@ import CorbelAPI
 
 /// The watches on objects that a cluster uses but does not own: hosts, profiles, packs and Secrets.
 ///
-/// A project may have a thousand clusters, and each reconcile resolves the profiles again, so a change wakes only the
-/// clusters that it can affect.
+/// A project may have a thousand clusters, so a change wakes only those that it can affect.
 enum ClusterSources {
     static var watches: [WatchedKind] {
         [
@@ -24,6 +23,7 @@ enum ClusterSources {
                 { cluster in
                     cluster.variableSecretNames.contains(object.name) || cluster.userDataSecretName == object.name
                         || EdgeCluster.userDataDocumentName(cluster.name) == object.name
+                        || object.name.hasPrefix(ObjectName.layerSecret("", of: cluster.name))
                 }
             },
         ]

@@ -82,6 +82,7 @@ public struct EdgeClusterReconciler: Reconciler {
 
     public func reconcile(_ key: ObjectKey, in snapshot: Snapshot, now: Timestamp) -> Outcome {
         guard let cluster: EdgeCluster = snapshot.get(EdgeCluster.self, namespace: key.namespace, name: key.name) else {
+            resolver.forget(key)
             return .done
         }
         if cluster.isRestored { return RestoredCluster(cluster, in: snapshot, now: now).outcome }
@@ -142,7 +143,7 @@ public struct EdgeClusterReconciler: Reconciler {
         if !userData.blocksHosts {
             ClusterObjects(scope, latest: latest, claims: claims).ensure(status: &status, decision: &decision)
         }
-        UpdateRequest(scope, latest: latest, target).ensure(status: &status, decision: &decision, now: now)
+        UpdateRequest(scope, latest: latest, target, resolver).ensure(status: &status, decision: &decision, now: now)
     }
 
     private func release(_ host: EdgeHost, decision: inout Decision) {
@@ -158,16 +159,23 @@ public struct EdgeClusterReconciler: Reconciler {
     ) -> (latest: ClusterRevision, target: UpdateRequest.TargetStatus)? {
         let history = RevisionHistory(of: cluster, in: snapshot)
         let input = ResolutionInput(
-            cluster: cluster, profiles: snapshot.list(ClusterProfile.self, namespace: cluster.namespace),
-            packs: snapshot.list(Pack.self, namespace: cluster.namespace),
-            secrets: Self.secrets(of: cluster, in: snapshot),
-            running: history.running, newestKubernetes: history.newestKubernetes)
+            of: cluster, profiles: snapshot.list(ClusterProfile.self, namespace: cluster.namespace),
+            packs: snapshot.list(Pack.self, namespace: cluster.namespace), running: history.running,
+            newestKubernetes: history.newestKubernetes
+        ) { snapshot.get(Secret.self, namespace: cluster.namespace, name: $0) }
+        status.record(layersWithSecrets: history.layersWithSecrets)
         switch resolver.resolve(input) {
+        case .pending:
+            // A revision is announced together with its update, which takes a resolution.
+            let announced = history.latest.flatMap { $0.name == cluster.latestRevision ? $0 : nil }
+            status.recordPending(resolver.progress(of: cluster.key), hasRevision: announced != nil)
+            return announced.map { ($0, .lastValid) }
         case .invalid(let problems):
             status.record(profileProblems: problems, now: now)
             return history.latest.map { ($0, targetStatus(of: $0, input, problems)) }
         case .resolved(let resolved):
             status.record(warnings: resolved.warnings, now: now)
+            LayerSecrets.ensure(resolved, of: cluster, in: snapshot, &decision)
             var next = ClusterRevision.next(for: resolved, of: cluster, after: history.latest)
             guard next.resourceVersion.isEmpty else { return (next, .desired) }
             next.ownerReferences = [OwnerReference(to: cluster, isController: true)]
@@ -182,17 +190,12 @@ public struct EdgeClusterReconciler: Reconciler {
     private func targetStatus(
         of latest: ClusterRevision, _ input: ResolutionInput, _ problems: [ProfileProblem]
     ) -> UpdateRequest.TargetStatus {
+        guard input.running != nil else { return .lastValid }
         var asNewCluster = input
         (asNewCluster.running, asNewCluster.newestKubernetes) = (nil, nil)
         guard case .resolved(let resolved) = resolver.resolve(asNewCluster),
             ClusterRevision.next(for: resolved, of: input.cluster, after: latest).name == latest.name
         else { return .lastValid }
         return .incompatible(problems: problems.map(\.description).joined(separator: "; "))
-    }
-
-    private static func secrets(of cluster: EdgeCluster, in snapshot: Snapshot) -> [Secret] {
-        cluster.variableSecretNames.compactMap {
-            snapshot.get(Secret.self, namespace: cluster.namespace, name: $0)
-        }
     }
 }

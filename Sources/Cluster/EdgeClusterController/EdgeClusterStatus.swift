@@ -14,9 +14,13 @@ struct EdgeClusterStatus {
     let updates: [ClusterUpdate]
     private var writtenUpdates: [ClusterUpdate] = []
     private var isResolving = false
+    /// Whether the status describes the current spec.
+    private var isObserved = true
+    private let storedLatestRevision: String?
 
     init(_ cluster: EdgeCluster, in snapshot: Snapshot) {
         self.cluster = cluster
+        storedLatestRevision = cluster.latestRevision
         self.cluster.use(approvals: [:])
         scope = ClusterScope(snapshot, namespace: cluster.namespace, name: cluster.name)
         updates = scope.updates
@@ -86,6 +90,37 @@ struct EdgeClusterStatus {
 
     mutating func record(latest: ClusterRevision) { cluster.latestRevision = latest.name }
 
+    mutating func record(layersWithSecrets layers: [String]) { cluster.layersWithSecrets = layers }
+
+    /// Records that the resolver has no result yet. The conditions change only if the spec has, or if there is no
+    /// revision for it, so that a restart of the hub changes no status.
+    mutating func recordPending(_ progress: String?, hasRevision: Bool) {
+        isObserved = cluster.observedGeneration >= cluster.generation
+        isResolving = !isObserved || !hasRevision && cluster.validationError == nil
+        if progress != nil || isResolving {
+            waitForResolver(progress ?? "the hub is resolving the profiles")
+        } else if let problem = cluster.condition(.profilesResolved), problem.status == .isFalse {
+            waits.append(Self.wait(.profilesNotResolved, problem.message, on: cluster))
+        }
+    }
+
+    /// Records that the plan of an update waits for the content of layers.
+    ///
+    /// - Parameter isNew: Whether the update does not exist yet. Its revision is then not announced.
+    mutating func recordReadingLayers(_ progress: String?, forNewUpdate isNew: Bool) {
+        if !waits.contains(where: { $0.reason == .resolving }) {
+            waitForResolver(progress ?? "the hub is reading the layers to plan the update")
+        }
+        guard isNew else { return }
+        isResolving = true
+        cluster.latestRevision = storedLatestRevision
+    }
+
+    private mutating func waitForResolver(_ message: String) {
+        waits.append(
+            Wait(.resolving, message, on: cluster.key, unblockedBy: "the hub has all packs and has rendered them"))
+    }
+
     /// Records that this reconcile creates a revision.
     mutating func recordResolving() { isResolving = true }
 
@@ -103,7 +138,7 @@ struct EdgeClusterStatus {
         SiteReachability(of: cluster, in: scope.snapshot).adjustHealth(of: &written)
         written.epoch = cluster.epoch
         written.owner = cluster.owner
-        written.observedGeneration = cluster.generation
+        if isObserved { written.observedGeneration = cluster.generation }
         written.removeRestoreReport()
         written.openUpdates = updates.filter { !$0.isFinal }.map(\.name)
         written.hostsInMaintenance = hostsInMaintenance(now: now)
@@ -144,8 +179,11 @@ struct EdgeClusterStatus {
     ) {
         let message = problems.joined(separator: "; ")
         set(type, .isFalse, reason, message, now)
-        waits.append(
-            Wait(wait, message, on: cluster.key, unblockedBy: "this problem is corrected"))
+        waits.append(Self.wait(wait, message, on: cluster))
+    }
+
+    private static func wait(_ reason: WaitReason, _ problem: String, on cluster: EdgeCluster) -> Wait {
+        Wait(reason, problem, on: cluster.key, unblockedBy: "this problem is corrected")
     }
 
     private mutating func set(

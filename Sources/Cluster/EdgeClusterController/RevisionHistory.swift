@@ -8,11 +8,14 @@ struct RevisionHistory {
     let running: ClusterRevision?
     /// The newest Kubernetes version on any host.
     let newestKubernetes: SemanticVersion?
+    /// The names of the layers that have secret values in any revision, sorted.
+    let layersWithSecrets: [String]
 
     init(of cluster: EdgeCluster, in snapshot: Snapshot) {
         let all = snapshot.list(ClusterRevision.self, namespace: cluster.namespace).filter {
             $0.clusterName == cluster.name
         }
+        layersWithSecrets = Set(all.flatMap(\.layers).filter { !$0.secretKeys.isEmpty }.map(\.name)).sorted()
         latest = all.max { $0.precedes($1) }
         running = all.first { $0.name == cluster.currentRevision }
         let updates = snapshot.list(ClusterUpdate.self, namespace: cluster.namespace).filter {

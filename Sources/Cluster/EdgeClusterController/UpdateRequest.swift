@@ -12,7 +12,7 @@ struct UpdateRequest {
     enum TargetStatus {
         /// The profiles resolve to the latest revision.
         case desired
-        /// The profiles are invalid. An existing update to the latest revision may still be approved.
+        /// The profiles are invalid or being resolved. An existing update to the latest revision may still be approved.
         case lastValid
         /// The profiles resolve to the latest revision, but the running revision does not allow the change.
         case incompatible(problems: String)
@@ -21,8 +21,10 @@ struct UpdateRequest {
     let scope: ClusterScope
     let latest: ClusterRevision
     let target: TargetStatus
+    let resolver: any RevisionResolver
 
-    init(_ scope: ClusterScope, latest: ClusterRevision, _ target: TargetStatus) {
+    init(_ scope: ClusterScope, latest: ClusterRevision, _ target: TargetStatus, _ resolver: any RevisionResolver) {
+        self.resolver = resolver
         self.scope = scope
         self.latest = latest
         self.target = target
@@ -65,13 +67,19 @@ struct UpdateRequest {
         }
         if let present = updates.first(where: { $0.toRevision == latest.name }) {
             let planned = present.awaitsApproval ? replanned(present, from: origins, for: edgeCluster) : present
-            let update = approved(planned)
+            if planned == nil {
+                status.recordReadingLayers(resolver.progress(of: edgeCluster.key), forNewUpdate: false)
+            }
+            let update = planned.map(approved) ?? present
             decision.update(update, from: present)
             status.record(update)
             // Only the stored update counts: this status may be written even if the update is rejected.
             status.use(approvals: approval.used(by: present))
         } else if isDesired {
-            let update = approved(makeUpdate(from: origins, start, for: edgeCluster))
+            guard let plan = plan(from: origins, for: edgeCluster) else {
+                return status.recordReadingLayers(resolver.progress(of: edgeCluster.key), forNewUpdate: true)
+            }
+            let update = approved(makeUpdate(plan, from: start, for: edgeCluster))
             decision.create(update)
             status.record(update)
         }
@@ -95,16 +103,17 @@ struct UpdateRequest {
     }
 
     /// Returns the update with a new plan if its hosts have changed: the approver has to see the impact on every
-    /// host.
+    /// host. `nil` while the layers are being read.
     private func replanned(
         _ update: ClusterUpdate, from origins: UpdateOrigins, for edgeCluster: EdgeCluster
-    ) -> ClusterUpdate {
+    ) -> ClusterUpdate? {
         let planned = Set(update.plan.hosts.map { [$0.name, $0.fromRevision] })
         guard planned != Set(hosts(of: edgeCluster).map { [$0.name, origins.revision(of: $0.name)?.name] }) else {
             return update
         }
+        guard let plan = plan(from: origins, for: edgeCluster) else { return nil }
         var changed = update
-        changed.plan = plan(from: origins, for: edgeCluster)
+        changed.plan = plan
         changed.forecast = nil
         return changed
     }
@@ -132,7 +141,7 @@ struct UpdateRequest {
     }
 
     private func makeUpdate(
-        from origins: UpdateOrigins, _ start: ClusterRevision, for edgeCluster: EdgeCluster
+        _ plan: PlanRecord, from start: ClusterRevision, for edgeCluster: EdgeCluster
     ) -> ClusterUpdate {
         var update = ClusterUpdate(namespace: scope.namespace, name: latest.name)
         update.labels = [WellKnown.clusterName: scope.name]
@@ -140,13 +149,17 @@ struct UpdateRequest {
         update.clusterName = scope.name
         update.fromRevision = start.name
         update.toRevision = latest.name
-        update.plan = plan(from: origins, for: edgeCluster)
+        update.plan = plan
         return update
     }
 
-    private func plan(from origins: UpdateOrigins, for edgeCluster: EdgeCluster) -> PlanRecord {
+    /// Returns `nil` while the layers are being read.
+    private func plan(from origins: UpdateOrigins, for edgeCluster: EdgeCluster) -> PlanRecord? {
+        let embedded = origins.revisions.compactMap { resolver.embedded($0) }
+        guard let target = resolver.embedded(latest), embedded.count == origins.revisions.count else { return nil }
+        let origins = origins.replacing(embedded)
         let pools = edgeCluster.acceptedPools.map(\.name)
-        return UpdatePlan(from: origins, to: latest, hosts: hosts(of: edgeCluster), pools: pools).record
+        return UpdatePlan(from: origins, to: target, hosts: hosts(of: edgeCluster), pools: pools).record
     }
 
     private func hosts(of edgeCluster: EdgeCluster) -> [PlannedHost] {

@@ -1,6 +1,6 @@
 import ClusterControllers
 import ControlLoop
-import CorbelAPI
+public import CorbelAPI
 import HostStateMachine
 
 /// The user data of a cluster's hosts: turns the text in the user's Secret into a Secret with the document that hosts
@@ -107,5 +107,14 @@ struct UserDataDocument {
             throw ValidationError(problems.prefix(8).map(\.description).joined(separator: "; "))
         }
         return document
+    }
+}
+
+extension ClusterValidation {
+    /// Returns the message that the cluster's status would show about its user data; `nil` if it is valid.
+    ///
+    /// - Parameter secrets: The Secrets of the cluster's namespace.
+    public static func userDataProblem(of cluster: EdgeCluster, secrets: [Secret], readYAML: YAMLReader) -> String? {
+        UserDataDocument(of: cluster, in: Snapshot(secrets.map { Unstructured($0) }), readYAML).blocker?.message
     }
 }

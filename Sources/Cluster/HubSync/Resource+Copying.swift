@@ -10,9 +10,6 @@ extension Resource {
         for key in Self.serverAssignedMetadata { json["metadata", key] = nil }
     }
 
-    /// Whether the object has a status, even an empty one.
-    var hasStatus: Bool { json["status"] != nil }
-
     mutating func removeStatus() { json["status"] = nil }
 
     mutating func removeObservedGeneration() { json["status", "observedGeneration"] = nil }

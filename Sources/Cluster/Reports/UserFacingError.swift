@@ -7,10 +7,20 @@ public struct UserFacingError: Error, Hashable {
     public var hint: String
     /// Whether no connection to the server was established.
     public var isAboutConnection = false
+    /// The message with a line for each problem; empty unless it lists several.
+    public private(set) var lines: [String] = []
 
     public init(_ message: String, hint: String = "") {
         self.message = Self.oneLine(message)
         self.hint = Self.oneLine(hint)
+    }
+
+    /// Creates an error whose message lists problems after a title, each once.
+    public init(_ title: String, problems: [String], hint: String) {
+        var seen: Set<String> = []
+        let listed = problems.map(Self.oneLine).filter { seen.insert($0).inserted }
+        self.init("\(title): \(listed.joined(separator: "; "))", hint: hint)
+        if listed.count > 1 { lines = ["\(title):"] + listed.map { "    \($0)" } }
     }
 
     /// Creates the error for a request that a server has rejected, with a hint that depends on the reason.

@@ -22,6 +22,11 @@ public struct SHA256Digest: Sendable {
         SHA256.hash(data: bytes).withUnsafeBytes(\.hexadecimal)
     }
 
+    /// Returns the 32 bytes of the HMAC-SHA-256 of `bytes` (RFC 2104).
+    public static func hmac(of bytes: [UInt8], key: [UInt8]) -> [UInt8] {
+        HMAC<SHA256>.authenticationCode(for: bytes, using: SymmetricKey(data: key)).withUnsafeBytes { Array($0) }
+    }
+
     /// Returns the digest of `bytes` in the notation of OCI: `sha256:` followed by 64 hexadecimal digits.
     public static func prefixed(of bytes: [UInt8]) -> String { "sha256:" + hexadecimal(of: bytes) }
 }

@@ -1,3 +1,5 @@
+public import CorbelAPI
+
 /// An entry of a directory.
 public struct FileEntry: Sendable, Hashable {
     public enum Kind: String, Sendable, Hashable {
@@ -11,8 +13,11 @@ public struct FileEntry: Sendable, Hashable {
     public var size: Int
     /// The permission bits, such as `0o600`.
     public var mode: UInt16
+    /// When the content was last written; `nil` if that is not known.
+    public var modified: Timestamp?
 
-    public init(name: String, kind: Kind, size: Int, mode: UInt16) {
+    public init(name: String, kind: Kind, size: Int, mode: UInt16, modified: Timestamp? = nil) {
+        self.modified = modified
         self.name = name
         self.kind = kind
         self.size = size

@@ -1,12 +1,4 @@
-/// One of the two slots for an operating system.
-public enum SlotName: String, Sendable, Hashable, CaseIterable, Comparable {
-    case a = "A"
-    case b = "B"
-
-    public var other: SlotName { self == .a ? .b : .a }
-
-    public static func < (left: SlotName, right: SlotName) -> Bool { left.rawValue < right.rawValue }
-}
+public import CorbelAPI
 
 /// The image that a slot contains, or will contain.
 public struct SlotImage: Sendable, Hashable {
@@ -37,9 +29,9 @@ public enum SlotState: Sendable, Hashable {
 /// The booted slot cannot be written: no call names the slot to write, and the store always uses the other one.
 public protocol SlotStore: Sendable {
     /// Returns the booted slot.
-    func bootedSlot() async throws -> SlotName
+    func bootedSlot() async throws -> Slot
 
-    func content(of slot: SlotName) async throws -> SlotState
+    func content(of slot: Slot) async throws -> SlotState
 
     /// Returns the largest size in bytes of an image for the inactive slot; `nil` if only the file system limits it.
     func inactiveSlotCapacity() async throws -> Int64?

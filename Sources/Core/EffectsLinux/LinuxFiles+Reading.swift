@@ -1,3 +1,4 @@
+import CorbelAPI
 import Effects
 import Glibc
 import SystemPackage
@@ -93,6 +94,10 @@ extension FileEntry {
             case .symbolicLink: .symbolicLink
             default: .other
             }
-        self.init(name: name, kind: kind, size: Int(stat.size), mode: UInt16(stat.permissions.rawValue))
+        // Any time can be set on a file, and microseconds must not overflow.
+        let seconds = Int64(max(0, min(stat.rawValue.st_mtim.tv_sec, 1 << 40)))
+        self.init(
+            name: name, kind: kind, size: Int(stat.size), mode: UInt16(stat.permissions.rawValue),
+            modified: Timestamp(seconds: seconds))
     }
 }

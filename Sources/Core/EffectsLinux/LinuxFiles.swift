@@ -48,7 +48,9 @@ public struct LinuxFiles: FileStore {
     }
 
     public func appendLazily(_ path: String, _ bytes: [UInt8], mode: UInt16) async throws {
-        try await perform("append to", path) { try Self.extend($0, by: bytes, mode: mode, isDurable: false) }
+        // Otherwise the kernel would write hundreds of megabytes at once later, at its own priority.
+        let isDurable = BackgroundPriority.isActive
+        try await perform("append to", path) { try Self.extend($0, by: bytes, mode: mode, isDurable: isDurable) }
     }
 
     public func synchronize(_ path: String) async throws {

@@ -24,6 +24,7 @@ struct Composer {
     private let plainScalar: ((String) -> String)?
     private var anchors: [String: Anchored] = [:]
     private var spent = Cost()
+    private var duplicateKey: YAMLError?
 
     init(_ events: YAMLEventReader, limits: YAMLLimits, plainScalar: ((String) -> String)?) {
         self.events = events
@@ -33,13 +34,15 @@ struct Composer {
 
     /// Returns the next document; `nil` after the last one. An alias names an anchor of its own document.
     mutating func next() throws(YAMLError) -> YAMLDocument? {
-        anchors = [:]
+        (anchors, duplicateKey) = ([:], nil)
         while true {
             let event = try events.next()
             switch event.kind {
             case .boundary: continue
             case .streamEnd: return nil
-            default: return YAMLDocument(value: try value(at: event, depth: 0), line: event.line)
+            default:
+                let root = try value(at: event, depth: 0)
+                return YAMLDocument(value: root, line: event.line, duplicateKey: duplicateKey)
             }
         }
     }
@@ -75,8 +78,8 @@ struct Composer {
         _ text: String, tag: String, isPlain: Bool, at event: YAMLEvent
     ) throws(YAMLError) -> JSONValue {
         try spend(Cost(bytes: text.utf8.count), at: event)
-        guard isPlain else { return .string(text) }
-        switch PlainScalar.resolve(plainScalar?(text) ?? text, tag: tag) {
+        guard isPlain || !tag.isEmpty else { return .string(text) }
+        switch PlainScalar.resolve(isPlain ? plainScalar?(text) ?? text : text, tag: tag) {
         case .success(let value): return value
         case .failure(let problem): throw event.error(problem.message)
         }
@@ -102,7 +105,9 @@ struct Composer {
         var merged: [(String, JSONValue)] = []
         while let event = try nextInCollection() {
             let key = try key(at: event)
-            guard names.insert(key).inserted else { throw event.error("duplicate field \"\(key)\"") }
+            if !event.isMergeKey, !names.insert(key).inserted, duplicateKey == nil {
+                duplicateKey = event.error("duplicate field \"\(key)\"")
+            }
             let start = try events.next()
             let value = try value(at: start, depth: depth + 1)
             if event.isMergeKey {
@@ -111,7 +116,8 @@ struct Composer {
                 own.append((key, value))
             }
         }
-        // The mapping's own fields take precedence, then those of the objects that are named first.
+        // The mapping's own fields take precedence, the last of equal keys first; then the objects that come first.
+        if duplicateKey != nil { own.reverse() }
         return JSONObject(own + merged) { first, _ in first }
     }
 
@@ -125,7 +131,7 @@ struct Composer {
     private func mergedFields(_ value: JSONValue, at event: YAMLEvent) throws(YAMLError) -> [(String, JSONValue)] {
         let values = value.arrayValue ?? [value]
         let objects = values.compactMap(\.objectValue)
-        guard !objects.isEmpty, objects.count == values.count else {
+        guard objects.count == values.count else {
             throw event.error("`<<` merges a mapping or a list of mappings")
         }
         return objects.flatMap { object in object.map { ($0.key, $0.value) } }

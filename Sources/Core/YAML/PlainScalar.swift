@@ -12,13 +12,15 @@ enum PlainScalar {
         let implicit = resolve(text)
         switch tag {
         case "": return checked(implicit, text)
-        case "!", prefix + "str": return .success(.string(text))
         case prefix + "null": return expecting(implicit.isNull, implicit, text, tag)
         case prefix + "bool": return expecting(implicit.boolValue != nil, implicit, text, tag)
         case prefix + "int": return expecting(implicit.intValue != nil, implicit, text, tag)
         case prefix + "float":
             return checked(implicit, text).flatMap { expecting($0.doubleValue != nil, $0, text, tag) }
-        default: return .failure(Problem(message: "tag \(tag) is not supported"))
+        case prefix + "binary":
+            let bytes = Base64.decode(text.filter { !$0.isWhitespace })
+            return expecting(bytes != nil, .string(String(decoding: bytes ?? [], as: UTF8.self)), text, tag)
+        default: return .success(.string(text))
         }
     }
 

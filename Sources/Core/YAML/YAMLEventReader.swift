@@ -35,6 +35,7 @@ final class YAMLEventReader {
     private let text: UnsafeMutableBufferPointer<UInt8>
 
     init(of text: String) throws(YAMLError) {
+        let text = text.withoutByteOrderMarks
         self.text = .allocate(capacity: text.utf8.count)
         _ = self.text.initialize(from: text.utf8)
         yaml_parser_initialize(parser)

@@ -35,6 +35,9 @@ public protocol KubernetesDistribution: Sendable {
     func problems(kubernetesVersion: String, values: JSONValue) -> [FieldError]
     /// Returns the changes of the Kubernetes layer's values that would break a running cluster.
     func problems(changing old: JSONValue, to new: JSONValue) -> [FieldError]
+    /// Returns the problems of a cluster's address ranges that do not depend on values. The fields are those of
+    /// `spec.network`.
+    func problems(podRanges: [IPAddressRange], serviceRanges: [IPAddressRange]) -> [FieldError]
     /// Returns the prefix lengths allowed for a pod CIDR from which every host gets a range of its own.
     ///
     /// - Parameter values: The values of the Kubernetes layer, which may set the size of a host's range.

@@ -5,6 +5,9 @@ public struct NodeLayout: Sendable, Hashable {
     public var marker: String
     /// The certificate of the CA that signs the API servers' certificates, PEM.
     public var clusterCA: String
+    /// The certificate and the key of the host's API server, PEM. They exist only on control-plane hosts.
+    public var serverCertificate: String
+    public var serverKey: String
     /// A kubeconfig with all permissions. It exists only on control-plane hosts.
     public var adminKubeconfig: String
     /// The kubeconfig of the node's kubelet.

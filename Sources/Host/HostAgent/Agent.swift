@@ -2,6 +2,7 @@ import CorbelAPI
 public import Effects
 import HostStateMachine
 public import Logging
+import Registry
 import ResourceClient
 
 /// The host agent: registers the host, runs its tasks, and reports its state and health.
@@ -77,6 +78,7 @@ private struct AgentServices: Sendable {
     let access: SiteAccess
     let link: MachineLink
     let handover: SiteHandover
+    let cache: ContentCache
 
     init(
         configuration: AgentConfiguration, effects: HostEffects, record: HostRecordFiles, hub: HubLink,
@@ -102,6 +104,12 @@ private struct AgentServices: Sendable {
         link = MachineLink(
             hostName: registration.name, address: configuration.address, namespace: registration.namespace,
             owners: { await OwnerClients(access: access, hub: hub).inOrder() }, time: effects.time, logger: logger)
+        let clients = PeerClients(configuration: configuration, namespace: registration.namespace, access: access)
+        let fetcher = ContentFetcher(
+            registry: Registry(
+                directory: record.contentDirectory, files: effects.files, time: effects.time, random: effects.random),
+            sources: { await clients.sources() }, room: { try await record.imageRoom() })
+        cache = ContentCache(fetcher, time: effects.time, logger: logger)
     }
 
     /// Runs until it is cancelled, the machine goes down, or `shutdown` is sent and the host has handed over.
@@ -113,9 +121,10 @@ private struct AgentServices: Sendable {
             holder: EndpointHolder(
                 namespace: registration.namespace, ownAddress: configuration.address, effects: effects,
                 directory: directory, leadership: handover.leadership, logger: logger),
-            logger: logger)
+            layerContent: { [cache] in try await cache.layerContent($0) }, logger: logger)
         try await runTogether([
             { try await supervise("balancer", balance) },
+            manageContent,
             { try await supervise("API server prober", prober.run) },
             { try await supervise("site leader", leader.run) },
             {
@@ -193,6 +202,24 @@ private struct AgentServices: Sendable {
         ])
     }
 
+    /// Fetches, keeps and serves content, until it is cancelled.
+    private func manageContent() async throws {
+        let site = SiteContentReader(link: link, access: access)
+        let keeper = ContentKeeper(
+            cache: cache, plan: { try await site.plan() },
+            reported: { [link] in await link.machine?.content?.revisions ?? [] },
+            report: { [link] in await link.record($0) }, time: effects.time, logger: logger)
+        let servers = ContentServers(
+            address: configuration.address, registration: registration, cache: cache, site: site, effects: effects,
+            logger: logger)
+        try await runTogether([
+            { await cache.run() },
+            { try await supervise("content keeper", keeper.run) },
+            { try await supervise("image mirror", servers.serveMirror) },
+            { try await supervise("content server", servers.servePeers) },
+        ])
+    }
+
     private func supervise(_ component: String, _ body: () async throws -> Void) async throws {
         try await keepRunning(component, time: effects.time, logger: logger, body)
     }
@@ -222,9 +249,7 @@ private struct AgentServices: Sendable {
     }
 
     private var executor: ActionExecutor {
-        let images = ImageDownloader(
-            configuration: configuration, effects: effects, record: record,
-            httpClient: { [hub] in await hub.httpClient() }, logger: logger)
+        let images = ImageDownloader(cache: cache, effects: effects)
         return ActionExecutor(
             configuration: configuration, effects: effects, record: record, images: images, settings: settings,
             site: access, logger: logger)

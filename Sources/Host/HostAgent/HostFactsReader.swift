@@ -1,3 +1,4 @@
+import CorbelAPI
 import Datastores
 import Effects
 import HostStateMachine
@@ -9,7 +10,7 @@ struct HostFactsReader: Sendable {
     let address: String
 
     func facts() async throws -> HostFacts {
-        let booted: Slot = try await effects.slots.bootedSlot() == .a ? .a : .b
+        let booted = try await effects.slots.bootedSlot()
         var slots = HostSlots()
         slots.a = Self.content(try await effects.slots.content(of: .a))
         slots.b = Self.content(try await effects.slots.content(of: .b))

@@ -29,7 +29,7 @@ public struct TrialRecovery: Sendable {
         if first != nil, second != nil, blocks.current == nil { return }
         let booted = try? await effects.slots.bootedSlot()
         let failure = AgentStartFailure(
-            uptime: effects.time.uptime, booted: booted.map { $0 == .a ? .a : .b },
+            uptime: effects.time.uptime, booted: booted,
             bootBlocks: blocks, journal: try? await record.journal())
         guard failure.restartsMachine else { return }
         logger.error("rebooting: the agent cannot start, and the system is on trial")

@@ -2,8 +2,8 @@ public import APIServer
 public import CorbelAPI
 public import Effects
 
-/// Records every request that changes something or is denied, before its response is sent. The only exception is a
-/// host's successful update of its own status.
+/// Records every request that changes something or is denied, before its response is sent. The exceptions are a
+/// host's successful update of its own status, and routine requests.
 ///
 /// It precedes all other handlers, so that it sees both the client and the user that the client impersonates.
 public struct AuditHandler: RequestHandler {
@@ -11,19 +11,22 @@ public struct AuditHandler: RequestHandler {
     private let log: AuditLog
     private let time: any TimeSource
     private let readOnlyPaths: Set<String>
+    private let isRoutine: @Sendable (APIRequest, _ code: Int) -> Bool
     private let limits: AuditRateLimits
 
     /// - Parameters:
     ///   - readOnlyPaths: Paths whose requests change no stored data, whatever their method.
+    ///   - isRoutine: Whether a request is left out. Those with rejected credentials never are.
     ///   - hostGroup: The group of hosts, whose lines are limited whatever the outcome of their requests.
     public init(
         _ next: any RequestHandler, log: AuditLog, time: any TimeSource, readOnlyPaths: Set<String> = [],
-        hostGroup: String
+        isRoutine: @escaping @Sendable (APIRequest, _ code: Int) -> Bool = { _, _ in false }, hostGroup: String
     ) {
         self.next = next
         self.log = log
         self.time = time
         self.readOnlyPaths = readOnlyPaths
+        self.isRoutine = isRoutine
         limits = AuditRateLimits(hostGroup: hostGroup, time: time)
     }
 
@@ -39,6 +42,7 @@ public struct AuditHandler: RequestHandler {
             }
         }
         let response = await next.handle(request)
+        if case .document(let document) = response, isRoutine(request, document.status) { return response }
         await record(request, response, isMutating: isMutating)
         return response
     }

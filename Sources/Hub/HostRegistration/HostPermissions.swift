@@ -48,7 +48,9 @@ enum HostPermissions {
         case Secret.definition.groupResource:
             guard let cluster = context.cluster else { return false }
             let siteSecrets = context.variableSecrets + [EdgeCluster.userDataDocumentName(cluster)]
-            let isForSite = context.isControlPlane && siteSecrets.contains(request.name)
+            // The name of a cluster has no dot, so no Secret of another cluster has this prefix.
+            let isOfLayer = request.name.hasPrefix(ObjectName.layerSecret("", of: cluster))
+            let isForSite = context.isControlPlane && (isOfLayer || siteSecrets.contains(request.name))
             // A host of another cluster may have a Machine, and therefore a Secret, of the same name.
             let name = ObjectName.bootstrapSecret(ObjectName.machine(host.name, of: cluster))
             let isOwn = request.name == name && context.namedObjectCluster == cluster

@@ -26,7 +26,8 @@ struct ChangeMatcher {
 }
 
 extension CacheChange {
-    fileprivate var differsOutsideStatus: Bool {
+    /// Whether the object was created or deleted, or has changed in more than its status and the server's records.
+    public var differsOutsideStatus: Bool {
         guard let old = old?.json, let new = new?.json else { return true }
         return Self.differ(old["metadata"], new["metadata"], except: ["resourceVersion", "managedFields"])
             || Self.differ(old, new, except: ["metadata", "status"])

@@ -6,6 +6,7 @@ extension ControllerStateMachine {
         for change in changes {
             let key = change.object.key
             var matcher = ChangeMatcher(change)
+            if !isIndexStale, cache.snapshot.index?.isAffected(by: change) == true { isIndexStale = true }
             for (index, own, others) in primaries[key.kind] ?? []
             where matcher.matches(own) || matcher.matches(others) && !isOwnWrite(change) {
                 wake(key, of: index, now: now)

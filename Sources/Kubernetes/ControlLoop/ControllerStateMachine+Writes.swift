@@ -31,7 +31,9 @@ extension ControllerStateMachine {
         failures[key] = isComplete ? nil : (failures[key] ?? 0) + 1
         for kind in work.relists { expectations.insert(.list(kind)) }
         waitForCache(key, until: expectations, now: now)
-        actions += requestLists(of: work.relists.sorted())
+        // A write has shown that a kind is served by now, which its watch would notice only much later.
+        let served = expectations.map(\.kind).filter { !fixedKinds.contains($0) && cache.isUnserved($0) }
+        actions += requestLists(of: work.relists.union(served).sorted())
         queues[index].done(key.key)
         if !isComplete { retry(key, in: index, after: failure, now: now, random: random) }
         return refusals == known ? actions : actions + record(refusals, to: key, now: now)
@@ -69,7 +71,7 @@ extension ControllerStateMachine {
     private func index(of key: WorkKey) -> Int? { reconcilers.firstIndex { $0.name == key.reconciler } }
 
     mutating func handleRead(_ key: ObjectKey, _ object: Unstructured?, now: Timestamp) {
-        if let object { enqueue(cache.apply(read: object).map { [$0] } ?? [], now: now) }
+        if let object, isWatched(key.kind) { enqueue(cache.apply(read: object).map { [$0] } ?? [], now: now) }
         for (workKey, wait) in awaitingCache where wait.expectations.contains(.read(key)) {
             var expectations = wait.expectations
             expectations.remove(.read(key))

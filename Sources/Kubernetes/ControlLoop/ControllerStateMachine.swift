@@ -8,11 +8,12 @@ public import CorbelAPI
 ///     event                     effect
 ///     listed, watched, read     the cache changes; affected keys are queued
 ///     watched(expired)          the kind is listed again; decisions continue on the cached state
+///     loaded                    the blob is in the snapshot, or is loaded again after a backoff
 ///     tick                      delayed keys that are due are queued; kinds that lag are listed again
 ///     performed                 the key waits until the cache has its writes; failures are retried after a backoff
 ///
-/// After each batch of events, the machine takes keys from the queues if every kind is synced and there is room for
-/// more work in flight.
+/// After each batch of events, the machine updates the ``SnapshotIndex``. It then takes keys from the queues if every
+/// fixed kind is synced and there is room for more work in flight.
 public struct ControllerStateMachine: Sendable {
     /// The maximum number of keys to reconcile per call of `handle`. The remaining keys follow with the next tick,
     /// which is due immediately.
@@ -70,6 +71,12 @@ public struct ControllerStateMachine: Sendable {
         case noResponse
     }
 
+    /// The result of an attempt to load a blob.
+    public enum LoadResult: Sendable {
+        case loaded(JSONValue)
+        case failed(String)
+    }
+
     public enum Event: Sendable {
         case listed(GroupKind, [Unstructured], resourceVersion: String)
         case watched(GroupKind, WatchEvent)
@@ -77,13 +84,22 @@ public struct ControllerStateMachine: Sendable {
         case performed(WorkKey, [WriteResult])
         /// The response to `read`; `nil` if the object does not exist. The shell retries a read that fails.
         case read(ObjectKey, Unstructured?)
+        case loaded(BlobReference, LoadResult)
+        /// All objects that are polled now. They wake no reconciler.
+        case polled([Unstructured])
+        /// Something outside the API server has changed for this primary object.
+        case woken(ObjectKey)
         case tick
     }
 
     public enum Action: Sendable, Hashable {
         /// List the kind, report `listed`, and watch it from the list's resourceVersion, replacing the previous watch.
         case list(GroupKind)
+        /// End the list or watch of the kind.
+        case unwatch(GroupKind)
         case read(ObjectKey)
+        /// Load and parse a blob after a delay, and report `loaded`.
+        case load(BlobReference, after: Duration)
         case perform(Work)
         /// The waits of the key have changed; empty if it no longer waits for anything.
         case waits(WorkKey, [Wait])
@@ -97,10 +113,14 @@ public struct ControllerStateMachine: Sendable {
     let primaries: [GroupKind: [(reconciler: Int, own: ChangePredicate, others: ChangePredicate)]]
     let batchPeriods: [Duration]
     let watches: [GroupKind: [(reconciler: Int, watch: WatchedKind)]]
-    /// Every kind that a reconciler reads, sorted.
-    public let kinds: [GroupKind]
+    let indexReaders: [(reconciler: Int, watch: WatchedIndex)]
+    var isIndexStale = false
+    /// The kinds that are always watched, with all of their objects.
+    public let fixedKinds: Set<GroupKind>
+    /// Every kind that is watched now, sorted: the fixed kinds, and those of the index.
+    public internal(set) var kinds: [GroupKind]
     public internal(set) var cache = InformerCache()
-    /// Whether every kind has been listed at least once.
+    /// Whether every fixed kind has been listed at least once.
     private(set) var hasSynced = false
     /// The kinds whose list was requested and has not arrived.
     var listing: Set<GroupKind>
@@ -137,9 +157,13 @@ public struct ControllerStateMachine: Sendable {
         watches = Dictionary(
             grouping: reconcilers.indices.flatMap { index in reconcilers[index].watches.map { (index, $0) } },
             by: \.1.kind)
-        kinds = Set(primaries.keys).union(watches.keys).sorted()
-        listing = Set(kinds)
+        indexReaders = reconcilers.indices.compactMap { index in reconcilers[index].watchedIndex.map { (index, $0) } }
+        let index = indexReaders.first?.watch.empty
+        fixedKinds = Set(primaries.keys).union(watches.keys).union(index?.sources ?? [])
+        kinds = fixedKinds.sorted()
+        listing = fixedKinds
         queues = reconcilers.map { _ in WorkQueue(limit: queueLimit) }
+        cache.snapshot.index = index
     }
 
     /// Returns the initial actions.
@@ -171,6 +195,7 @@ public struct ControllerStateMachine: Sendable {
         detectClockStep(now: now, wallClock: wallClock)
         var actions: [Action] = []
         for event in events { actions += apply(event, now: now, random: random) }
+        actions += updateIndex(now: now)
         endFulfilledCacheWaits(now: now)
         refillOverflowedQueues()
         return actions + decide(now: now, wallClock: wallClock)
@@ -190,15 +215,20 @@ public struct ControllerStateMachine: Sendable {
 
     private mutating func apply(_ event: Event, now: Timestamp, random: Double) -> [Action] {
         switch event {
+        case .listed(let kind, _, _) where !isWatched(kind), .watched(let kind, _) where !isWatched(kind): break
         case .listed(let kind, let objects, let version):
+            if cache.snapshot.unlistedKinds.remove(kind) != nil { isIndexStale = true }
             enqueue(cache.replace(kind, with: objects, resourceVersion: version), now: now)
-            hasSynced = hasSynced || kinds.allSatisfy(cache.hasSynced)
+            hasSynced = hasSynced || fixedKinds.allSatisfy(cache.hasSynced)
             listing.remove(kind)
             dropReadExpectations(of: kind)
         case .watched(let kind, .expired): return requestLists(of: [kind])
         case .watched(let kind, let event): enqueue(cache.apply(event, of: kind).map { [$0] } ?? [], now: now)
         case .performed(let key, let results): return finish(key, results, now: now, random: random)
         case .read(let key, let object): handleRead(key, object, now: now)
+        case .loaded(let blob, let result): return finishLoad(of: blob, result, random: random)
+        case .polled(let objects): cache.snapshot.polledObjects = Dictionary(objects.map { ($0.key, $0) }) { $1 }
+        case .woken(let key): for primary in primaries[key.kind] ?? [] { wake(key, of: primary.reconciler, now: now) }
         case .tick: return relistLaggingKinds(now: now)
         }
         return []

@@ -57,6 +57,18 @@ public struct InformerCache: Sendable {
 
     public func hasSynced(_ kind: GroupKind) -> Bool { progress[kind] != nil }
 
+    /// The resourceVersion of the empty list that stands for a kind that the server does not serve.
+    public static let unservedVersion = "0"
+
+    func isUnserved(_ kind: GroupKind) -> Bool { progress[kind] == Self.unservedVersion }
+
+    /// Drops a kind that is no longer watched.
+    mutating func forget(_ kind: GroupKind) {
+        progress[kind] = nil
+        snapshot.removeAll(kind)
+        snapshot.unlistedKinds.remove(kind)
+    }
+
     /// Applies a complete list. Objects that it lacks are removed, whatever the watch has missed.
     public mutating func replace(
         _ kind: GroupKind, with objects: [Unstructured], resourceVersion: String

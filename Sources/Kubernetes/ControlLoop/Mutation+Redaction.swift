@@ -6,15 +6,34 @@ extension Mutation {
 
     /// Returns the message of an error about this mutation, for a status or a log.
     ///
-    /// An API server quotes the values that it rejects, and a manifest may contain sensitive variables, so the message
-    /// about a manifest has those values removed.
+    /// An API server quotes the values that it rejects, so the message about a manifest has those values removed. A
+    /// webhook may quote them anywhere, so the manifest's secret values are masked as well.
     public func redactedMessage(of error: StatusError) -> String {
-        guard case .applyManifest = self else { return String(error.message.prefix(Self.messageLimit)) }
-        return String(error.messageWithoutValues.prefix(Self.messageLimit))
+        guard case .applyManifest(_, _, let secrets) = self else {
+            return String(error.message.prefix(Self.messageLimit))
+        }
+        return String(error.masking(secrets).messageWithoutValues.prefix(Self.messageLimit))
     }
 }
 
 extension StatusError {
+    /// Returns the error without the secrets, whether it has them as they are, escaped, or to or from Base64.
+    fileprivate func masking(_ secrets: [String]) -> StatusError {
+        let decoded = secrets.compactMap { Base64.decode($0).map { String(decoding: $0, as: UTF8.self) } }
+        let forms = (secrets + decoded).flatMap { text -> [String] in
+            [text, String(JSONValue.string(text).encodedText.dropFirst().dropLast()), Base64.encode(Array(text.utf8))]
+        }
+        var masked = self
+        // The longest first, because one value may contain another.
+        for form in forms.sorted(by: { $0.utf8.count > $1.utf8.count }) where !form.isEmpty {
+            masked.message = masked.message.replacing(form, with: "***")
+            for index in causes.indices {
+                masked.causes[index].message = masked.causes[index].message.replacing(form, with: "***")
+            }
+        }
+        return masked
+    }
+
     fileprivate var messageWithoutValues: String {
         guard causes.isEmpty else {
             return causes.map { "\($0.field): \($0.messageWithoutValue)" }.joined(separator: "; ")

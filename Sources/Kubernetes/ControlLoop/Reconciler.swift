@@ -10,15 +10,15 @@ public enum Mutation: Sendable, Hashable {
     case updateStatus(Unstructured)
     /// Requests the deletion of exactly this object.
     case delete(ObjectKey, uid: String, resourceVersion: String)
-    /// Deletes whichever object has this name, for kinds that are not watched. Succeeds once the object is gone, and
-    /// fails with a conflict while finalizers hold it.
+    /// Deletes whichever object has this name. Succeeds once the object is gone, and fails with a conflict while
+    /// finalizers hold it.
     case remove(ObjectKey)
     /// Requests the eviction of exactly this pod (`policy/v1` Eviction), which a PodDisruptionBudget may refuse. Status
     /// 429 is not a failure: the pod still exists, and the reconciler sees that.
     case evict(ObjectKey, uid: String)
     /// Server-side apply of a manifest. It carries no resourceVersion: it asserts the fields that `fieldManager` owns
-    /// and takes them over from any other manager (`force`).
-    case applyManifest(Unstructured, fieldManager: String)
+    /// and takes them over from any other manager (`force`). `secrets` are the values in it that no message may show.
+    case applyManifest(Unstructured, fieldManager: String, secrets: [String] = [])
     /// Records an event for users (`events.k8s.io`).
     case event(EventDraft)
 }
@@ -27,7 +27,7 @@ extension Mutation {
     /// The object that the write changes; `nil` for an event, which no decision depends on.
     public var target: ObjectKey? {
         switch self {
-        case .create(let object), .update(let object), .updateStatus(let object), .applyManifest(let object, _):
+        case .create(let object), .update(let object), .updateStatus(let object), .applyManifest(let object, _, _):
             object.key
         case .delete(let key, _, _), .remove(let key), .evict(let key, _): key
         case .event: nil
@@ -162,6 +162,8 @@ public protocol Reconciler: Sendable {
     var predicateForOthers: ChangePredicate { get }
     /// The other kinds that wake it. Everything that `reconcile` reads is of the primary kind or listed here.
     var watches: [WatchedKind] { get }
+    /// The index that it reads, if any. It may then read the kinds and blobs of the index too.
+    var watchedIndex: WatchedIndex? { get }
 
     /// Returns the primary objects to reconcile again when the waits of another reconciler at one of its objects
     /// change. Reconcilers that read `Snapshot.waits` implement this.
@@ -176,6 +178,7 @@ public protocol Reconciler: Sendable {
 extension Reconciler {
     public var predicate: ChangePredicate { .any }
     public var predicateForOthers: ChangePredicate { .any }
+    public var watchedIndex: WatchedIndex? { nil }
     public func objectsToWake(forWaitsAt _: ObjectKey, in _: Snapshot) -> [ObjectKey] { [] }
     public var batchPeriod: Duration { .zero }
 }

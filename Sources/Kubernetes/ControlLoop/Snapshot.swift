@@ -10,6 +10,17 @@ public struct Snapshot: Sendable {
     /// The start of this process, or the last step of its wall clock; `nil` if there is no such limit. A duration
     /// measured from an earlier timestamp is unreliable.
     public var watchedSince: Timestamp?
+    /// The index that the reconcilers share; `nil` if they have none, or run without a ``ControllerStateMachine``.
+    public internal(set) var index: (any SnapshotIndex)?
+    /// The kinds of the index whose first list has not arrived. Nothing is known about their objects.
+    public internal(set) var unlistedKinds: Set<GroupKind> = []
+    var blobs: [BlobReference: Blob] = [:]
+    var polledObjects: [ObjectKey: Unstructured] = [:]
+
+    enum Blob: Sendable {
+        case loading(failures: Int, error: String?)
+        case loaded(JSONValue)
+    }
 
     public init(_ objects: some Sequence<Unstructured> = []) {
         kinds = [:]
@@ -23,6 +34,22 @@ public struct Snapshot: Sendable {
         kinds[key.kind, default: SortedObjects()].insert(object, namespace: key.namespace, name: key.name)
     }
 
+    /// Inserts the parsed content of a blob.
+    public mutating func insert(_ document: JSONValue, as blob: BlobReference) { blobs[blob] = .loaded(document) }
+
+    /// Returns the parsed content of a blob that the index names; `nil` until it is loaded.
+    public func document(_ blob: BlobReference) -> JSONValue? {
+        if case .loaded(let document)? = blobs[blob] { document } else { nil }
+    }
+
+    /// Returns why the last attempt to load a blob failed, if it did.
+    public func loadError(of blob: BlobReference) -> String? {
+        if case .loading(_, let error)? = blobs[blob] { error } else { nil }
+    }
+
+    /// Returns an object that is polled unless a watch reports it.
+    public func polled(_ key: ObjectKey) -> Unstructured? { self[key] ?? polledObjects[key] }
+
     /// Records what a reconciler waits for at one of its objects. Returns `false` if nothing has changed.
     public mutating func record(_ new: [Wait], of reconciler: String, at key: ObjectKey) -> Bool {
         waits.record(new, of: reconciler, at: key)
@@ -34,6 +61,8 @@ public struct Snapshot: Sendable {
     }
 
     public mutating func remove(_ key: ObjectKey) { kinds[key.kind]?.remove(namespace: key.namespace, name: key.name) }
+
+    mutating func removeAll(_ kind: GroupKind) { kinds[kind] = nil }
 
     public subscript(key: ObjectKey) -> Unstructured? {
         kinds[key.kind]?.find(namespace: key.namespace, name: key.name)

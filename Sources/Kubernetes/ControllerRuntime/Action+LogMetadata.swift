@@ -7,7 +7,7 @@ extension ControllerStateMachine.Action {
     /// where it has them. Empty for reads, which all reconcilers share.
     func logMetadata(in snapshot: Snapshot) -> Logger.Metadata {
         switch self {
-        case .list, .read: [:]
+        case .list, .unwatch, .read, .load: [:]
         case .perform(let work): work.key.logMetadata(in: snapshot)
         case .waits(let key, _): key.logMetadata(in: snapshot)
         }

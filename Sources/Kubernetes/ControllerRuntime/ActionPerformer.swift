@@ -16,6 +16,9 @@ struct ActionPerformer: Sendable {
     let events: EventRecorder
     var logger: Logger
     let report: @Sendable (ControllerStateMachine.Event) -> Void
+    /// Returns the label selector for the list and watch of a kind.
+    var labelSelector: @Sendable (GroupKind) -> String = { _ in "" }
+    var loadBlob: (@Sendable (BlobReference) async throws -> [UInt8])?
 
     private static let unservedKindInterval = Duration.seconds(30)
     private static let pollInterval = Duration.seconds(10)
@@ -55,7 +58,11 @@ struct ActionPerformer: Sendable {
             try await reflector.run {
                 try await listAndWatch(kind) { reflectors.report($0, of: kind, by: reflector) }
             }
+        case .unwatch(let kind): unwatch(kind)
         case .read(let key): try await read(key)
+        case .load(let blob, let delay):
+            if delay > .zero { try await time.sleep(for: delay) }
+            report(.loaded(blob, try await load(blob)))
         case .perform(let work): report(.performed(work.key, try await run(work)))
         case .waits(_, let waits):
             for wait in waits {
@@ -68,6 +75,18 @@ struct ActionPerformer: Sendable {
 
     // MARK: Reading
 
+    func unwatch(_ kind: GroupKind) { reflectors.remove(kind) }
+
+    private func load(_ blob: BlobReference) async throws -> ControllerStateMachine.LoadResult {
+        guard let loadBlob else { return .failed("this process has no source of blobs") }
+        do {
+            return .loaded(try JSONValue(parsing: try await loadBlob(blob), limits: JSONLimits(bytes: blob.size)))
+        } catch {
+            try Task.checkCancellation()
+            return .failed(String("\(error)".prefix(1000)))
+        }
+    }
+
     /// Lists a kind and watches it until the server no longer has the current revision. The machine then
     /// requests a new list.
     private func listAndWatch(_ kind: GroupKind, _ emit: (ControllerStateMachine.Event) -> Void) async throws {
@@ -79,6 +98,7 @@ struct ActionPerformer: Sendable {
         while true {
             do {
                 var options = ListOptions()
+                options.labelSelector = labelSelector(kind)
                 options.resourceVersion = revision
                 for try await event in try await client.watch(kind, options) {
                     revision = forward(event, of: kind, emit)
@@ -109,12 +129,12 @@ struct ActionPerformer: Sendable {
         try await time.sleep(for: backoff.delay(failures: before, random: random.fraction()))
     }
 
-    /// Treats a kind that the server does not serve yet as an empty list: a site's kinds arrive with the pivot.
+    /// Treats a kind that the server does not serve yet as an empty list: kinds arrive with the pivot and with layers.
     private func listIfServed(_ kind: GroupKind) async throws -> ResourceList {
         do {
             return try await list(kind)
         } catch let error as StatusError where error.reason == .notFound {
-            return ResourceList(items: [], resourceVersion: "0")
+            return ResourceList(items: [], resourceVersion: InformerCache.unservedVersion)
         }
     }
 
@@ -122,6 +142,7 @@ struct ActionPerformer: Sendable {
     private func list(_ kind: GroupKind) async throws -> ResourceList {
         var list = ResourceList(items: [], resourceVersion: "")
         var options = ListOptions()
+        options.labelSelector = labelSelector(kind)
         options.limit = Self.pageSize
         repeat {
             let page = try await client.list(kind, options)
@@ -158,18 +179,14 @@ struct ActionPerformer: Sendable {
     ///
     /// - Parameter keys: Returns the objects that are needed now.
     func poll(_ keys: @Sendable () -> Set<ObjectKey>) async throws {
-        var known: Set<GroupKind> = []
+        var hasReported = false
         while true {
-            let needed = Dictionary(grouping: keys(), by: \.kind)
-            // The cache forgets the objects that are no longer needed, since they would become outdated.
-            for kind in known.union(needed.keys) {
-                var objects: [Unstructured] = []
-                for key in needed[kind] ?? [] {
-                    if let object = try await pollOnce(key) { objects.append(object) }
-                }
-                report(.listed(kind, objects, resourceVersion: ""))
+            var objects: [Unstructured] = []
+            for key in keys() {
+                if let object = try await pollOnce(key) { objects.append(object) }
             }
-            known = Set(needed.keys)
+            if hasReported || !objects.isEmpty { report(.polled(objects)) }
+            hasReported = !objects.isEmpty
             try await time.sleep(for: Self.pollInterval)
         }
     }
@@ -178,12 +195,7 @@ struct ActionPerformer: Sendable {
     /// about its current state.
     private func pollOnce(_ key: ObjectKey) async throws -> Unstructured? {
         do {
-            var object = try await client.get(key)
-            // Reconcilers recognise their own objects by Corbel's labels, so a polled object must have none.
-            object.labels = object.labels.filter { !$0.key.hasPrefix(APIGroup.corbel + "/") }
-            // The cache would treat an object without a resourceVersion, such as a ComponentStatus, as unchanged.
-            if object.resourceVersion.isEmpty { object.resourceVersion = "\(time.uptime)" }
-            return object
+            return try await client.get(key)
         } catch let error as StatusError {
             logFailedRead("get", of: "\(key)", error)
             return nil
@@ -228,7 +240,7 @@ struct ActionPerformer: Sendable {
     {
         do {
             let stored = try await write(mutation, by: reconciler)
-            if case .applyManifest(let manifest, _) = mutation { refusedManifests.record(nil, of: manifest.key) }
+            if case .applyManifest(let manifest, _, _) = mutation { refusedManifests.record(nil, of: manifest.key) }
             return .done(stored)
         } catch let error as StatusError {
             log(error, of: mutation)
@@ -239,7 +251,7 @@ struct ActionPerformer: Sendable {
     private func log(_ error: StatusError, of mutation: Mutation) {
         let message = mutation.redactedMessage(of: error)
         var isWarning = error.isPermanent
-        if case .applyManifest(let manifest, _) = mutation, error.isServerResponse {
+        if case .applyManifest(let manifest, _, _) = mutation, error.isServerResponse {
             isWarning = refusedManifests.record(message, of: manifest.key)
         }
         var metadata: Logger.Metadata = ["error": .string(message)]

@@ -20,14 +20,20 @@ public struct ControllerRunner: Sendable {
     private let events: EventRecorder
     private let logger: Logger
     private let unwatched: (@Sendable (Snapshot) -> Set<ObjectKey>)?
+    private let wakes: AsyncStream<ObjectKey>?
+    private let layerContent: (@Sendable (BlobReference) async throws -> [UInt8])?
 
     /// - Parameters:
     ///   - name: The component that events name as their source, and as the owner of their fields.
     ///   - unwatched: Returns the objects that the reconcilers currently need although they do not watch their kinds.
-    ///     The runner polls them, which wakes no reconciler.
+    ///     The runner polls them for `Snapshot.polled`, which wakes no reconciler.
+    ///   - wakes: Primary objects to reconcile again, because something outside the API server has changed.
+    ///   - layerContent: Loads a blob that a reconciler needs. After an error, it is called again with a backoff.
     public init(
         client: any ResourceClient, reconcilers: [any Reconciler], time: any TimeSource, random: any RandomSource,
-        name: String, logger: Logger, reading unwatched: (@Sendable (Snapshot) -> Set<ObjectKey>)? = nil
+        name: String, logger: Logger, reading unwatched: (@Sendable (Snapshot) -> Set<ObjectKey>)? = nil,
+        wakes: AsyncStream<ObjectKey>? = nil,
+        layerContent: (@Sendable (BlobReference) async throws -> [UInt8])? = nil
     ) {
         self.client = client
         self.reconcilers = reconcilers
@@ -35,6 +41,8 @@ public struct ControllerRunner: Sendable {
         self.random = random
         self.logger = logger
         self.unwatched = unwatched
+        self.wakes = wakes
+        self.layerContent = layerContent
         events = EventRecorder(client: client, component: name, time: time, random: random)
     }
 
@@ -42,9 +50,7 @@ public struct ControllerRunner: Sendable {
     public func run() async throws {
         let inbox = EventInbox()
         var machine = ControllerStateMachine(reconcilers: reconcilers)
-        let performer = ActionPerformer(
-            client: client, time: time, random: random, events: events, logger: logger,
-            report: { inbox.add($0) })
+        let performer = self.performer(for: machine, reportingTo: inbox)
         let perform: @Sendable (ControllerStateMachine.Action, Logger.Metadata) async throws -> Void = {
             action, metadata in
             do {
@@ -65,6 +71,9 @@ public struct ControllerRunner: Sendable {
                     try await performer.poll(keys)
                 }
             }
+            if let wakes {
+                group.addTask { for await key in wakes { inbox.add(.woken(key)) } }
+            }
             for action in machine.start() { group.addTask { try await perform(action, [:]) } }
             for await _ in inbox.wakeups {
                 let events = inbox.drain()
@@ -72,11 +81,16 @@ public struct ControllerRunner: Sendable {
                 let actions = machine.handle(
                     events, now: time.moment, wallClock: time.now, random: random.fraction())
                 for action in actions {
+                    // In a task of its own, this could overtake a later list of the same kind.
+                    if case .unwatch(let kind) = action {
+                        performer.unwatch(kind)
+                        continue
+                    }
                     let metadata = action.logMetadata(in: machine.cache.snapshot)
                     group.addTask { try await perform(action, metadata) }
                 }
                 if let unwatched {
-                    let objects = unwatched(machine.cache.snapshot).filter { !machine.kinds.contains($0.kind) }
+                    let objects = unwatched(machine.cache.snapshot).filter { !machine.fixedKinds.contains($0.kind) }
                     needed.withLock { $0 = objects }
                 }
                 if let delay = alarm.set(to: machine.nextWake(now: time.moment), now: time.moment) {
@@ -88,6 +102,15 @@ public struct ControllerRunner: Sendable {
             }
             group.cancelAll()
         }
+    }
+
+    private func performer(for machine: ControllerStateMachine, reportingTo inbox: EventInbox) -> ActionPerformer {
+        var performer = ActionPerformer(
+            client: client, time: time, random: random, events: events, logger: logger, report: { inbox.add($0) })
+        let (fixed, selector) = (machine.fixedKinds, machine.cache.snapshot.index?.labelSelector ?? "")
+        performer.labelSelector = { fixed.contains($0) ? "" : selector }
+        performer.loadBlob = layerContent
+        return performer
     }
 }
 

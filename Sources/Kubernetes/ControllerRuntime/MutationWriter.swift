@@ -26,7 +26,7 @@ public struct MutationWriter: Sendable {
             try await client.delete(key, DeleteOptions(of: uid, at: resourceVersion))
         case .remove(let key): try await remove(key)
         case .evict(let pod, let uid): try await client.evict(pod, DeleteOptions(of: uid))
-        case .applyManifest(let object, let manager):
+        case .applyManifest(let object, let manager, _):
             return try await client.apply(object, by: manager, force: true)
         case .event: break
         }

@@ -31,6 +31,9 @@ final class Reflectors: Sendable {
         return change?.new
     }
 
+    /// Ends the reflector of a kind that is no longer watched.
+    func remove(_ kind: GroupKind) { entries.withLock { $0.removeValue(forKey: kind) }?.reflector.end() }
+
     /// Reports an event of a reflector, unless the reflector has been replaced. A late event about an object that the
     /// newer list lacks would bring the object back permanently, since its deletion would never be reported.
     func report(_ event: ControllerStateMachine.Event, of kind: GroupKind, by reflector: CancellableWork) {

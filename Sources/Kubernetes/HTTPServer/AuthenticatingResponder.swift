@@ -6,8 +6,12 @@ struct AuthenticatingResponder: Sendable {
     let handler: any RequestHandler
     let authenticator: any Authenticator
 
-    /// - Parameter readBody: Reads the body. It is called once the client is authenticated.
-    func respond(to request: RequestHead, readBody: () async throws -> [UInt8]) async throws -> APIResponse {
+    /// - Parameters:
+    ///   - streamedBody: The body, if it is left to the handler to read it.
+    ///   - readBody: Reads any other body. It is called once the client is authenticated.
+    func respond(
+        to request: RequestHead, streamedBody: APIRequest.StreamedBody? = nil, readBody: () async throws -> [UInt8]
+    ) async throws -> APIResponse {
         do {
             var apiRequest = try request.apiRequest()
             do {
@@ -15,7 +19,8 @@ struct AuthenticatingResponder: Sendable {
             } catch let error as StatusError where error.reason == .unauthorized {
                 return await handler.refuse(apiRequest, because: error)
             }
-            apiRequest.body = try await readBody()
+            apiRequest.streamedBody = streamedBody
+            if streamedBody == nil { apiRequest.body = try await readBody() }
             return await handler.handle(apiRequest)
         } catch let error as StatusError {
             return .failure(error)
@@ -41,6 +46,8 @@ struct AuthenticatingResponder: Sendable {
 }
 
 extension StatusError {
+    static let bodyInterrupted = StatusError(.timeout, "the request body was interrupted")
+
     static func bodyTooLarge(limit: Int) -> StatusError {
         StatusError(.requestEntityTooLarge, "Request entity too large: limit is \(limit)")
     }

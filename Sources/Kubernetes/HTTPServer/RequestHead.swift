@@ -16,6 +16,12 @@ struct RequestHead: Sendable {
 }
 
 extension RequestHead {
+    /// The number of bytes of a streamed body that are gathered for its handler, to keep the cost per byte low.
+    static let streamedChunkSize = 512 << 10
+
+    /// Whether the request is for the registry, whose bodies are streamed.
+    var isForRegistry: Bool { target.hasPrefix(APIRequest.registryPrefix) }
+
     /// Returns the API request, still anonymous and without its body.
     func apiRequest() throws(StatusError) -> APIRequest {
         let parts = target.split(separator: "?", maxSplits: 1, omittingEmptySubsequences: false)
@@ -28,12 +34,22 @@ extension RequestHead {
         request.ifNoneMatch = fields.first(name: "if-none-match") ?? ""
         request.isCrossOrigin = isCrossOrigin
         request.signInCookie = SignInCookie.content(in: fields["cookie"])
+        for name in isForRegistry ? ["range", "content-range", "cache-control"] : [] {
+            if let value = fields.first(name: name) { request.fields.append((name, value)) }
+        }
         return request
     }
 
-    /// The token in the header `Authorization`, whose scheme may be in lower case too (RFC 9110, section 11.1).
+    /// The token in the header `Authorization`. Clients of registries send it as the password of any user name.
     var bearerToken: String? {
-        let scheme = "bearer "
+        if let token = credentials(scheme: "bearer ") { return token }
+        guard isForRegistry, let pair = credentials(scheme: "basic ").flatMap(Base64.decode) else { return nil }
+        let password = pair.drop { $0 != UInt8(ascii: ":") }.dropFirst()
+        return password.isEmpty ? nil : String(decoding: password, as: UTF8.self)
+    }
+
+    /// Returns the credentials of a scheme, whose name is case-insensitive (RFC 9110, section 11.1).
+    private func credentials(scheme: String) -> String? {
         guard let header = fields.first(name: "authorization"), header.prefix(scheme.count).lowercased() == scheme
         else { return nil }
         return String(header.dropFirst(scheme.count))

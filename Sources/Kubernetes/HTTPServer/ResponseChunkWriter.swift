@@ -59,7 +59,7 @@ extension APIResponse.Content {
             // The client notices that the response is shorter than announced.
             guard !chunk.isEmpty else { throw StatusError(.internalError, "the content is shorter than announced") }
             offset += Int64(chunk.count)
-            try await writer.write(ByteBuffer(bytes: chunk))
+            try await writer.write(chunk.withUnsafeBytes { ByteBuffer(bytes: $0) })
         }
     }
 }

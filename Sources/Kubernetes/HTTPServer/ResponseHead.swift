@@ -13,7 +13,8 @@ struct ResponseHead {
         case .document(let document): add(document)
         case .stream(let contentType, _): add("content-type", contentType)
         case .content(let content):
-            fields = [("content-type", content.contentType)]
+            status = content.status
+            fields = [("content-type", content.contentType)] + content.fields
             length = Int(content.length)
         }
     }

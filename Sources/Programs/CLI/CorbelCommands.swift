@@ -7,8 +7,9 @@ public enum CorbelCommands {
             name: "Cluster",
             subcommands: [
                 Get.self, Explain.self, Check.self, Plan.self, Apply.self, Approve.self, RolloutCommands.self,
-                SetProfile.self, PackCommand.self, Delete.self,
+                SetProfile.self, PackCommand.self, ImportCommand.self, Delete.self,
             ]),
+        CommandGroup(name: "Content", subcommands: [ImageCommand.self, BundleCommand.self, Export.self]),
         CommandGroup(
             name: "Host and site",
             subcommands: [Host.self, Token.self, SiteKubeconfig.self, Connect.self, ForceDetachCommand.self]),
@@ -16,6 +17,7 @@ public enum CorbelCommands {
             name: "Hub",
             subcommands: [
                 Serve.self, ConsoleAddress.self, BackupCommand.self, Restore.self, Migrate.self, AuditCommand.self,
+                RegistryCommand.self,
             ]),
         CommandGroup(name: "Other", subcommands: [SimCommand.self, Version.self, Rehearse.self]),
     ]

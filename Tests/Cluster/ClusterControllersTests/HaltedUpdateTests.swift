@@ -176,7 +176,7 @@ import Testing
         world.site.change(HostMachine.self, "edge-b") { host in
             host.task = HostTask(id: "update-old-1", type: .reboot, target: host.running, epoch: 2, leaseTransitions: 0)
             let phase = HostTaskStatus.Phase.validating
-            let reason = waitsForEtcd ? HostTaskStatus.waitingForDatastore : ""
+            let reason: HostTaskStatus.Reason? = waitsForEtcd ? .waitingForDatastore : nil
             host.taskStatus = HostTaskStatus(id: "update-old-1", phase: phase, reason: reason)
         }
         world.approveUpdate(of: "os", to: "2.0.0")

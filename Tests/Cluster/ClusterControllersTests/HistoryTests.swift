@@ -47,6 +47,25 @@ import Testing
         return server
     }
 
+    @Test("The entries of a layer's Secret are removed with the last revision that lists them")
+    func prunesLayerSecrets() throws {
+        var server = server(current: 11, latest: 11)
+        for (number, keys) in [(1, ["old", "kept"]), (11, ["kept"])] {
+            var layer = RevisionLayer(profile: "shop", name: "db", type: .addon)
+            layer.secretKeys = keys
+            var revision = revision(number)
+            revision.layers = [layer]
+            server.put(revision)
+        }
+        var secret = Secret(namespace: "site", name: ObjectName.layerSecret("db", of: "edge"))
+        secret.encodedData = ["old": "YQ==", "kept": "Yg=="]
+        server.put(secret)
+        let key = EdgeCluster.key(namespace: "site", name: "edge")
+        let outcome = RevisionHistoryReconciler(pruning: .originals).reconcile(key, in: server.snapshot, now: Self.now)
+        for mutation in outcome.mutations { try server.perform(mutation, now: Self.now) }
+        #expect(server.snapshot.list(Secret.self).map(\.encodedData) == [["kept": "Yg=="]])
+    }
+
     /// Returns the numbers of the revisions and updates that remain when the reconciler has no more writes.
     private func remaining(
         after start: TestAPIServer, pruning store: RevisionHistoryReconciler.Store = .originals

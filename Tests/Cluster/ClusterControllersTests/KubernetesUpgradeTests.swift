@@ -131,6 +131,26 @@ import Testing
         #expect(world.hostPhases["b"] == "Done")
     }
 
+    @Test(
+        "No host is drained and no layer changes until the control plane has the update's content",
+        arguments: [("os", "2.0.0"), ("web", "two")])
+    func waitsForContent(variable: String, value: String) throws {
+        var world = TestWorld.running()
+        let machine = try #require(world.site.snapshot.list(HostMachine.self).first { $0.hostName == "c" })
+        let before = world.site.snapshot.list(Cluster.self).map(\.annotations)
+        world.site.change(HostMachine.self, machine.name) { $0.content = ContentStatus(revisions: [], message: "full") }
+        world.approveUpdate(of: variable, to: value)
+        world.run(rounds: 15)
+        let target = try #require(world.update?.toRevision)
+        let expected = "c does not have the layers and container images of \(target) yet: full"
+        #expect(world.messages(of: "WaitingForImages") == [expected])
+        #expect(world.site.snapshot.list(Cluster.self).map(\.annotations) == before)
+        #expect(!world.site.snapshot.list(Node.self).contains { $0.isUnschedulable })
+        world.site.change(HostMachine.self, machine.name) { $0.content = ContentStatus(revisions: [target]) }
+        world.run(rounds: 120) { $0.update?.phase == .completed }
+        #expect(world.update?.phase == .completed)
+    }
+
     @Test("An update that keeps the Kubernetes version does not wait for other hosts to prepare")
     func skipsImageGateForSameVersion() {
         #expect(withUnpreparedWorker(updating: "os", to: "2.0.0").hostPhases["b"] == "Done")

@@ -89,7 +89,7 @@ import Testing
         #expect(site.waits == [])
     }
 
-    @Test("An empty creationTimestamp, which many tools write, is part of a manifest's digest, as in earlier releases")
+    @Test("An empty creationTimestamp, which many tools write, is part of a manifest's digest")
     func keepsNullsInDigest() {
         var map = object("v1", "ConfigMap", "generated")
         map["metadata", "creationTimestamp"] = .null
@@ -97,7 +97,7 @@ import Testing
         site.run()
         map["metadata", "labels"] = ["corbel.dev/layer": "web"]
         let inventory = site.server.get(ConfigMap.self, "edge-layer-web")?.data["objects"]
-        #expect(inventory?.contains(SHA256Digest.prefixed(of: map.encoded)) == true)
+        #expect(inventory?.contains(SHA256Digest.hexadecimal(of: map.encoded).prefix(16)) == true)
     }
 
     @Test("A rejected manifest does not keep others from being applied, and is retried")
@@ -120,8 +120,8 @@ import Testing
         #expect(site.waits == [])
     }
 
-    @Test("An object of a kind that is not watched counts as applied once it is no longer rejected")
-    func retriesUnwatchedKind() {
+    @Test("An object counts as applied once it is no longer rejected")
+    func retriesRejectedObject() {
         var site = LayeredSite([object("networking.k8s.io/v1", "Ingress", "web")])
         site.validate = { manifest, _ in manifest.kind == "Ingress" ? StatusError(.invalid, "not yet") : nil }
         site.run()
@@ -336,7 +336,7 @@ import Testing
         site.run()
         let remaining = ["IPAddressPool", "CustomResourceDefinition", "Deployment", "Ingress", "Namespace"]
         #expect(remainingKinds(of: site) == remaining)
-        #expect(site.waits.contains { $0.hasSuffix("\(Self.pool) web/pool remains") }, "\(site.waits)")
+        #expect(site.waits.contains { $0.contains("\(Self.pool) web/pool remains, held by") }, "\(site.waits)")
         release(Self.pool, in: &site)
         site.run()
         #expect(remainingKinds(of: site) == Array(remaining.dropFirst()))
@@ -400,15 +400,88 @@ import Testing
         #expect(site.server.snapshot[key] != nil)
     }
 
-    @Test("A webhook that a layer drops is deleted, but custom resources, their definitions and Namespaces stay")
-    func prunesOnlySafeKinds() {
+    @Test("What a layer drops is deleted whatever its kind, except definitions and Namespaces")
+    func prunesEveryKind() {
         var site = operatorSite()
         site.change { $0.filter { $0.kind == "Deployment" } }
         site.run()
-        #expect(
-            remainingKinds(of: site) == [
-                "IPAddressPool", "CustomResourceDefinition", "Deployment", "Ingress", "Namespace",
-            ])
+        #expect(remainingKinds(of: site) == ["CustomResourceDefinition", "Deployment", "Namespace"])
         #expect(site.waits == [])
+        #expect(!site.watchedKinds.contains(Self.pool))
+    }
+
+    @Test("A kept object stays with its Namespace and its definition, and is reported", arguments: [false, true])
+    func leavesKeptObjects(removesLayer: Bool) throws {
+        var pool = object("metallb.io/v1beta1", "IPAddressPool", "pool")
+        pool["metadata", "annotations"] = ["helm.sh/resource-policy": "keep"]
+        let spec: JSONValue = ["group": "metallb.io", "names": ["kind": "IPAddressPool"]]
+        var site = operatorSite()
+        site.add([pool])
+        site.change { manifests in
+            manifests.map {
+                $0.name == "pools" ? Unstructured(json: object($0.apiVersion, $0.kind, "pools", spec)) : $0
+            }
+        }
+        site.run()
+        if removesLayer { site.removeLayer() } else { site.change { _ in [] } }
+        site.run()
+        let kept = ["IPAddressPool", "CustomResourceDefinition", "Namespace"]
+        #expect(remainingKinds(of: site) == kept && site.waits == [])
+        let status = try #require(site.layerStatuses.last)
+        #expect(status.name == "web" && status.isReady && status.leftBehind.count == 3)
+        release(Self.pool, in: &site)
+        site.run()
+        #expect(remainingKinds(of: site) == Array(kept.dropFirst()), "what was left behind is the user's")
+    }
+
+    @Test("Custom resources wait until their definition is established")
+    func awaitsDefinitions() {
+        var site = LayeredSite([
+            object("apiextensions.k8s.io/v1", "CustomResourceDefinition", "pools"),
+            object("metallb.io/v1beta1", "IPAddressPool", "pool"),
+        ])
+        site.establishesDefinitions = false
+        site.run()
+        #expect(site.server.snapshot.list(Self.pool).isEmpty)
+        #expect(site.waits.contains { $0.hasSuffix("its kind is not served yet") }, "\(site.waits)")
+        site.establishesDefinitions = true
+        site.run()
+        #expect(site.server.snapshot.list(Self.pool).count == 1)
+    }
+
+    @Test("A layer whose content is missing waits and deletes nothing, and is applied once the content is there")
+    func awaitsContent() {
+        var site = operatorSite()
+        site.change { $0.filter { $0.kind != "Ingress" } }
+        let blobs = site.detachContent()
+        site.server.clearLog()
+        site.run()
+        #expect(site.server.log == [])
+        #expect(site.waits.contains { $0.hasSuffix("is not loaded yet: no such blob") }, "\(site.waits)")
+        site.blobs = blobs
+        site.run()
+        #expect(site.server.log.filter { !$0.contains("edge-layer-") } == ["delete Ingress web"])
+        #expect(site.waits == [])
+    }
+
+    @Test("Placeholders are filled from the layer's Secret, and the layer waits for a missing entry")
+    func fillsSecretKeys() {
+        var credentials = object("v1", "Secret", "credentials")
+        credentials["stringData"] = ["password": .string(SecretPlaceholder.text(for: "generated-1"))]
+        var site = LayeredSite([credentials])
+        site.changeLayer { $0.secretKeys = ["generated-1"] }
+        site.run()
+        let key = Secret.key(namespace: "web", name: "credentials")
+        #expect(site.server.snapshot[key] == nil)
+        #expect(site.waits == ["the layer web needs values that are missing: generated-1"])
+        var source = Secret(namespace: "site", name: ObjectName.layerSecret("web", of: "edge"))
+        source.json["data"] = ["generated-1": "NTY3OA=="]
+        site.server.put(source)
+        site.validate = { manifest, _ in manifest.key == key ? StatusError(.forbidden, "5678 is too short") : nil }
+        site.run()
+        #expect(site.waits.contains { $0.hasSuffix("*** is too short") }, "\(site.waits)")
+        site.validate = { _, _ in nil }
+        site.run()
+        #expect(site.server.snapshot[key]?.json["data", "password"] == "NTY3OA==")
     }
 }

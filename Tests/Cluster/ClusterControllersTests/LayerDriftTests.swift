@@ -112,6 +112,43 @@ import Testing
         #expect(!site.waits.contains { $0.contains("is changed back") })
     }
 
+    @Test(
+        "A deleted object of any kind is created again, except a Job that Kubernetes cleans up",
+        arguments: [
+            ("metallb.io/v1beta1", "IPAddressPool", [:], true), ("batch/v1", "Job", [:], true),
+            ("batch/v1", "Job", ["ttlSecondsAfterFinished": 60], false),
+        ] as [(String, String, JSONValue, Bool)])
+    func recreatesEveryKind(apiVersion: String, kind: String, spec: JSONValue, isRecreated: Bool) {
+        let object = Unstructured(json: [
+            "apiVersion": .string(apiVersion), "kind": .string(kind), "metadata": ["name": "a", "namespace": "web"],
+            "spec": spec,
+        ])
+        var site = LayeredSite([object.json])
+        site.run()
+        #expect(site.server.snapshot[object.key] != nil)
+        site.server.remove(object.key)
+        site.run()
+        #expect((site.server.snapshot[object.key] != nil) == isRecreated)
+    }
+
+    @Test("A label is repaired each time, although changing it does not change the generation")
+    func repairsLabels() {
+        var site = LayeredSite([])
+        site.change { manifests in
+            manifests.map { manifest in
+                var labelled = manifest
+                labelled.labels["tier"] = "front"
+                return labelled
+            }
+        }
+        site.run()
+        for _ in 0..<2 {
+            change(web, of: &site) { $0["metadata", "labels", "tier"] = "back" }
+            site.run(minutes: 3)
+            #expect(site.server.snapshot[web]?.label("tier") == "front")
+        }
+    }
+
     @Test("A replica count that was scaled is kept, and one that was edited is repaired")
     func keepsScaledReplicas() {
         var site = LayeredSite([])

@@ -174,11 +174,17 @@ private struct SettledController {
         self.now = now
         machine = ControllerStateMachine(reconcilers: [reconciler])
         settle(reconciler)
-        receive(machine.kinds.map { .listed($0, server.snapshot.list($0), resourceVersion: String(server.version)) })
+        // The first lists tell which kinds the layers have. Nothing is decided until the last one arrives.
+        list(machine.kinds.dropLast())
+        list(machine.kinds[...])
         if !affected.isEmpty { Issue.record("\(reconciler.name) does not settle: \(affected)") }
     }
 
     func get<Kind: TypedResource>(_ kind: Kind.Type, _ name: String) -> Kind? { server.get(kind, name) }
+
+    private mutating func list(_ kinds: ArraySlice<GroupKind>) {
+        receive(kinds.map { .listed($0, server.snapshot.list($0), resourceVersion: String(server.version)) })
+    }
 
     /// Applies the reconciler's writes until there are none.
     private mutating func settle(_ reconciler: any Reconciler) {

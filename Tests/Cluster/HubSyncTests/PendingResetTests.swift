@@ -135,7 +135,7 @@ import Testing
         #expect(reset?.task?.parameters.cluster == "edge")
         world.hub.change(HostMachine.self, reset?.name ?? "") {
             $0.taskStatus = HostTaskStatus(
-                id: $0.task?.id ?? "", phase: .refused, reason: HostTaskStatus.belongsToAnotherCluster)
+                id: $0.task?.id ?? "", phase: .refused, reason: .belongsToAnotherCluster)
         }
         world.run(rounds: 5)
         #expect(consumer(of: "w", world) == nil, "\(world.waitReasons)")
@@ -151,7 +151,7 @@ import Testing
         world.run(rounds: 80)
         let name = world.hub.snapshot.list(HostMachine.self).first { $0.hostName == "w" }?.name ?? ""
         world.hub.change(HostMachine.self, name) {
-            $0.taskStatus = HostTaskStatus(id: $0.task?.id ?? "", phase: .refused, reason: "StaleFencingToken")
+            $0.taskStatus = HostTaskStatus(id: $0.task?.id ?? "", phase: .refused, reason: .staleFencingToken)
             $0.json["status", "epoch"] = JSONValue(seen)
         }
         let before = world.hub.get(HostMachine.self, name)?.task?.epoch
@@ -276,7 +276,7 @@ import Testing
         #expect(!isRemoving(world) && world.waitReasons.contains("WaitingForHost"), "\(world.waitReasons)")
         if reportsWait {
             world.site.change(HostMachine.self, "edge-\(busy)") {
-                $0.json["status", "task", "reason"] = .string(HostTaskStatus.waitingForDatastore)
+                $0.json["status", "task", "reason"] = "WaitingForDatastore"
             }
         }
         world.run(rounds: reportsWait ? 5 : 60, until: isRemoving)

@@ -30,6 +30,21 @@ struct ManifestTests {
     }
 
     @Test(
+        "Whatever kubectl reads is read",
+        arguments: [
+            ("x.yaml", "Pulled: registry.example/a:1\nDigest: sha256:00\n---\nMAP\n---\nMAP", 2),
+            ("x.json", "MAP\n\tMAP\n", 2), ("standard input", "MAP MAP", 2), ("x.json", "---\nMAP", 1),
+            ("x.yaml", "kind: List\nitems: [{kind: List, items: [MAP]}, MAP]", 2),
+            ("x.yaml", "apiVersion: v1\nkind: ConfigMapList\nitems: [{metadata: {name: a}}]", 1),
+            ("x.yaml", "kind: List\nitems:\n---\n# nothing\n", 0),
+        ])
+    func readsLikeKubectl(file: String, text: String, count: Int) throws {
+        let map = #"{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}, "data": {"b": "}\"\\"}}"#
+        let objects = try Manifest.parse(text.replacing("MAP", with: map), file: file).map(\.object)
+        #expect(objects.map { "\($0.apiVersion) \($0.kind)" } == Array(repeating: "v1 ConfigMap", count: count))
+    }
+
+    @Test(
         "An error names the file, the line and the object",
         arguments: [
             ("x.yaml", "a: [1\nb: 2\n", "x.yaml:2:"),

@@ -6,38 +6,67 @@ import TestSupport
 import Testing
 import YAML
 
-@Suite("Sample profiles")
+/// Checks the examples as far as possible without their charts and manifests. `make stack` checks the rest.
+@Suite("Examples")
 struct ExampleTests {
+    private static let digest = "sha256:" + String(repeating: "2", count: 64)
+
     private let profiles: [ClusterProfile]
-    private let packs: [Pack]
-    private let texts: [String]
+    private let input: ResolutionInput
 
     init() throws {
-        let root = URL(filePath: packageDirectory + "/examples")
-        func read(_ directory: String) throws -> [String] {
-            let names = try FileManager.default.contentsOfDirectory(atPath: root.appending(path: directory).path())
-                .sorted()
-            return try names.map { try String(contentsOf: root.appending(path: "\(directory)/\($0)"), encoding: .utf8) }
+        let root = packageDirectory + "/examples/"
+        func objects(in directory: String) throws -> [Unstructured] {
+            try FileManager.default.contentsOfDirectory(atPath: root + directory).sorted().flatMap { name in
+                let text = try String(contentsOfFile: "\(root)\(directory)/\(name)", encoding: .utf8)
+                return try text.split(separator: "\n---\n").map { Unstructured(json: try JSONValue(yaml: "\($0)\n")) }
+            }
         }
-        let packTexts = try read("packs")
-        texts = packTexts
-        packs = try packTexts.map { Pack(json: try JSONValue(yaml: $0)) }
-        profiles = try read("profiles").map { ClusterProfile(json: try JSONValue(yaml: $0)) }
+        let sources = try objects(in: "packs")
+        let script = try String(contentsOfFile: root + "push-packs", encoding: .utf8)
+        profiles = try objects(in: "profiles").map { ClusterProfile($0) }
+        let external = profiles.flatMap(\.layers).compactMap(\.pack).filter { reference in
+            guard let registry = reference.registry else {
+                return script.contains("\npush \(reference.name) \(reference.version) ")
+            }
+            return sources.contains { $0.name == registry && PackRegistry($0).repositories.contains(reference.name) }
+        }
+        let site = try JSONValue(yaml: try String(contentsOfFile: root + "site.yaml", encoding: .utf8))
+        var cluster = EdgeCluster(json: site)
+        cluster.namespace = "default"
+        let packs = sources.filter { $0.hasKind(Pack.groupKind) }.map { Pack($0) }
+        input = ResolutionInput(cluster: cluster, profiles: profiles, packs: packs + external.map(Self.standIn))
     }
 
-    private var input: ResolutionInput {
-        var cluster = EdgeCluster(namespace: "default", name: "berlin")
-        cluster.spec = [
-            "profiles": .array(
-                ["infrastructure", "core-add-ons", "vm-migration"].map { ["name": $0, "version": "1.0.0"] })
-        ]
-        return ResolutionInput(cluster: cluster, profiles: profiles, packs: packs)
+    /// Returns a pack in place of one that is imported or pushed.
+    private static func standIn(for reference: PackReference) -> Pack {
+        var pack = Pack(name: Pack.objectName(reference.name, reference.version))
+        pack.spec = reference.json
+        pack.layer = .addon
+        if reference.registry != nil {
+            let archive = BlobReference(digest: digest, size: 1)
+            pack.spec["charts"] = [["name": .string(reference.name), "archive": archive.json]]
+        }
+        return pack
     }
 
+    /// Resolves with charts that consist of a ConfigMap with their values.
     private func resolve(_ input: ResolutionInput) throws -> ResolvedRevision {
         switch ProfileResolver().resolve(input) {
         case .resolved(let resolved): return resolved
         case .invalid(let problems): throw try #require(problems.first)
+        case .pending(let requests):
+            var input = input
+            for request in requests {
+                input.results[request] = .text(Self.digest)
+                guard case .chart(let chart) = request else { continue }
+                let object: JSONValue = [
+                    "apiVersion": "v1", "kind": "ConfigMap", "metadata": ["name": .string(chart.releaseName)],
+                    "data": ["values": .string(chart.values.encodedText)],
+                ]
+                input.results[request] = .objects([Unstructured(json: object)])
+            }
+            return try resolve(input)
         }
     }
 
@@ -45,59 +74,30 @@ struct ExampleTests {
         ClusterRevision(resolved: try resolve(input), namespace: "default", epoch: 1, sequence: sequence)
     }
 
-    @Test("The profiles resolve to the stack and the versions of the source")
+    @Test("The site resolves to its stack, with numbers as numbers and no macro left")
     func resolvesStack() throws {
         let revision = try revision(input)
-        let stack = revision.layers.map { "\($0.type.rawValue) \($0.pack ?? "") \($0.packVersion ?? "")" }
         #expect(
-            stack == [
-                "os edge-native-byoi 2.1.0", "k8s edge-k8s 1.33.6", "cni cni-cilium-oss 1.18.4", "csi portworx 3.5.0",
-                "addon metallb 0.15.2", "addon nginx-ingress 1.14.1", "addon prometheus-operator 80.4.2",
-                "addon vmo 4.8.9",
-                "addon vm-migration-assistant 4.8.8",
+            revision.layers.map { "\($0.pack ?? "") \($0.packVersion ?? "")" } == [
+                "edge-native-byoi 2.1.0", "edge-k8s 1.33.6", "cilium 1.18.4", "portworx 8.0.0", "metallb 0.15.2",
+                "ingress-nginx 4.14.1", "kube-prometheus-stack 80.4.2", "kubevirt 1.6.3", "cdi 1.64.0",
+                "cert-manager v1.20.2", "olm 0.38.0", "forklift-crds 2.10.4",
             ])
-        let reference = "registry.corbel.internal/edge/ubuntu:kubeadm-ubuntu-24.04-2.1.0@sha256:"
-        #expect(revision.osImage.hasPrefix(reference))
-        #expect(revision.osImage.count == reference.count + 64)
-        #expect(revision.imageInputs.count == 7)
-        #expect(revision.distribution == .kubeadm)
-        #expect(
-            revision.layers.last { $0.name == "prometheus-operator" }?.values["externalUrl"]
-                == "https://prometheus.berlin.internal")
+        #expect(revision.osImage == "corbel/system:1.0.0@\(Self.digest)")
+        let ingress = try #require(revision.layers.first { $0.name == "ingress-nginx" })
+        #expect(ingress.values[path: ["charts", "ingress-nginx", "controller", "replicaCount"]] == 2)
+        #expect(!revision.layers.flatMap(\.manifests).contains { $0.json.encodedText.contains("{{") })
+        #expect(revision.layers.flatMap(\.readyToProceed).map(\.name) == ["storage-serves", "virtual-machines-move"])
     }
 
-    @Test("The stack resolves with a warning that names the samples that would be missing on real machines")
-    func warnsAboutSamples() throws {
-        #expect(
-            try resolve(input).warnings.map(\.message) == [
-                "these packs are samples, not the real products: cni-cilium-oss, "
-                    + "portworx, metallb, nginx-ingress, prometheus-operator, vmo, vm-migration-assistant"
-            ])
-    }
-
-    @Test("Every workload layer has workloads, with numbers as numbers and no macro left")
-    func rendersWorkloads() throws {
-        let revision = try revision(input)
-        for layer in revision.layers where layer.type > .k8s {
-            #expect(layer.manifests.contains { ["Deployment", "DaemonSet"].contains($0.kind) }, "\(layer.name)")
-        }
-        #expect(revision.layers.flatMap(\.manifests).contains { $0.kind == "PodDisruptionBudget" })
-        let ingress = revision.layers.flatMap(\.manifests).first {
-            $0.kind == "Deployment" && $0.name == "ingress-nginx-controller"
-        }
-        #expect(ingress?.spec["replicas"] == 2)
-        #expect(!revision.layers.contains { JSONValue.array($0.manifests.map(\.json)).encodedText.contains("{{") })
-        #expect(
-            Set(revision.layers.flatMap(\.readyToProceed).map(\.name)) == ["storage-serves", "virtual-machines-move"])
-    }
-
-    @Test("Every pack is marked as a sample in a comment and an annotation, and named by its version")
-    func marksPacksAsSamples() {
-        #expect(packs.count == 9)
-        for (pack, text) in zip(packs, texts) {
-            #expect(pack.annotations[Pack.sampleAnnotation]?.hasPrefix("A sample of") == true)
-            #expect(text.hasPrefix("# A sample"))
-            #expect(pack.name == Pack.objectName(pack.packName, pack.version))
+    @Test("Each base profile resolves with all add-ons, without a warning")
+    func resolvesEveryProfile() throws {
+        let addOns = profiles.filter { $0.type == .addOn }
+        for base in profiles where base.type != .addOn {
+            var input = input
+            input.cluster.spec["profiles"] = .array(
+                ([base] + addOns).map { ["name": .string($0.profileName), "version": .string($0.version)] })
+            #expect(try resolve(input).warnings.map(\.message) == [], "\(base.name)")
         }
     }
 
@@ -113,10 +113,8 @@ struct ExampleTests {
     @Test(
         "Each kind of update has the impact that its comment promises",
         arguments: [
-            Update(name: "a value of a pack", layer: 2, from: "1500", to: "1400", impact: .workloadRollout),
-            Update(
-                name: "a value of storage", layer: 3, from: "replication: 3", to: "replication: 2",
-                impact: .workloadRollout),
+            Update(name: "a value of a chart", layer: 2, from: "false", to: "true", impact: .workloadRollout),
+            Update(name: "a value of storage", layer: 3, from: "true", to: "false", impact: .workloadRollout),
             Update(name: "cluster.*", layer: 1, from: "{{ .corbel.var.maxPods }}", to: "200", impact: .serviceRestart),
             Update(
                 name: "stages.reconcile.*", layer: 0, from: "name: time servers", to: "name: clocks",
@@ -125,11 +123,10 @@ struct ExampleTests {
             Update(name: "pack.*", layer: 0, from: "stages:", to: "pack: {drainPods: 'false'}\nstages:", impact: .noOp),
             Update(
                 name: "another name for the image", layer: 0, from: "stages:",
-                to: "options: {system: {customTag: '2.1.1'}}\nstages:", impact: .noOp),
+                to: "options: {system: {uri: 'corbel/system:1.0.1'}}\nstages:", impact: .noOp),
             Update(
                 name: "another image", layer: 0, from: "stages:",
-                to: "options: {system: {digest: 'sha256:\(String(repeating: "1", count: 64))'}}\nstages:",
-                impact: .repave),
+                to: "options: {system: {uri: 'corbel/system:2\(StackFixture.pin)'}}\nstages:", impact: .repave),
             Update(name: "a comment", layer: 0, from: "# Runs at", to: "# Goes at", impact: .noOp),
         ])
     func updatesHaveDocumentedImpact(update: Update) throws {

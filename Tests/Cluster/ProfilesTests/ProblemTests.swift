@@ -28,7 +28,8 @@ struct Mistake: Sendable, CustomTestStringConvertible {
         "unknown macro: macros are {{ .corbel.var.<name> }}, {{ .corbel.pack.<pack>.<path> }} and "
         + "{{ .corbel.system.<name> }} with "
         + "cluster.name, cluster.uid, cluster.namespace, kubernetes.version, project.name, clusterprofile.name, "
-        + "clusterprofile.version, clusterprofile.infra.name, clusterprofile.infra.version; functions are not supported"
+        + "clusterprofile.version, clusterprofile.infra.name, clusterprofile.infra.version, clusterprofile.uid, "
+        + "clusterprofile.infra.uid, cluster.kubevip, cloud.type"
     static let web = "profile services 2.0.0, layer web"
     static let values = "spec.layers[0].values"
 
@@ -39,9 +40,10 @@ struct Mistake: Sendable, CustomTestStringConvertible {
         ) {
             $0.addOnValues = "a: [{b: '{{ .corbel.nonsense.x }}'}]"
         },
-        Mistake("a function", .unknownMacro, #"\#(web), a: \#(macros): "{{ .corbel.var.n | upper }}""#, field: values) {
-            $0.addOnValues = "a: '{{ .corbel.var.n | upper }}'"
-        },
+        Mistake(
+            "a macro that is not closed", .unknownMacro,
+            #"\#(web), a: the macro is not closed: add }}: "{{ .corbel.var.n""#, field: values
+        ) { $0.addOnValues = "a: '{{ .corbel.var.n'" },
         Mistake(
             "an unknown system macro", .unknownMacro, #"\#(web), a: \#(macros): "{{ .spectro.system.moon }}""#,
             field: values
@@ -168,12 +170,12 @@ struct Mistake: Sendable, CustomTestStringConvertible {
                 """
         },
         Mistake(
-            "one object twice", .invalidManifest,
+            "two objects with one name", .invalidManifest,
             #"\#(web), manifest extra, line 3: layer web already has this object: "X x""#,
             field: "spec.layers[0].manifests[0].content"
         ) {
             $0.manifest =
-                "{apiVersion: v1, kind: X, metadata: {name: x}}\n---\n{apiVersion: v1, kind: X, metadata: {name: x}}"
+                "{apiVersion: v1, kind: X, metadata: {name: x}}\n---\n{apiVersion: v2, kind: X, metadata: {name: x}}"
         },
         Mistake(
             "a manifest that is not an object", .invalidManifest,
@@ -187,12 +189,11 @@ struct Mistake: Sendable, CustomTestStringConvertible {
             field: values
         ) { $0.osValues = "a: 1" },
         Mistake(
-            "an image by a tag alone", .imageNotPinned,
-            "profile infra 1.0.0, layer os, options.system.uri: the image reference must end with its digest, "
-                + "@sha256: and 64 hexadecimal digits: a tag may refer to a different image later: "
-                + #""registry.example/ubuntu:1""#,
+            "an image with a short digest", .imageNotPinned,
+            "profile infra 1.0.0, layer os, options.system.uri: a digest must be @sha256: and 64 hexadecimal digits: "
+                + #""registry.example/ubuntu@sha256:1""#,
             field: values
-        ) { $0.osValues = "options: {system: {uri: 'registry.example/ubuntu:1'}}" },
+        ) { $0.osValues = "options: {system: {uri: 'registry.example/ubuntu@sha256:1'}}" },
         Mistake(
             "an invalid stage", .invalidStage,
             #"profile infra 1.0.0, layer os, stages.boot: must be a list: "string""#, field: values
@@ -213,11 +214,9 @@ struct Mistake: Sendable, CustomTestStringConvertible {
 
     static let ofInstallation = [
         Mistake(
-            "stages in the Kubernetes layer", .invalidStage,
-            "profile infra 1.0.0, layer k8s, stages: hosts run only the stages of the operating-system layer: move "
-                + "them there",
-            field: "spec.layers[1].values"
-        ) { $0.kubernetesValues = "stages: {boot: [{commands: [date]}]}" },
+            "an invalid stage in the Kubernetes layer", .invalidStage,
+            #"profile infra 1.0.0, layer k8s, stages.boot: must be a list: "string""#, field: "spec.layers[1].values"
+        ) { $0.kubernetesValues = "stages: {boot: x}" },
         Mistake(
             "an unknown document of kubeadm", .invalidConfiguration,
             "profile infra 1.0.0, layer k8s, cluster.config.clusterConfig: supported: clusterConfiguration, "
@@ -348,6 +347,7 @@ struct ProblemTests {
     func scansLongLinesInLinearTime() {
         let macros = String(repeating: "{{ .corbel.var.count }}", count: 20_000)
         let braces = String(repeating: "{{ .corbel. ", count: 20_000)
-        #expect(StackFixture().with { $0.osValues += "\na: '\(macros)'\nb: '\(braces)'" }.problems == [])
+        #expect(StackFixture().with { $0.osValues += "\na: '\(macros)'" }.problems == [])
+        #expect(StackFixture().with { $0.osValues += "\nb: '\(braces)'" }.errors.first?.reason == .unknownMacro)
     }
 }

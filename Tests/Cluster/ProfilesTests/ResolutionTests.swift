@@ -19,7 +19,7 @@ struct ResolutionTests {
         #expect(revision.layers.last?.valuesText == "replicas: 2\n")
         #expect(revision.layers.last?.manifests.map(\.name) == ["extra"])
         #expect(revision.profiles.map(\.name) == ["infra", "services"])
-        #expect(fixture.resolved?.warnings == [])
+        #expect(fixture.resolved?.warnings.map(\.reason) == ["UnreadValue", "UnreadValue", "UnreadValue"])
         #expect(fixture.resolved == fixture.resolved)
     }
 
@@ -70,12 +70,14 @@ struct ResolutionTests {
 
     @Test("Profiles that are too large for a revision are rejected, and the largest layers are named")
     func rejectsOversizedRevision() throws {
-        // A revision has values both as text and as a tree.
-        let fixture = fixture.with { $0.addOnValues = "text: " + String(repeating: "x", count: 745_000) }
+        // A revision has the values for hosts both as text and as a tree. Those of add-ons are in blobs.
+        let text = "\ntext: " + String(repeating: "x", count: 745_000)
+        let fixture = self.fixture.with { $0.osValues += text }
         let problem = try #require(fixture.errors.first)
         #expect(problem.reason == .revisionTooLarge && fixture.errors.count == 1)
-        #expect(problem.description.contains("1480000 are allowed; the largest layers are web with 1490"))
-        #expect(fixture.with { $0.addOnValues = "text: " + String(repeating: "x", count: 730_000) }.revision != nil)
+        #expect(problem.description.contains("1480000 are allowed; the largest layers are os with 1490"))
+        #expect(self.fixture.with { $0.osValues += text.dropLast(15_000) }.revision != nil)
+        #expect(self.fixture.with { $0.addOnValues += text }.revision != nil)
     }
 
     @Test(

@@ -62,6 +62,10 @@ struct StackFixture: CustomTestStringConvertible {
     var addOnValues = "replicas: 2"
     var manifest = "{apiVersion: v1, kind: ConfigMap, metadata: {name: extra}}"
     var webPack = "image: web:1"
+    /// Further fields of the pack `web`.
+    var webSpec: JSONValue = [:]
+    /// Answers the requests of the resolution.
+    var respond: @Sendable (ResolutionRequest) -> ResolutionResult = { _ in .failure("unexpected") }
     var usesAddOn = true
     /// The versions of Kubernetes that the system's pack names.
     var kubernetesInSystem: [String] = []
@@ -119,6 +123,7 @@ struct StackFixture: CustomTestStringConvertible {
             if layer == "os", !kubernetesInSystem.isEmpty {
                 pack.spec["kubernetesVersions"] = JSONValue(kubernetesInSystem)
             }
+            for (key, value) in webSpec.objectValue ?? [:] where name == "web" { pack.spec[key] = value }
             return pack
         }
     }
@@ -128,15 +133,25 @@ struct StackFixture: CustomTestStringConvertible {
         return value
     }
 
+    private var resolution: Resolution {
+        var input = self.input
+        while true {
+            let resolution = ProfileResolver().resolve(input)
+            guard case .pending(let requests) = resolution else { return resolution }
+            precondition(requests.contains { input.results[$0] == nil }, "the resolution makes no progress")
+            for request in requests { input.results[request] = respond(request) }
+        }
+    }
+
     /// The problems as human-readable text.
     var problems: [String] { errors.map(\.description) }
 
     var errors: [ProfileProblem] {
-        if case .invalid(let problems) = ProfileResolver().resolve(input) { problems } else { [] }
+        if case .invalid(let problems) = resolution { problems } else { [] }
     }
 
     var resolved: ResolvedRevision? {
-        if case .resolved(let resolved) = ProfileResolver().resolve(input) { resolved } else { nil }
+        if case .resolved(let resolved) = resolution { resolved } else { nil }
     }
 
     var revision: ClusterRevision? {

@@ -25,16 +25,17 @@ struct ImpactTableTests {
         Row("os", "stages.reconciles", .reboot, "os:stages.*"),
         Row("os", "stage.boot", .noOp, "unused"), Row("os", "pack.x", .noOp, "unused"),
         Row("os", "options.system.repo", .noOp, "unused"), Row("os", "cluster.config", .noOp, "unused"),
-        Row("k8s", "cluster", .serviceRestart, "k8s:cluster.*"),
-        Row("k8s", "cluster.config.kubeletConfiguration", .serviceRestart, "k8s:cluster.*"),
+        Row("k8s", "cluster.config", .serviceRestart, "k8s:cluster.config.*"),
+        Row("k8s", "cluster.fips", .noOp, "unused"),
+        Row("k8s", "cluster.config.kubeletConfiguration", .serviceRestart, "k8s:cluster.config.*"),
         Row("k8s", "cluster.config.initConfiguration", .noOp, "joining"),
         Row("k8s", "cluster.config.joinConfiguration.nodeRegistration", .noOp, "joining"),
         Row("k8s", "cluster.config.kubeProxyConfiguration.mode", .noOp, "creating"),
         Row("k8s", "clusters", .noOp, "unused"), Row("k8s", "clientConfig.x", .noOp, "unused"),
         Row("k8s", "options.system.uri", .noOp, "unused"),
-        Row("cni", "any.value", .workloadRollout, "pack-value"),
-        Row("csi", "stages.boot", .workloadRollout, "pack-value"),
-        Row("metallb", "cluster.x", .workloadRollout, "pack-value"),
+        Row("cni", "any.value", .noOp, "pack-value"),
+        Row("csi", "stages.boot", .noOp, "pack-value"),
+        Row("metallb", "cluster.x", .noOp, "pack-value"),
     ]
 
     @Test("A changed value has the impact of its rule", arguments: rows)
@@ -61,10 +62,10 @@ struct UpdateTypeTests {
         ["cni", "csi", "metallb"].flatMap { layer in
             [
                 UpdateType(
-                    name: "Pack value change", layer: layer, isVersion: false, impact: .workloadRollout,
+                    name: "Pack value change", layer: layer, isVersion: false, impact: .noOp,
                     rule: "pack-value"),
                 UpdateType(
-                    name: "Pack version upgrade", layer: layer, isVersion: true, impact: .workloadRollout,
+                    name: "Pack version upgrade", layer: layer, isVersion: true, impact: .noOp,
                     rule: "pack-version"),
             ]
         } + [
@@ -74,7 +75,7 @@ struct UpdateTypeTests {
             UpdateType(name: "OS upgrade", layer: "os", isVersion: true, impact: .repave, rule: "os-version"),
         ]
 
-    @Test("Every update type has its impact", arguments: types)
+    @Test("Every update type has its impact, apart from that of the objects that change", arguments: types)
     func updateTypeHasImpact(of type: UpdateType) {
         let changes = RevisionFixture().changes {
             if type.isVersion { $0[type.layer].packVersion = "9.9.9" } else { $0[type.layer].values = ["replicas": 3] }

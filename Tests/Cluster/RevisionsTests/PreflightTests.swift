@@ -106,6 +106,18 @@ struct PreflightTests {
         #expect(expiring == ["CertificateExpires m3"])
     }
 
+    @Test(
+        "A joining host whose address is within the range of the pods or the services blocks",
+        arguments: [("10.1.2.3", true), ("fd00::5", true), ("100.64.64.9", true), ("10.2.0.1", false)])
+    func reportsAddressConflicts(address: String, conflicts: Bool) {
+        let found = findings { site in
+            site.joining = ["w1"]
+            site.cluster.json["spec", "network", "podCIDR"] = "10.1.0.0/16,fd00::/56"
+            site.change("w1") { $0.address = address }
+        }
+        #expect(found == (conflicts ? ["!AddressConflict w1"] : []))
+    }
+
     @Test("An unreachable host blocks if it exhausts its pool's maxUnavailable and its site reports it too")
     func unreachableHostBlocks() {
         func found(_ host: String, maxUnavailable: Int = 1, _ reason: String = "HostUnreachable") -> [String] {

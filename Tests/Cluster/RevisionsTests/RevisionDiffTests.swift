@@ -42,7 +42,7 @@ struct RevisionDiffTests {
     @Test(
         "Replacing the pack of an infrastructure layer has its own rule",
         arguments: [
-            ("os", "os-pack", Impact.repave), ("k8s", "k8s-pack", .repave), ("cni", "pack-replaced", .workloadRollout),
+            ("os", "os-pack", Impact.repave), ("k8s", "k8s-pack", .repave), ("cni", "pack-replaced", .noOp),
         ])
     func diffsReplacedPacks(layer: String, rule: String, impact: Impact) {
         let changes = fixture.changes { $0[layer].pack = "other" }
@@ -65,7 +65,60 @@ struct RevisionDiffTests {
         #expect(changes.map(\.path) == ["a", "b", "c"].map { "manifests/Deployment.apps x/\($0)" })
         #expect(changes.map(\.from) == [["spec.replicas": 1], "present", nil])
         #expect(changes.map(\.to) == [["spec.replicas": 2], nil, "present"])
-        #expect(changes.allSatisfy { $0.ruleID == "manifest" && $0.impact == .workloadRollout })
+        #expect(changes.map(\.ruleID) == ["manifest", "object-deleted", "manifest"])
+        #expect(changes.allSatisfy { $0.impact == .workloadRollout })
+    }
+
+    @Test("The diff tells which dropped objects stay, and which hooks run")
+    func tellsWhatStays() {
+        var fixture = fixture
+        fixture["metallb"].manifests = [
+            RevisionFixture.object("Namespace", "a"), RevisionFixture.object("Namespace", "b"),
+            RevisionFixture.object("Secret", "key", in: "a", ["helm.sh/resource-policy": "keep"]),
+            RevisionFixture.object("Service", "moved"), RevisionFixture.object("Service", "gone", in: "b"),
+            RevisionFixture.object("Pod", "clean", in: "a", ["helm.sh/hook": "pre-delete"]),
+        ]
+        func changes(_ change: (inout RevisionFixture) -> Void) -> [String] {
+            fixture.changes(change).map { "\($0.path): \($0.ruleID)" }
+        }
+        #expect(
+            changes { $0.layers.removeLast() } == [
+                "layer: layer-removed", "manifests/Namespace a: holder-kept", "manifests/Namespace b: object-deleted",
+                "manifests/Secret a/key: object-kept", "manifests/Service b/gone: object-deleted",
+                "manifests/Service moved: object-deleted", "hooks/Pod a/clean: hook",
+            ])
+        let emptied = changes {
+            $0["csi"].manifests = [RevisionFixture.object("Service", "moved")]
+            $0["metallb"].manifests = [RevisionFixture.object("Pod", "up", ["helm.sh/hook": "post-upgrade"])]
+        }
+        #expect(
+            emptied == [
+                "manifests/Service moved: manifest", "manifests/Namespace a: holder-kept",
+                "manifests/Namespace b: holder-kept", "manifests/Secret a/key: object-kept",
+                "manifests/Service b/gone: object-deleted", "manifests/Service moved: object-in-use",
+                "hooks/Pod up: hook",
+            ])
+    }
+
+    @Test("The diff does not announce the deletion of what the cluster itself needs")
+    func keepsEssentials() {
+        var fixture = fixture
+        let names = ["kube-system", fixture.revision.namespace]
+        fixture["metallb"].manifests = names.map { RevisionFixture.object("Namespace", $0) }
+        let changes = fixture.changes { $0.layers.removeLast() }
+        #expect(changes.map(\.ruleID) == ["layer-removed", "object-in-use", "object-in-use"])
+    }
+
+    @Test("The record of a huge diff is abridged, and keeps its impact")
+    func abridgesRecord() throws {
+        let text = JSONValue.string(String(repeating: "x", count: 5000))
+        let next = fixture.with {
+            $0["metallb"].values = .object(JSONObject((0..<400).map { ("v\($0)", text) }) { $1 })
+            $0["metallb"].manifests = [RevisionFixture.object("Service", "new")]
+        }
+        let record = UpdatePlan(from: fixture.revision, to: next.revision, hosts: [], pools: []).record
+        #expect(record.json.encoded.count < 310_000 && record.impact == .workloadRollout)
+        #expect(try #require(record.layers.first).changes.suffix(2).map(\.path) == ["manifests/Service new", "…"])
     }
 
     @Test("Changes of comments, probes and priorities are reported without impact")

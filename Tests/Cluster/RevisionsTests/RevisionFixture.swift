@@ -26,6 +26,16 @@ struct RevisionFixture {
         return layer
     }
 
+    static func object(
+        _ kind: String, _ name: String, in namespace: String = "", _ annotations: JSONValue = [:]
+    )
+        -> Unstructured
+    {
+        var object = Unstructured(json: ["apiVersion": "v1", "kind": .string(kind)])
+        object.json["metadata"] = ["name": .string(name), "namespace": .string(namespace), "annotations": annotations]
+        return object
+    }
+
     subscript(_ name: String) -> RevisionLayer {
         get {
             guard let layer = layers.first(where: { $0.name == name }) else { preconditionFailure("no layer \(name)") }

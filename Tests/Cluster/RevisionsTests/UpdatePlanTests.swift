@@ -31,7 +31,7 @@ struct UpdatePlanTests {
     @Test("A host's impact is the highest of the changes that touch hosts")
     func computesHostImpact() {
         let mixed = plan {
-            $0["k8s"].values = ["cluster": ["a": 1]]
+            $0["k8s"].values = ["cluster": ["config": ["a": 1]]]
             $0["os"].values = ["stages": ["boot": [1], "reconcile": [2]], "pack": ["drainPods": "auto"]]
             $0["metallb"].values = ["b": 1]
         }
@@ -39,7 +39,7 @@ struct UpdatePlanTests {
         #expect(mixed.hosts.map(\.impact) == Array(repeating: .reboot, count: 6))
         let touched = mixed.diff.changes.map { (change: PlanRecord.Change) in mixed.hosts(touchedBy: change).count }
         #expect(touched == [0, 6, 6, 6, 0])
-        let workloads = plan { $0["metallb"].values = ["b": 1] }
+        let workloads = plan { $0["metallb"].manifests = [RevisionFixture.object("Service", "a")] }
         #expect(workloads.impact == .workloadRollout)
         #expect(workloads.hosts.allSatisfy { $0.impact == .noOp })
     }
@@ -73,7 +73,7 @@ struct UpdatePlanTests {
         #expect(
             plan(hosts: [hosts[1], hosts[0]]) { $0["os"].packVersion = "2.2.0" }.downtime?.contains("workloads")
                 == false)
-        #expect(plan(hosts: single) { $0["metallb"].values = ["a": 1] }.downtime == nil)
+        #expect(plan(hosts: single) { $0["csi"].manifests = [RevisionFixture.object("Pod", "a")] }.downtime == nil)
         #expect(plan { $0["os"].packVersion = "2.2.0" }.downtime == nil)
     }
 
@@ -84,6 +84,23 @@ struct UpdatePlanTests {
         #expect(
             plan.diff.changes.map(\.ruleID) == ["created", "created", "layer-added", "layer-added", "layer-added"])
         #expect(plan.fromRevision == nil && plan.hasChanges && plan.downtime == nil)
+    }
+
+    @Test("A plan lists the objects of a new or removed layer, and counts those of a new cluster")
+    func listsObjectsOfLayer() {
+        let without = fixture.with { $0.layers.removeLast() }.revision
+        let with = fixture.with {
+            $0["metallb"].manifests = (100..<303).map { RevisionFixture.object("Service", "s\($0)", in: "lb") }
+        }.revision
+        let rows: [(ClusterRevision?, ClusterRevision, String, Int)] = [
+            (without, with, "    + Service lb/s299\n    and 3 more objects\n", 204),
+            (with, without, "    - Service lb/s100\n", 204), (nil, with, "    + Service: 203\n", 2),
+        ]
+        for (old, new, line, count) in rows {
+            let plan = UpdatePlan(from: old, to: new, hosts: hosts, pools: [])
+            #expect(plan.text.contains(line), "\(plan.text)")
+            #expect(plan.record.layers.last?.changes.count == count)
+        }
     }
 
     @Test("The JSON has the impact, rule and hosts of each change, and is read back from a ClusterUpdate")
@@ -121,9 +138,10 @@ struct UpdatePlanTests {
                     version: 2.1.0 -> 2.2.0
                         Repave, all hosts; rule os-version (another version of the operating-system pack: hosts \
                 write it to the other slot, then reboot)
-                ~ metallb (addon, profile infrastructure): WorkloadRollout
+                ~ metallb (addon, profile infrastructure): NoOp
                     speaker.logLevel: none -> debug
-                        WorkloadRollout, no host; rule pack-value (a value of a pack: pods restart)
+                        NoOp, no host; rule pack-value (a value of a pack: its only effect is that of the objects that \
+                change)
 
                 Hosts, in order:
                     1. cp-1 (control-plane, pool cp): Repave

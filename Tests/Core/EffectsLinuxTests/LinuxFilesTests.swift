@@ -17,6 +17,18 @@ struct LinuxFilesTests {
         #expect(try await SubprocessRunner().run(Command("sh", ["-ec", script])).isSuccess)
     }
 
+    @Test("Background work runs at a lower priority, which no other work inherits")
+    func lowersPriority() async throws {
+        // The nice value is the 17th field after the name; see proc_pid_stat(5).
+        let niceness: @Sendable () async throws -> Int? = {
+            let fields = try await text("/proc/thread-self/stat").split(separator: ")").last?.split(separator: " ")
+            return Int(fields?.dropFirst(16).first ?? "")
+        }
+        let normal = try #require(try await niceness())
+        #expect(try await BackgroundPriority.run(niceness) == min(normal + 10, 19))
+        #expect(try await niceness() == normal)
+    }
+
     // MARK: - Partial reads and renaming
 
     @Test(
@@ -65,7 +77,9 @@ struct LinuxFilesTests {
             try await files.writeDurably("\(directory)/file", Array("one".utf8), mode: mode)
             try await files.writeDurably("\(directory)/file", Array("two".utf8), mode: mode)
             #expect(try await text("\(directory)/file") == "two")
-            #expect(try await files.list(directory) == [FileEntry(name: "file", kind: .file, size: 3, mode: mode)])
+            let entries = try await files.list(directory)
+            let modified = try #require(entries.first?.modified)
+            #expect(entries == [FileEntry(name: "file", kind: .file, size: 3, mode: mode, modified: modified)])
         }
     }
 

@@ -32,6 +32,7 @@ struct YAMLScalarTests {
         "A tag determines the type",
         arguments: [
             ("!!int 0x10", .integer(16)), ("!!float 3", .integer(3)), ("!!bool yes", true), ("!!null ~", .null),
+            ("!!int '12'", 12), ("!!binary aGk=", "hi"), ("!!timestamp 2001-01-01", "2001-01-01"), ("!mine 12", "12"),
         ] as [(String, JSONValue)])
     func tagDeterminesType(text: String, expected: JSONValue) throws {
         #expect(try JSONValue(yaml: "k: \(text)")["k"] == expected)
@@ -56,6 +57,25 @@ struct YAMLDocumentTests {
         #expect(documents.map(\.line).prefix(2) == [2, 4])
         #expect(try YAMLDocument.stream(parsing: "# nothing\n").isEmpty)
         #expect(try JSONValue(yaml: "") == .null)
+    }
+
+    @Test(
+        "Whatever kubectl and Helm read is read alike",
+        arguments: [
+            "\u{FEFF}a: 1\nb: 2", "\u{FEFF}---\r\na: 1\r\nb: 2\r\n", "---\n\u{FEFF}a: 1\nb: 2", "a: 0\nb: 2\na: 1",
+            "a: 1\nb: 2\n---\n# nothing\n", "---\n---\na: 1\nb: 2\n...\n", "<<: {a: 1}\n<<: {b: 2}\n<<: []",
+        ])
+    func readsLikeKubectl(text: String) throws {
+        #expect(try JSONValue(yaml: text, isStrict: false) == ["a": 1, "b": 2])
+    }
+
+    @Test("Text is decoded by its byte order mark")
+    func decodesByByteOrderMark() {
+        let units = Array("\u{FEFF}a: é🙂".utf16)
+        let bigEndian = units.flatMap { [UInt8($0 >> 8), UInt8($0 & 0xFF)] }
+        let littleEndian = units.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] }
+        for bytes in [bigEndian, littleEndian, Array("\u{FEFF}a: é🙂".utf8)] { #expect(String(file: bytes) == "a: é🙂") }
+        #expect(String(file: littleEndian + [0]) == nil && String(file: [0x61, 0xE9]) == nil)
     }
 
     @Test("Aliases are expanded, and merged if their key is <<")
@@ -92,8 +112,7 @@ struct YAMLDocumentTests {
             ("a: *nope", 1, "alias \"nope\" does not refer to an earlier anchor"),
             ("a: &a [*a]", 1, "does not refer to an earlier anchor"),
             ("a: .inf", 1, ".inf is not a number that JSON can represent"),
-            ("a: !!binary aGk=", 1, "binary is not supported"),
-            ("a: !mine x", 1, "tag !mine is not supported"), ("a: !!int x", 1, "\"x\" is not a valid int"),
+            ("a: !!binary a", 1, "is not a valid binary"), ("a: !!int x", 1, "\"x\" is not a valid int"),
             ("~: 1", 1, "a key must be a string"), ("? [a]\n: b", 1, "a key must be a scalar"),
             ("a: 1\n---\nb: 1", 3, "expected one document"), ("<<: 3", 1, "`<<` merges a mapping"),
             ("a: b\u{1}", 1, "control characters are not allowed"),

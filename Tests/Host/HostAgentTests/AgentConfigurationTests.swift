@@ -27,7 +27,6 @@ struct AgentConfigurationTests {
             (["hub", "proxy"], "proxy.example:3128"), (["hub", "proxy"], "http://proxy.example"),
             (["hub", "proxy"], "https://proxy.example:3128"), (["hub", "proxy"], "http://proxy.example:0"),
             (["hub", "proxy"], 3128), (["hub", "connections"], "no"),
-            (["imageMirror"], "192.0.2.5/corbel"), (["imageMirror"], ["http://192.0.2.5"]),
         ] as [([String], JSONValue)])
     func namesInvalidField(path: [String], value: JSONValue) throws {
         var json = Self.valid
@@ -47,22 +46,6 @@ struct AgentConfigurationTests {
         json["hub", "proxy"] = "http://ada:secret@proxy.example:3128"
         let error = #expect(throws: StatusError.self) { try AgentConfiguration(json: json) }
         #expect(error?.causes.map(\.field) == ["hub.proxy"])
-        #expect(error.map { "\($0.json)".contains("secret") } == false)
-    }
-
-    @Test("The image mirror is a directory, and an error never reveals its password")
-    func parsesImageMirror() throws {
-        var json = Self.valid
-        #expect(try AgentConfiguration(json: json).imageMirror == nil)
-        for url in ["http://192.0.2.5/corbel", "http://192.0.2.5/corbel/"] {
-            json["imageMirror"] = .string(url)
-            let configuration = try AgentConfiguration(json: json)
-            #expect(configuration.imageMirror == "http://192.0.2.5/corbel/")
-            #expect(configuration.unknownFields == [])
-        }
-        json["imageMirror"] = "http://ada:secret@192.0.2.5/corbel"
-        let error = #expect(throws: StatusError.self) { try AgentConfiguration(json: json) }
-        #expect(error?.causes.map(\.field) == ["imageMirror"])
         #expect(error.map { "\($0.json)".contains("secret") } == false)
     }
 

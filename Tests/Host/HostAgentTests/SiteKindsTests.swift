@@ -42,7 +42,9 @@ struct SiteKindsTests {
 
     @Test("The server accepts a definition of each kind that is not built in, and gets no second write")
     func definesEachKindOnce() async throws {
-        let names = try await site.list(CustomResourceDefinition.self).map(\.name)
+        // Other suites define kinds of their own.
+        let names = try await site.list(CustomResourceDefinition.self)
+            .filter { $0.annotation("corbel.dev/version") != nil }.map(\.name)
         #expect(names.sorted() == SiteKinds.definitions.map(\.name).sorted())
         #expect(names.contains("edgeclusters.corbel.dev") && names.contains("machines.cluster.x-k8s.io"))
         #expect(try await define() == [])
@@ -56,6 +58,21 @@ struct SiteKindsTests {
         #expect((after.spec["names", "shortNames"] == nil) == isReplaced)
         #expect((after.annotations["corbel.dev/version"] != version) == isReplaced)
         try await setPacks(version: .string(CorbelVersion.current))
+    }
+
+    @Test(
+        "A definition that Cluster API or a layer has written is never replaced",
+        arguments: [
+            ("machinehealthchecks.cluster.x-k8s.io", [:]), ("clusterprofiles.corbel.dev", ["corbel.dev/layer": "a"]),
+        ] as [(String, JSONValue)])
+    func keepsForeignDefinitions(name: String, labels: JSONValue) async throws {
+        let patch: JSONValue = [
+            "metadata": ["labels": labels, "annotations": ["corbel.dev/version": "0.0.1"]],
+            "spec": ["names": ["categories": ["foreign"]]],
+        ]
+        let key = CustomResourceDefinition.key(namespace: "", name: name)
+        _ = try await site.patch(key, .merge, patch, subresource: nil, WriteOptions(fieldManager: "clusterctl"))
+        #expect(try await !define().contains { $0.contains(name) })
     }
 
     @Test("Several hosts can define the kinds at the same time")

@@ -1,9 +1,12 @@
+import ContentStore
 import CorbelAPI
 import Effects
 import HostStateMachine
 import KubeClient
 import Logging
 import PKI
+import Registry
+import RegistryClient
 import Synchronization
 import TestSupport
 
@@ -104,7 +107,7 @@ struct TestHost {
         let hub = hub
         return SiteLeader(
             registration: try await hub.register(), effects: effects, hub: hub, access: site,
-            leadership: leadership, holder: holder(logger: logger), logger: logger)
+            leadership: leadership, holder: holder(logger: logger), layerContent: { _ in [] }, logger: logger)
     }
 
     /// The commands that added or removed an address, without immediate repetitions.
@@ -123,14 +126,18 @@ struct TestHost {
         }
     }
 
+    func images(hub: any ContentSource) -> ImageDownloader {
+        let sources = ContentSources(peers: [], hub: hub, project: "default", time: time)
+        let registry = Registry(directory: "/var/lib/corbel/content", files: files, time: time, random: Zeros())
+        let fetcher = ContentFetcher(registry: registry, sources: { sources }, room: { .max })
+        return ImageDownloader(cache: ContentCache(fetcher, time: time, logger: logger), effects: effects)
+    }
+
     var executor: ActionExecutor {
         let record = HostRecordFiles(directory: configuration.dataDirectory, files: files)
         return ActionExecutor(
             configuration: configuration, effects: effects, record: record,
-            images: ImageDownloader(
-                configuration: configuration, effects: effects, record: record,
-                httpClient: { [httpClient] in httpClient },
-                logger: logger),
+            images: images(hub: RegistryClient(url: configuration.hubURL, http: httpClient)),
             settings: SettingsReader(configuration: configuration, record: record, owner: { nil }), site: site,
             logger: logger)
     }
@@ -236,8 +243,8 @@ private struct SteadyServices: ServiceSupervisor {
 }
 
 private struct NoSlots: SlotStore {
-    func bootedSlot() async throws -> SlotName { .a }
-    func content(of slot: SlotName) async throws -> SlotState { .empty }
+    func bootedSlot() async throws -> Slot { .a }
+    func content(of slot: Slot) async throws -> SlotState { .empty }
     func inactiveSlotCapacity() async throws -> Int64? { 4 << 30 }
     func openInactiveSlot(for image: SlotImage) async throws -> any SlotWriter {
         throw EffectError(.ioError, "there is no other slot")

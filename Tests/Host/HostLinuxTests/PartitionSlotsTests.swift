@@ -1,3 +1,4 @@
+import CorbelAPI
 import Digests
 import Effects
 import TestSupport
@@ -48,8 +49,8 @@ struct PartitionSlotsTests {
         #expect(try await slots().content(of: .b) == .empty)
     }
 
-    @Test("An image is written to the slot that is not booted, and found there", arguments: [SlotName.a, .b])
-    func writesInactiveSlot(booted: SlotName) async throws {
+    @Test("An image is written to the slot that is not booted, and found there", arguments: [Slot.a, .b])
+    func writesInactiveSlot(booted: Slot) async throws {
         let slots = slots(booted: "corbel.slot=\(booted.rawValue)")
         let content = bytes(50_000)
         try await write(content, through: slots)
@@ -207,10 +208,10 @@ struct PartitionSlotsTests {
     @Test(
         "The booted slot is the last one on the kernel's command line",
         arguments: [
-            ("corbel.slot=A", SlotName.a), ("quiet corbel.slot=B\n", .b), ("corbel.slot=A corbel.slot=B", .b),
+            ("corbel.slot=A", Slot.a), ("quiet corbel.slot=B\n", .b), ("corbel.slot=A corbel.slot=B", .b),
             ("corbel.slot=C", nil), ("corbel.slot=a", nil), ("xcorbel.slot=A", nil), ("corbel.slot=", nil), ("", nil),
         ])
-    func readsBootedSlot(line: String, slot: SlotName?) async throws {
+    func readsBootedSlot(line: String, slot: Slot?) async throws {
         let slots = slots(booted: line)
         if let slot {
             #expect(try await slots.bootedSlot() == slot)

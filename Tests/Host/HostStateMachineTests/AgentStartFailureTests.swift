@@ -1,3 +1,4 @@
+import CorbelAPI
 import HostStateMachine
 import Testing
 

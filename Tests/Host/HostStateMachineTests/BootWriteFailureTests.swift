@@ -27,7 +27,7 @@ struct BootWriteFailureTests {
         var world = CrashWorld(.good)
         world.failing["bootVariables"] = failing
         let status = run(&world)
-        #expect(status?.phase == .reverted && status?.reason == "BootVariablesNotWritable", "\(world.performed)")
+        #expect(status?.phase == .reverted && status?.reason == .bootVariablesNotWritable, "\(world.performed)")
         #expect(!world.performed.contains("reboot") && world.stateMachine.record.failedImages == [])
         world.failing = [:]
         world.assign(HostSpec(task: CrashWorld.task(id: "again")))

@@ -148,7 +148,7 @@ struct CrashTests {
         #expect(world.violations == [], context())
         #expect(world.stateMachine.record.current == nil, context())
         let phase = world.status?.phase
-        let isRefusedAfterLoss = phase == .refused && world.status?.reason == "ImageFailedBefore"
+        let isRefusedAfterLoss = phase == .refused && world.status?.reason == .imageFailedBefore
         #expect(
             phase == .done || phase == .reverted || (isRefusedAfterLoss && world.losesJournalAfter != nil), context())
         if behaviour != .good { #expect(phase != .done, context()) }
@@ -175,6 +175,6 @@ struct CrashTests {
         world.spec.task = CrashWorld.task(id: "again")
         world.boot()
         world.run()
-        #expect(world.status?.reason == "ImageFailedBefore" && world.bootsOfNew == before, context())
+        #expect(world.status?.reason == .imageFailedBefore && world.bootsOfNew == before, context())
     }
 }

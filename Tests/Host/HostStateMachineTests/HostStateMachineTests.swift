@@ -148,7 +148,7 @@ struct HostStateMachineTests {
     func restoresConfigurationAfterFailedRollback() {
         var world = rollingBackWithoutCluster
         world.run()
-        #expect(world.status?.phase == .failed && world.status?.reason == "Unavailable", "\(world.performed)")
+        #expect(world.status?.phase == .failed && world.status?.reason == .unavailable, "\(world.performed)")
         var removal = CrashWorld.task(
             .removeDatastoreMember, id: "remove", parameters: TaskParameters { $0.member = "dead" })
         removal.target = nil
@@ -172,7 +172,8 @@ struct HostStateMachineTests {
         // The host waits some hours for free space.
         let status = run(&world, rounds: 4000)
         #expect(
-            status?.phase == .failed && status?.cause == cause && status?.reason == kind.rawValue, "\(world.performed)")
+            status?.phase == .failed && status?.cause == cause && status?.reason?.rawValue == kind.rawValue,
+            "\(world.performed)")
         #expect(world.stateMachine.record.failedImages == [] && world.slots.b == nil)
     }
 
@@ -197,7 +198,7 @@ struct HostStateMachineTests {
         var world = CrashWorld(.good)
         world.failing["configure r2"] = .init(failure: HostFailure(.noSpace, "disk full"), times: 100)
         let status = run(&world)
-        #expect(status?.phase == .reverted && status?.reason == "NoSpace", "\(world.performed)")
+        #expect(status?.phase == .reverted && status?.reason == .noSpace, "\(world.performed)")
         #expect(world.stateMachine.record.failedImages == [])
         #expect(world.failing["configure r2"]?.times == 100 - world.stateMachine.configuration.spaceAttempts)
     }
@@ -235,7 +236,7 @@ struct HostStateMachineTests {
             world.run(rounds: 400)
             #expect(world.performed.filter { $0 == "reboot" }.count == reboots)
             #expect(world.status?.message.contains("etcd would lose its quorum") ?? false, "\(world.reports.last)")
-            #expect(world.status?.reason == (phase == .prepared ? HostTaskStatus.waitingForDatastore : "Reverting"))
+            #expect(world.status?.reason == (phase == .prepared ? .waitingForDatastore : .reverting))
             world.failing = [:]
             world.run()
             #expect(world.status?.phase == (phase == .prepared ? .done : .reverted))
@@ -251,7 +252,7 @@ struct HostStateMachineTests {
             "writeJournal": .init(failure: failure, times: 1), "rewriteJournal": .init(failure: failure, times: 2),
         ]
         #expect(run(&world)?.phase == .done)
-        #expect(world.reports.contains { $0.task?.reason == "JournalNotWritable" })
+        #expect(world.reports.contains { $0.task?.reason == .journalNotWritable })
         #expect(world.performed.contains("rewriteJournal"))
         #expect(HostJournal.replay(world.journal).damage == nil)
     }
@@ -266,7 +267,7 @@ struct HostStateMachineTests {
         world.failing = ["writeJournal": .init(failure: failure), "rewriteJournal": .init(failure: failure)]
         world.run(rounds: 10)
         let report = try #require(world.reports.dropFirst(before).last)
-        #expect(report.booted == .b && report.task?.phase == .rebooting && report.task?.reason == "JournalNotWritable")
+        #expect(report.booted == .b && report.task?.phase == .rebooting && report.task?.reason == .journalNotWritable)
         // If the journal is lost, only the HostMachine's status still has what the host runs.
         var machine = HostMachine(namespace: "site", name: "edge-a")
         machine.running = CrashWorld.old
@@ -281,7 +282,7 @@ struct HostStateMachineTests {
     func rollsBackOnUnknownHealth() {
         var world = CrashWorld(.neverKnown)
         let status = run(&world)
-        #expect(status?.phase == .reverted && status?.cause == .cluster && status?.reason == "HealthUnknown")
+        #expect(status?.phase == .reverted && status?.cause == .cluster && status?.reason == .healthUnknown)
     }
 
     @Test("A new system is not committed if its health checks stall")
@@ -294,7 +295,7 @@ struct HostStateMachineTests {
         world.checksHealth = true
         world.run()
         #expect(!world.performed.contains("commit"))
-        #expect(world.status?.phase == .reverted && world.status?.reason == "HealthUnknown")
+        #expect(world.status?.phase == .reverted && world.status?.reason == .healthUnknown)
     }
 
     @Test("There is no spare slot while the booted slot is on trial")
@@ -325,7 +326,7 @@ struct HostStateMachineTests {
         var world = CrashWorld(.good)
         world.bootLoaderWrites = false
         let status = run(&world)
-        #expect(status?.phase == .reverted && status?.reason == "BootLoaderCannotWrite", "\(world.performed)")
+        #expect(status?.phase == .reverted && status?.reason == .bootLoaderCannotWrite, "\(world.performed)")
         #expect(world.performed.filter { $0 == "reboot" }.count == 1)
         #expect(world.booted == .a && world.stateMachine.record.failedImages == [])
     }
@@ -352,7 +353,7 @@ struct HostStateMachineTests {
         var world = CrashWorld(.panics)
         #expect(run(&world)?.phase == .reverted)
         world.spec.task = CrashWorld.task(id: "again")
-        #expect(run(&world)?.reason == "ImageFailedBefore")
+        #expect(run(&world)?.reason == .imageFailedBefore)
         world.behaviours[CrashWorld.newDigest] = .good
         world.spec.task = CrashWorld.task(id: "requested", parameters: TaskParameters { $0.retriesFailedImage = true })
         #expect(run(&world)?.phase == .done)
@@ -386,7 +387,7 @@ struct HostStateMachineTests {
         #expect(world.status?.phase == .prepared)
         let (downloads, requested) = (world.performed.count { $0 == "downloadImage" }, world.spec)
         world.assign(HostSpec(task: CrashWorld.task(id: "later")))
-        #expect(world.status?.reason == "ImageFailedBefore")
+        #expect(world.status?.reason == .imageFailedBefore)
         world.behaviours[CrashWorld.newDigest] = .good
         var again = requested
         again.task?.gate = .proceed
@@ -399,11 +400,11 @@ struct HostStateMachineTests {
     func clusterFailureExtendsDeadline() {
         var host = CrashWorld(.neverHealthy)
         host.boot()
-        host.run { $0.status?.reason == "Reverting" }
+        host.run { $0.status?.reason == .reverting }
         #expect((.seconds(75)...(.seconds(95))).contains(host.uptime), "\(host.uptime)")
         var cluster = CrashWorld(.clusterFails)
         cluster.boot()
-        cluster.run { $0.status?.reason == "Reverting" }
+        cluster.run { $0.status?.reason == .reverting }
         #expect((.seconds(195)...(.seconds(215))).contains(cluster.uptime), "\(cluster.uptime)")
         #expect(cluster.stateMachine.record.failedImages == [])
     }
@@ -419,7 +420,7 @@ struct HostStateMachineTests {
     func refusesInvalidTask(_ task: HostTask, _ field: String) {
         var world = CrashWorld(.good, task: task)
         let status = run(&world)
-        #expect(status?.phase == .refused && status?.reason == "InvalidTask")
+        #expect(status?.phase == .refused && status?.reason == .invalidTask)
         #expect(status?.message.contains(field) ?? false)
     }
 

@@ -110,7 +110,7 @@ struct JoiningTests {
         var world = joining("bootstrap-r2-1", as: CrashWorld.new)
         world.failing["bootstrap"] = .init(failure: HostFailure(.commandFailed, "kubeadm ended with 127"))
         let status = run(&world)
-        #expect(status?.phase == .reverted && status?.reason == "CommandFailed", "\(String(describing: status))")
+        #expect(status?.phase == .reverted && status?.reason == .commandFailed, "\(String(describing: status))")
         #expect(world.stateMachine.record.failedImages == [])
         world.failing = [:]
         world.assign(HostSpec(task: CrashWorld.task(.bootstrap, id: "bootstrap-r2-2")))
@@ -248,8 +248,8 @@ struct JoiningTests {
         }
         world.failing["confirmQuorum"] = .init(failure: failure)
         if !hasStarted { world.boot() }
-        world.run(rounds: 200) { $0.status?.reason == HostTaskStatus.waitingForDatastore }
-        #expect(world.status?.reason == HostTaskStatus.waitingForDatastore)
+        world.run(rounds: 200) { $0.status?.reason == .waitingForDatastore }
+        #expect(world.status?.reason == .waitingForDatastore)
         var spec = world.spec
         spec.task?.gate = .prepare
         world.assign(spec)
@@ -274,7 +274,7 @@ struct JoiningTests {
         world.spec.task = task
         for _ in 0..<2 {
             world.boot()
-            world.run(rounds: 50) { $0.status?.reason == HostTaskStatus.waitingForDatastore }
+            world.run(rounds: 50) { $0.status?.reason == .waitingForDatastore }
         }
         task.gate = .prepare
         world.assign(HostSpec(task: task))

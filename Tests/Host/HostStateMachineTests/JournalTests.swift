@@ -12,7 +12,7 @@ struct JournalTests {
         progress.clock = ValidationClock(bootID: "x", uptime: .milliseconds(1500))
         progress.since = Timestamp(seconds: 5)
         progress.cause = .cluster
-        progress.reason = "Why"
+        progress.reason = .notHealthy
         progress.message = "because\nof this"
         progress.cannotBeUndone = ["one"]
         progress.result = SnapshotResult(json: ["k": 1])

@@ -79,7 +79,7 @@ struct RepaveUpgradeTests {
         var world = makeWorld()
         world.failing["confirmQuorum"] = .init(failure: Self.quorumAtRisk)
         world.boot()
-        world.run { $0.status?.reason == HostTaskStatus.waitingForDatastore }
+        world.run { $0.status?.reason == .waitingForDatastore }
         var spec = world.spec
         spec.task?.gate = .prepare
         world.assign(spec)
@@ -92,7 +92,7 @@ struct RepaveUpgradeTests {
         world.boot()
         world.run { $0.performed.contains(Self.upgrade) }
         world.failing["confirmQuorum"] = .init(failure: Self.quorumAtRisk)
-        world.run { $0.status?.reason == HostTaskStatus.waitingForDatastore }
+        world.run { $0.status?.reason == .waitingForDatastore }
         var spec = world.spec
         spec.task?.gate = .prepare
         world.assign(spec)

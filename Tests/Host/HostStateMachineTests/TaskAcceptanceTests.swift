@@ -12,7 +12,7 @@ struct TaskAcceptanceTests {
         var world = CrashWorld(.good, task: task)
         world.boot()
         world.run(rounds: 50)
-        #expect(world.status?.phase == .prepared && world.status?.reason == "WaitingForGate")
+        #expect(world.status?.phase == .prepared && world.status?.reason == .waitingForGate)
         #expect(!world.performed.contains("reboot"))
         world.spec.task?.gate = .proceed
         world.boot()
@@ -27,7 +27,7 @@ struct TaskAcceptanceTests {
         world.spec.task?.epoch = 5
         #expect(run(&world)?.phase == .done)
         world.spec.task = CrashWorld.task(id: "old")
-        #expect(run(&world)?.reason == "StaleFencingToken")
+        #expect(run(&world)?.reason == .staleFencingToken)
         var prepared = CrashWorld.task(id: "new")
         (prepared.epoch, prepared.gate) = (5, .prepare)
         world.spec.task = prepared
@@ -93,7 +93,7 @@ struct TaskAcceptanceTests {
         world.run()
         #expect(world.performed.contains("resetHost") != isForeign)
         guard isForeign else { return }
-        #expect(world.status?.phase == .refused && world.status?.reason == HostTaskStatus.belongsToAnotherCluster)
+        #expect(world.status?.phase == .refused && world.status?.reason == .belongsToAnotherCluster)
         world.assign(HostSpec(task: CrashWorld.task()))
         #expect(world.status?.phase == .done, "the epoch of the other cluster does not count")
     }
@@ -107,7 +107,7 @@ struct TaskAcceptanceTests {
         world.run(rounds: 20)
         world.spec.task = CrashWorld.task(.reloadConfiguration, id: "second")
         #expect(run(&world)?.id == "second")
-        #expect(world.stateMachine.record.finished.first?.reason == "Superseded")
+        #expect(world.stateMachine.record.finished.first?.reason == .superseded)
         let count = world.performed.count
         world.boot()
         world.run(rounds: 20)
@@ -142,7 +142,7 @@ struct TaskAcceptanceTests {
         var world = CrashWorld(.good)
         world.spec = unknownTask("update-r2-1")
         let refused = run(&world, rounds: 5)
-        #expect(refused?.id == "update-r2-1" && refused?.phase == .refused && refused?.reason == "UnknownTask")
+        #expect(refused?.id == "update-r2-1" && refused?.phase == .refused && refused?.reason == .unknownTask)
         #expect(refused?.message.contains("Levitate") == true)
         world.spec = HostSpec(task: CrashWorld.task(.reloadConfiguration, id: "update-r2-2"))
         #expect(run(&world)?.phase == .done)

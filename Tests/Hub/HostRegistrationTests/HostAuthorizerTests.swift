@@ -33,7 +33,7 @@ struct HostAuthorizerTests {
             try await storeOwned(ClusterUpdate.self, "\(cluster)-u1", cluster)
         }
         for cluster in ["c1", "c2"] {
-            for name in [EdgeCluster.userDataDocumentName(cluster), "\(cluster)-passwords"] {
+            for name in [EdgeCluster.userDataDocumentName(cluster), "\(cluster)-passwords", "\(cluster).layer.db"] {
                 try await store(Unstructured(Secret(namespace: "default", name: name)))
             }
         }
@@ -156,6 +156,7 @@ struct HostAuthorizerTests {
         "GET SECRETS/c1-cp1-bootstrap",
         "GET SECRETS/c1-user-data",
         "GET SECRETS/c1-passwords",
+        "GET SECRETS/c1.layer.db",
         "GET SECRETS/c1-w1-bootstrap?watch=true",
         "PATCH SECRETS/c1-w1-bootstrap",
         "GET CORBEL/registrationtokens",
@@ -230,6 +231,9 @@ struct HostAuthorizerTests {
         #expect(await status("GET SECRETS/c1-passwords", controlPlane) == 200)
         #expect(await status("PATCH SECRETS/c1-passwords", controlPlane) == 403)
         #expect(await status("GET SECRETS/c2-passwords", controlPlane) == 403)
+        #expect(await status("GET SECRETS/c1.layer.db", controlPlane) == 200)
+        #expect(await status("PATCH SECRETS/c1.layer.db", controlPlane) == 403)
+        #expect(await status("GET SECRETS/c2.layer.db", controlPlane) == 403)
     }
 
     @Test("A host that users have confirmed can report to a restored hub, but gets no Secrets of the cluster")

@@ -22,7 +22,7 @@ struct RevocationHandlerTests {
             return response.status
         }
         let (stolen, other) = (try await hub.approvedHost("h1"), try await hub.approvedHost("h2"))
-        let paths = ["/images/v1/sha256:0", "/registration/v1alpha1/nowhere", "/api", "/livez"]
+        let paths = ["/v2/", "/registration/v1alpha1/nowhere", "/api", "/livez"]
         for path in paths { #expect(await status(path, stolen) == 200) }
         try await hub.change("h1") { $0.json["spec", "revoked"] = true }
         for path in paths {

@@ -74,15 +74,16 @@ struct AccessKubectlTests {
         }
     }
 
-    @Test("A ClusterRole for the path of system images lets users download them")
-    func clusterRoleGrantsImageDownloads() async throws {
+    @Test("The role view lets a user pull in its project, but not push")
+    func viewRoleGrantsPulls() async throws {
         try await RunningHub.with { hub in
-            let path = "/images/v1/sha256:" + String(repeating: "0", count: 64)
+            let path = "/v2/default/content/blobs/sha256:" + String(repeating: "0", count: 64)
             let header = ["-H", "Impersonate-User: ada"]
             #expect(try await hub.curl(path, header).head.hasPrefix("403"))
-            try await hub.kubectl("create clusterrole images --verb=get --non-resource-url=/images/v1/*")
-            try await hub.kubectl("create clusterrolebinding images --clusterrole=images --user=ada")
-            _ = try await eventually(hub, "auth can-i get \(path) \(Self.ada)")
+            try await hub.kubectl("create rolebinding ada --clusterrole=view --user=ada")
+            _ = try await eventually(hub, "auth can-i get packs \(Self.ada)")
+            #expect(try await hub.curl(path, header + ["-X", "DELETE"]).head.hasPrefix("403"))
+            #expect(try await hub.curl(path.replacing("default", with: "kube-system"), header).head.hasPrefix("403"))
             // There is no such image.
             #expect(try await hub.curl(path, header).head.hasPrefix("404"))
         }

@@ -113,7 +113,8 @@ struct ForecastServiceTests {
     /// - Parameter waiting: The names of updates that exist when the service starts.
     private func withService(
         _ outcome: @escaping @Sendable (Int) -> RehearsalOutcome = { _ in .forecast(ForecastSample.forecast) },
-        plugins: [any AdmissionPlugin] = [], waiting: [String] = [], _ body: (Fixture) async throws -> Void
+        plugins: [any AdmissionPlugin] = [], waiting: [String] = [], content: ContentCheck = ContentCheck(),
+        _ body: (Fixture) async throws -> Void
     ) async throws {
         let lists = ListCounter()
         let server = APIServer.inMemory(authorizer: lists, plugins: plugins)
@@ -129,7 +130,7 @@ struct ForecastServiceTests {
         let service = ForecastService(
             client: server.client(as: ListCounter.service), rehearser: fixture.rehearser,
             imageBytes: { _ in throw EffectError(.ioError, "unreadable") },
-            time: FastClock(), logger: logger)
+            embedded: { $0 }, checkContent: { _, _ in content }, time: FastClock(), logger: logger)
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await service.run() }
             try await body(fixture)
@@ -183,6 +184,25 @@ struct ForecastServiceTests {
         }
     }
 
+    @Test(
+        "The findings about an update's content are recorded, and all but warnings make it unsafe",
+        arguments: [PreflightFinding.Severity.blocks, .warns])
+    func recordsContentFindings(severity: PreflightFinding.Severity) async throws {
+        var content = ContentCheck()
+        content.findings = [PreflightFinding(severity, .objectRefused, message: "refused", remedy: "correct it")]
+        try await withService(content: content) { fixture in
+            _ = try await fixture.client.create(ForecastSample.update(hosts: 0), by: "test")
+            await fixture.rehearser.open()
+            let update = try await fixture.update { $0.forecast != nil }
+            #expect(update.forecast?.isSafe == (severity == .warns))
+            // An approval runs the preflight checks again, and must not lose these findings.
+            let preflight = Preflight(
+                of: update, cluster: ForecastSample.cluster, hosts: [], updates: [],
+                revisions: [ForecastSample.revision(1), ForecastSample.revision(2)], now: Timestamp(seconds: 0))
+            #expect(preflight?.findings == content.findings)
+        }
+    }
+
     @Test("An approval during a rehearsal is kept, and so is the forecast")
     func keepsConcurrentApproval() async throws {
         try await withService { fixture in
@@ -210,6 +230,7 @@ struct ForecastServiceTests {
             #expect(
                 update.forecast?.json == [
                     "toRevision": .string(update.toRevision), "refused": ["reason": "DoesNotComeUp", "message": "no"],
+                    "contentCheck": [:],
                 ])
             _ = try await fixture.client.create(ForecastSample.update("other"), by: "test")
             await fixture.rehearser.open()

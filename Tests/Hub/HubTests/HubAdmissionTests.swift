@@ -26,7 +26,7 @@ struct HubAdmissionTests {
                 ClusterAdmission(), HostNameAdmission(), PoolAdmission(), NetworkAdmission(), RestoredAdmission(),
                 ReportAdmission(), EndpointAdmission(client: reader), ProfileAdmission(),
                 HostDeletionAdmission(client: reader, time: clock), ProjectAdmission(client: reader),
-                ProfileUseAdmission(client: reader), OpenUpdateAdmission(client: reader),
+                OpenUpdateAdmission(client: reader),
             ], store: store, clock: clock, random: random)
         hub = server.client(as: HubServer.systemUser)
         _ = try await hub.create(Namespace(name: "default"), by: "test")
@@ -177,44 +177,6 @@ struct HubAdmissionTests {
     }
 
     @Test(
-        "A profile or a pack can be deleted once no cluster needs it, or only one that is being deleted",
-        arguments: [false, true])
-    func protectsProfilesAndPacksInUse(isDeleted: Bool) async throws {
-        func profile(_ name: String) -> ClusterProfile {
-            var profile = ClusterProfile(namespace: "default", name: name)
-            let pack: JSONValue = ["name": .string(name), "version": "2.0.0"]
-            profile.spec = [
-                "type": "infra", "version": "1.0.0", "layers": [["name": "os", "type": "os", "pack": pack]],
-            ]
-            return profile
-        }
-        func pack(_ name: String) -> Pack {
-            var pack = Pack(namespace: "default", name: "\(name)-2.0.0")
-            pack.spec = ["name": .string(name), "version": "2.0.0", "layer": "os"]
-            return pack
-        }
-        for name in ["base", "unused"] {
-            _ = try await unchecked.create(profile(name), by: "test")
-            _ = try await hub.create(pack(name), by: "test")
-        }
-        // The finalizer keeps the cluster, as the hub's own does until the hosts are released.
-        var cluster = try await cluster { $0.finalizers = ["example.com/hosts"] }
-        for key in [profile("base").key, pack("base").key] {
-            let error = await #expect(throws: StatusError.self) { try await hub.delete(key) }
-            let remedy = "or delete the clusters that use it first: shop"
-            #expect(error?.reason == .conflict && error?.message.hasSuffix(remedy) == true, "\(key)")
-        }
-        for key in [pack("unused").key, profile("unused").key] { try await hub.delete(key) }
-        if isDeleted {
-            try await hub.delete(cluster.key)
-        } else {
-            cluster.json["spec", "profiles"] = [["name": "other", "version": "1.0.0"]]
-            _ = try await hub.update(cluster, by: "test")
-        }
-        for key in [pack("base").key, profile("base").key] { try await hub.delete(key) }
-    }
-
-    @Test(
         "Overflowing numbers, invalid addresses and excessively long lists are refused",
         arguments: [
             (["status", "epoch"], JSONValue(Int.max)), (["status", "pivot"], ["epoch": JSONValue(Int.max)]),
@@ -362,6 +324,11 @@ struct HubAdmissionTests {
                 "must have a prefix length from /108"
             ),
             (["podCIDR": "10.0.0.0/16,fd00::/56", "serviceCIDR": "10.1.0.0/16,fd00::100:0/112"], "podCIDR", "overlap"),
+            (["controlPlaneEndpoint": ["host": "100.64.64.9"]], "controlPlaneEndpoint.host", "within serviceCIDR"),
+            (
+                ["podCIDR": "192.168.0.0/16", "controlPlaneEndpoint": ["host": "192.168.1.9"]],
+                "controlPlaneEndpoint.host", "must not be within podCIDR, 192.168.0.0/16"
+            ),
             (["controlPlaneEndpoint": ["host": "10.0.0.9:6443"]], "controlPlaneEndpoint.host", "must be an IP address"),
         ] as [(JSONValue, String, String)])
     func rejectsInvalidNetwork(network: JSONValue, field: String, detail: String) async throws {

@@ -53,32 +53,29 @@ struct TransportTests {
     }
 
     @Test(
-        "Images are served from any offset, and with their length",
+        "Blobs are pushed, and served from any offset and with their length",
         arguments: ["--http1.1", "--http2"])
-    func servesImagesFromOffset(option: String) async throws {
+    func servesBlobsFromOffset(option: String) async throws {
         try await RunningHub.with { hub in
             // Longer than one chunk.
             let text = (0..<60_000).map { "line \($0)\n" }.joined()
             let digest = SHA256Digest.hexadecimal(of: Array(text.utf8))
-            try await LinuxFiles().makeDirectory(hub.directory + "/data/images", mode: 0o755)
-            try await hub.write("data/images/\(digest)", text)
-            let path = "/images/v1/sha256:\(digest)"
+            try await hub.write("blob", text)
+            let upload = [option, "-H", "Expect:", "--data-binary", "@\(hub.directory)/blob"]
+            let pushed = try await hub.curl("/v2/default/app/blobs/uploads/?digest=sha256:\(digest)", upload)
+            #expect(pushed.head.hasPrefix("201"), "\(pushed)")
+            let path = "/v2/default/app/blobs/sha256:\(digest)"
             let whole = try await hub.curl(path, [option])
             #expect(whole.head.hasPrefix("200") && whole.body == text)
-            let rest = try await hub.curl("\(path)?offset=\(text.utf8.count - 11)", [option])
-            #expect(rest.body == "line 59999\n")
-            for end in [text.utf8.count, text.utf8.count + 1] {
-                let nothing = try await hub.curl("\(path)?offset=\(end)", [option])
-                #expect(nothing.head.hasPrefix("200") && nothing.body.isEmpty)
-            }
+            let rest = try await hub.curl(path, [option, "--range", "\(text.utf8.count - 11)-"])
+            #expect(rest.head.hasPrefix("206") && rest.body == "line 59999\n")
+            #expect(try await hub.curl(path, [option, "--range", "\(text.utf8.count)-"]).head.hasPrefix("416"))
             let head = try await hub.curl(path, [option, "--head"])
             #expect(head.head.hasPrefix("200"))
             #expect(head.body.lowercased().contains("content-length: \(text.utf8.count)\r\n"), "\(head.body)")
-            for offset in ["-1", "x"] {
-                #expect(try await hub.curl("\(path)?offset=\(offset)", [option]).head.hasPrefix("400"))
-            }
-            #expect(try await hub.curl("/images/v1/sha256:\(String(digest.reversed()))").head.hasPrefix("404"))
-            #expect(try await hub.curl("/images/v1/..%2fpki", [option]).head.hasPrefix("400"))
+            #expect(
+                try await hub.curl("/v2/default/app/blobs/sha256:\(String(digest.reversed()))").head.hasPrefix("404"))
+            #expect(try await hub.curl("/v2/..%2fpki/tags/list", [option]).head.hasPrefix("400"))
             #expect(try await hub.curl(path, [option], isAnonymous: true).head.hasPrefix("401"))
         }
     }

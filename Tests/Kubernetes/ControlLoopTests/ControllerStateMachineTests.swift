@@ -94,6 +94,16 @@ import Testing
         #expect(message == "spec.name: \(type) value")
     }
 
+    @Test(
+        "A secret value is masked in a webhook's free text",
+        arguments: [
+            ("pa\"ss", "pa\"ss"), ("pa\"ss", #"pa\"ss"#), ("hunter2", "aHVudGVyMg=="), ("aHVudGVyMg==", "hunter2"),
+        ])
+    func masksSecrets(secret: String, quoted: String) {
+        let manifest = Mutation.applyManifest(object("a", version: 0), fieldManager: "layers", secrets: [secret])
+        #expect(manifest.redactedMessage(of: StatusError(.forbidden, "\(quoted) is too weak")) == "*** is too weak")
+    }
+
     @Test("A failed write skips the writes after it unless they are independent of it")
     func failureSkipsDependentWrites() {
         let (manifest, map) = (

@@ -55,7 +55,7 @@ struct ControllerRunnerTests {
                 return .done
             }
             let before = map
-            map.data["copy"] = snapshot[Self.source].map { $0.labels.keys.sorted().joined(separator: " ") } ?? "missing"
+            map.data["copy"] = snapshot.polled(Self.source)?.labels.keys.sorted().joined(separator: " ") ?? "missing"
             return Outcome(map == before ? [] : [.update(Unstructured(map))], requeueAfter: .seconds(10))
         }
     }
@@ -290,7 +290,7 @@ struct ControllerRunnerTests {
         if withoutVersions { client.omitVersions() }
         try await store("", of: client)
         var secret = Secret(namespace: "default", name: Polling.source.name)
-        secret.labels = ["one": "", "corbel.dev/layer": "csi"]
+        secret.labels = ["one": ""]
         secret = try await client.create(secret, by: "test")
         let runner = ControllerRunner(
             client: client, reconcilers: [Polling()], time: time, random: CountedRandom(), name: "test", logger: quiet,
@@ -311,6 +311,37 @@ struct ControllerRunnerTests {
                 verb == "get" && kind == "Secret" ? StatusError(.internalError, "no conversion") : nil
             }
             try await untilCopied("missing")
+            group.cancelAll()
+        }
+    }
+
+    /// Counts its reconciles.
+    private struct Counting: Reconciler {
+        let moments: Moments
+
+        var name: String { "counting" }
+        var primary: GroupKind { ConfigMap.groupKind }
+        var watches: [WatchedKind] { [] }
+
+        func reconcile(_ key: ObjectKey, in snapshot: Snapshot, now: Timestamp) -> Outcome {
+            if key.name == "woken" { moments.all.withLock { $0.append(.zero) } }
+            return .done
+        }
+    }
+
+    @Test("A key from outside is reconciled although nothing has changed")
+    func reconcilesWokenKeys() async throws {
+        let (wakes, continuation) = AsyncStream<ObjectKey>.makeStream()
+        let moments = Moments()
+        let runner = ControllerRunner(
+            client: try await FaultyClient(time: time), reconcilers: [Counting(moments: moments)], time: time,
+            random: CountedRandom(), name: "test", logger: quiet, wakes: wakes)
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask { try await runner.run() }
+            for count in 1...2 {
+                continuation.yield(ConfigMap.key(namespace: "default", name: "woken"))
+                try await until { moments.all.withLock { $0.count } == count }
+            }
             group.cancelAll()
         }
     }

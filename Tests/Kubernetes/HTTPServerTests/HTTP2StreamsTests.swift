@@ -3,6 +3,7 @@ import NIOCore
 import NIOEmbedded
 import NIOHPACK
 import NIOHTTP2
+import Synchronization
 import Testing
 
 @testable import HTTPServer
@@ -45,8 +46,8 @@ struct HTTP2StreamsTests {
             _ = try sent()
         }
 
-        func request(_ id: HTTP2StreamID, ends: Bool = true) throws {
-            let head: HPACKHeaders = [":method": "POST", ":path": "/api?a=b", "accept": "*/*"]
+        func request(_ id: HTTP2StreamID, path: String = "/api?a=b", ends: Bool = true) throws {
+            let head: HPACKHeaders = [":method": "POST", ":path": path, "accept": "*/*"]
             try receive(.headers(.init(headers: head, endStream: ends)), on: id)
         }
 
@@ -92,6 +93,27 @@ struct HTTP2StreamsTests {
             default: "something else"
             }
         }
+    }
+
+    @Test("The client of a streamed body may only send more when the handler reads, and the handler learns of a reset")
+    func streamedBodyAppliesBackpressure() throws {
+        let connection = try Connection()
+        let chunks = Mutex<[Int?]>([])
+        let reader: HTTP2StreamedBody.Reader = { chunk in chunks.withLock { $0.append(try? chunk.get().count) } }
+        try connection.request(1, path: "/v2/a/blobs/uploads/", ends: false)
+        #expect(connection.requests.map(\.isStreamed) == [true])
+        try connection.send(64 << 10, on: 1, ends: false)
+        connection.fire(NIOHTTP2WindowUpdatedEvent(streamID: 1, inboundWindowSize: 0, outboundWindowSize: nil))
+        connection.advanceTime(.seconds(100))
+        #expect(try connection.sent().isEmpty)
+        connection.streams.readBody(of: 1, reader)
+        #expect(try connection.sent() == ["1 window +\(HTTP2StreamedBody.window - (64 << 10))"])
+        try connection.send(448 << 10, on: 1, ends: false)
+        try connection.send(1000, on: 1, ends: false)
+        #expect(try connection.sent() == ["1 window +\(512 << 10)"])
+        connection.streams.readBody(of: 1, reader)
+        connection.fire(StreamClosedEvent(streamID: 1, reason: .cancel))
+        #expect(chunks.withLock { $0 } == [512 << 10, nil])
     }
 
     @Test("A request is dispatched once, when it is complete")

@@ -30,6 +30,13 @@ struct RequestHeadTests {
         #expect(request(["authorization": header]).bearerToken == token)
     }
 
+    @Test("Only the registry takes a password as a token")
+    func parsesBasicCredentials() {
+        let fields: HPACKHeaders = ["authorization": "Basic " + Base64.encode(Array("ada:to:ken".utf8))]
+        #expect(request(fields, "/v2/").bearerToken == "to:ken")
+        #expect(request(fields, "/api/v1/namespaces").bearerToken == nil)
+    }
+
     @Test("The session applies to pages, and not to the API")
     func sessionAppliesOnlyToPages() throws {
         let cookie = try #require(SessionCookie.field(holding: "token").split(separator: ";").first)

@@ -85,24 +85,24 @@ struct ApplyCommandTests {
         }
     }
 
-    @Test("The sample site is a new cluster on the sample profiles, as the first page of the documentation shows")
-    func sampleSitePlansAndApplies() async throws {
-        let examples = packageDirectory + "/examples"
+    @Test("The plan and the check of a new cluster name the system image that the hub lacks")
+    func newClusterPlansAndApplies() async throws {
         try await TestHub.run { hub in
-            let profiles = try await hub.corbel("apply", "-f", "\(examples)/packs", "-f", "\(examples)/profiles")
+            let profiles = try await hub.corbel("apply", "-f", "-", input: Samples.profile())
             #expect(profiles.code == 0, "\(profiles)")
-            let plan = try await hub.corbel("plan", "-f", "\(examples)/site.yaml")
+            let cluster = Samples.cluster.replacing("[host-1]", with: "[host-1, host-2, host-3]")
+            let plan = try await hub.corbel("plan", "-f", "-", input: cluster)
             #expect(plan.code == 2 && plan.results.contains("(new cluster)"), "\(plan)")
             #expect(plan.results.contains("blocks: the hub has no image sha256:"), "\(plan)")
-            #expect(plan.results.contains("risk: kubeconfigs of shop-1 will name a single host"), "\(plan)")
-            let applied = try await hub.corbel("apply", "--no-wait", "-f", "\(examples)/site.yaml")
-            #expect(applied.code == 0 && applied.results == "edgecluster.corbel.dev/shop-1 created\n", "\(applied)")
-            let check = try await hub.corbel("check", "--pre", "shop-1")
+            #expect(plan.results.contains("risk: kubeconfigs of site will name a single host"), "\(plan)")
+            let applied = try await hub.corbel("apply", "--no-wait", "-f", "-", input: cluster)
+            #expect(applied.code == 0 && applied.results == "edgecluster.corbel.dev/site created\n", "\(applied)")
+            let check = try await hub.corbel("check", "--pre", "site")
             #expect(check.results.contains("× the operating system image is available"), "\(check)")
             let image = try #require(plan.results.split(separator: "no image sha256:").dropFirst().first?.prefix(64))
-            try await LinuxFiles().makeDirectory("\(hub.directory)/images", mode: 0o700)
-            try await hub.write("images/\(image)", "a system")
-            let withImage = try await hub.corbel("plan", "shop-1")
+            try await LinuxFiles().makeDirectory("\(hub.directory)/registry/blobs/default", mode: 0o700)
+            try await hub.write("registry/blobs/default/\(image)", "a system")
+            let withImage = try await hub.corbel("plan", "site")
             #expect(!withImage.results.contains("the hub has no image"), "\(withImage)")
         }
     }
@@ -128,7 +128,7 @@ struct ApplyCommandTests {
     func reportsPendingUpdate() async throws {
         try await TestHub.run { hub in
             func planned() async throws -> (EdgeCluster, ClusterRevision) {
-                let snapshot = try await PlanSnapshot(hub.client, namespaces: ["default"], applied: [])
+                let snapshot = try await hub.planSnapshot()
                 let cluster = try #require(snapshot.clusters.first)
                 return (cluster, try await snapshot.input(for: cluster).plan().revision)
             }
@@ -157,7 +157,7 @@ struct ApplyCommandTests {
     func blockedClusterDoesNotHideOthers() async throws {
         try await TestHub.run { hub in
             func planned(_ name: String) async throws -> (EdgeCluster, ClusterRevision) {
-                let snapshot = try await PlanSnapshot(hub.client, namespaces: ["default"], applied: [])
+                let snapshot = try await hub.planSnapshot()
                 let cluster = try #require(snapshot.clusters.first { $0.name == name })
                 return (cluster, try await snapshot.input(for: cluster).plan().revision)
             }
@@ -342,15 +342,15 @@ struct ApplyCommandTests {
         #expect(run.code == 1 && run.progress.hasPrefix("error: ") && run.progress.contains("hint: "), "\(run)")
     }
 
-    @Test("If the server rejects a deletion, the message says what to do first, and no hint contradicts it")
-    func rejectedDeletionHasNoHint() async throws {
-        try await TestHub.run { hub in
+    @Test("The deletion of a pack or a profile in use waits, and says for what")
+    func deletionWaitsWhileInUse() async throws {
+        try await TestHub.run(hasControllers: true) { hub in
             let all = Samples.profile() + "---\n" + Samples.cluster
             _ = try await hub.corbel("apply", "--no-wait", "-f", "-", input: all)
             for object in ["pack/cni-cilium-oss-1.18.4", "clusterprofile/base"] {
-                let run = try await hub.corbel("delete", object)
-                #expect(run.code == 1 && run.progress.contains("clusters that use it first: site"), "\(run)")
-                #expect(!run.progress.contains("hint: "), "\(run)")
+                try await until { try await hub.corbel("get", object, "-o", "json").results.contains("finalizers") }
+                let run = try await hub.corbel("delete", object, "--timeout", "1s")
+                #expect(run.code == 1 && run.progress.contains("waiting: a cluster still uses it"), "\(run)")
             }
         }
     }

@@ -86,11 +86,12 @@ struct BackupRotationTests {
             _ = try await backUp("ours", to: "backup", keeping: 1, in: directory)
             let before = try await backups(in: directory)
             #expect(before.count == 1)
-            // The images are copied last, from what should be a directory.
-            try await files.writeDurably(directory + "/ours/images", [], mode: 0o600)
+            // The blobs are copied last, from what should be a directory.
+            try await files.makeDirectory(directory + "/ours/registry", mode: 0o700)
+            try await files.writeDurably(directory + "/ours/registry/blobs", [], mode: 0o600)
             pass(days: 1)
             let run = try await backUp("ours", to: "backup", keeping: 1, in: directory)
-            #expect(run.code == 1 && run.progress.contains("ours/images"), "\(run.progress)")
+            #expect(run.code == 1 && run.progress.contains("ours/registry/blobs"), "\(run.progress)")
             #expect(try await backups(in: directory) == before)
         }
     }

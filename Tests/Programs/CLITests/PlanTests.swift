@@ -3,6 +3,7 @@ import CorbelAPI
 import Effects
 import EffectsLinux
 import KubeClient
+import RegistryClient
 import ResourceClient
 import Revisions
 import TestSupport
@@ -22,7 +23,7 @@ struct PlanTests {
             let applied = try await hub.corbel(
                 "apply", "--no-wait", "-f", "-", input: profile + "---\n" + Samples.cluster)
             try #require(applied.code == 0, "\(applied)")
-            let snapshot = try await PlanSnapshot(hub.client, namespaces: ["default"], applied: [])
+            let snapshot = try await hub.planSnapshot()
             let found = try #require(snapshot.clusters.first)
             let plan = try await snapshot.input(for: found).plan()
             let revision = try await hub.client.create(plan.revision, by: "test")
@@ -106,7 +107,9 @@ struct PlanTests {
 
     /// Returns the pack of a chart, and a profile with it.
     private func profile(withChart version: String) async throws -> String {
-        let words = ["pack", "shop", version, "--target-namespace", "shop", "--create-namespace", "-f", "-"]
+        let words = [
+            "pack", "push", "-", "--print", "--name=shop", "--pack-version=\(version)", "--target-namespace=shop",
+        ]
         let pack = try await CommandLineRun(words, in: "/", input: ChartOutput.text(version: version))
         let variables = "  variables: [{name: domain, default: shop.example}, {name: password, default: secret}]\n"
         let profile = Samples.profile().replacing("type: infra", with: "type: full")
@@ -121,16 +124,17 @@ struct PlanTests {
         try await withCluster(of: profile(withChart: "1.4.0")) { hub, cluster in
             let name = try #require(cluster.currentRevision)
             let revision = try await hub.client.find(ClusterRevision.self, namespace: "default", name: name)
-            let objects = revision?.layers.last?.manifests ?? []
+            let objects = try await hub.planning().embedded(try #require(revision)).layers.last?.manifests ?? []
             #expect(objects.first { $0.kind == "ConfigMap" }?.json["data", "domain"] == "shop.example")
-            #expect(objects.first { $0.kind == "Secret" }?.json["stringData", "password"] == "secret")
+            let secret = try #require(objects.first { $0.kind == "Secret" })
+            #expect(!SecretPlaceholder.variables(in: secret.json).isEmpty, "the data of a Secret is in no layer")
             let run = try await hub.corbel("plan", "-f", "-", "-o", "json", input: next)
             #expect(run.code == 2, "\(run)")
             let layers = try run.json["clusters"]?.arrayValue?.first?["layers"]?.arrayValue
             let changes = layers?.first?["changes"]?.arrayValue
             #expect(
                 changes?.map { $0["path"] } == [
-                    "version", "manifests/Deployment.apps shop/shop", "manifests/Job.batch shop/shop-migrate",
+                    "version", "manifests/Deployment.apps shop/shop", "hooks/Job.batch shop/shop-migrate",
                 ])
             #expect(changes?.dropFirst().first?["to"]?.encodedText.contains("shop:1.5.0") == true, "\(run)")
         }
@@ -152,6 +156,17 @@ struct PlanTests {
             let text = try await hub.corbel("plan", "-f", "-", "--rehearse", input: input)
             #expect(text.results.contains("host-1 does not come back: waits"), "\(text.results)")
             #expect(try await hub.corbel("plan").code == 0, "a rehearsal changes nothing")
+        }
+    }
+
+    @Test("A rehearsal does not pass for safe if the API server would refuse an object")
+    func qualifiesRehearsal() async throws {
+        let profile = Samples.profile().replacing("type: infra", with: "type: full")
+        let manifest = "{apiVersion: v1, kind: ConfigMap, metadata: {name: web}, data: {size: 4}}"
+        let layer = "  - {name: web, type: addon, manifests: [{name: web, content: '\(manifest)'}]}\n"
+        try await withCluster(of: profile) { hub, _ in
+            let run = try await hub.corbel("plan", "-f", "-", "--rehearse", input: profile + layer)
+            #expect(run.code == 1 && run.results.contains("\nNot safe: the rehearsal assumes"), "\(run)")
         }
     }
 
@@ -239,7 +254,7 @@ struct PlanTests {
     func omitsUnaffectedClusters() async throws {
         try await withCluster { hub, cluster in
             _ = try await hub.corbel("apply", "--no-wait", "-f", "-", input: Samples.profile(maxPods: 200))
-            let snapshot = try await PlanSnapshot(hub.client, namespaces: ["default"], applied: [])
+            let snapshot = try await hub.planSnapshot()
             var waiting = cluster
             waiting.latestRevision = try await hub.client.create(
                 try await snapshot.input(for: cluster).plan().revision, by: "test"
@@ -266,7 +281,7 @@ struct PlanTests {
     func showsPendingAndAbortedChanges() async throws {
         try await withCluster { hub, cluster in
             _ = try await hub.corbel("apply", "--no-wait", "-f", "-", input: Samples.profile(maxPods: 200))
-            let snapshot = try await PlanSnapshot(hub.client, namespaces: ["default"], applied: [])
+            let snapshot = try await hub.planSnapshot()
             let next = try await hub.client.create(try await snapshot.input(for: cluster).plan().revision, by: "test")
             var waiting = cluster
             waiting.latestRevision = next.name
@@ -287,11 +302,28 @@ struct PlanTests {
         }
     }
 
+    @Test("The hub resolves only for users who may read what a plan shows, and only objects of the project")
+    func authorizesResolution() async throws {
+        try await TestHub.run { hub in
+            let cluster = EdgeCluster(namespace: "default", name: "site")
+            let stranger = await #expect(throws: StatusError.self) {
+                try await hub.planning(as: "stranger").resolve(PlanRequest(cluster: cluster, objects: []))
+            }
+            #expect(stranger?.reason == .forbidden)
+            let foreign = PlanRequest(cluster: cluster, objects: [Unstructured(Pack(namespace: "other", name: "a"))])
+            let mixed = await #expect(throws: StatusError.self) { try await hub.planning().resolve(foreign) }
+            #expect(mixed?.reason == .badRequest)
+        }
+    }
+
     @Test("A plan reads the history of its cluster, and not that of the whole project")
     func readsOnlyOwnHistory() async throws {
         let server = ScriptedHTTPClient { _ in HTTPResponse(status: 200, body: Array("{}".utf8)) }
         let client = KubeClient(server: "https://hub", httpClient: server, registry: .hub)
-        let snapshot = try await PlanSnapshot(client, namespaces: ["default"], applied: [])
+        let planning = PlanningClient(
+            server: "https://hub", http: server, registry: RegistryClient(url: "https://hub", http: server),
+            time: ManualClock())
+        let snapshot = try await PlanSnapshot(client, planning: planning, namespaces: ["default"], applied: [])
         let cluster = EdgeCluster(namespace: "default", name: "site")
         _ = try await snapshot.input(for: cluster, withRevisions: ["site-1-1-0123456789"])
         let read = server.calls.map(\.url).filter { $0.contains("/clusterrevisions") || $0.contains("/clusterupdates") }

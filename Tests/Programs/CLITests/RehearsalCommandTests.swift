@@ -17,7 +17,7 @@ struct RehearsalCommandTests {
         try await TestHub.run { hub in
             _ = try await hub.corbel(
                 "apply", "--no-wait", "-f", "-", input: Samples.profile() + "---\n" + Samples.cluster)
-            let snapshot = try await PlanSnapshot(hub.client, namespaces: ["default"], applied: [])
+            let snapshot = try await hub.planSnapshot()
             let found = try #require(snapshot.clusters.first)
             let from = try await hub.client.create(try await snapshot.input(for: found).plan().revision, by: "test")
             var running = Samples.healthy(found)
@@ -25,13 +25,14 @@ struct RehearsalCommandTests {
             let cluster = try await hub.client.updateStatus(running, by: "test")
             _ = try await hub.corbel(
                 "apply", "--no-wait", "-f", "-", input: Samples.profile(kubernetes: "1.33.7"))
-            let after = try await PlanSnapshot(hub.client, namespaces: ["default"], applied: [])
+            let after = try await hub.planSnapshot()
             let plan = try await after.input(for: cluster).plan()
             var update = ClusterUpdate(namespace: "default", name: plan.revision.name)
             (update.clusterName, update.plan) = (cluster.name, plan.plan.record)
             (update.fromRevision, update.toRevision) = (from.name, plan.revision.name)
             let change = ProposedChange(
-                of: update, cluster: cluster, from: from, to: plan.revision, revisions: [], history: [])
+                of: update, cluster: cluster, from: try #require(plan.embeddedOrigins.first), to: plan.embeddedRevision,
+                revisions: [], history: [])
             try await body(hub, change)
         }
     }
@@ -45,8 +46,8 @@ struct RehearsalCommandTests {
             let planned = try #require(try plan.json["clusters"]?.arrayValue?.first)
             var forecast = try #require(planned["forecast"])
             #expect(forecast["findings"] == planned["findings"] && forecast["findings"]?.arrayValue?.count == 1)
-            // Findings about the hosts are not part of a rehearsal.
-            forecast["findings"] = nil
+            // The checks of hosts and objects are not part of a rehearsal.
+            (forecast["findings"], forecast["contentCheck"]) = (nil, nil)
             #expect(try run.json["forecast"] == forecast)
             #expect(forecast["toRevision"]?.stringValue == change.to.name && forecast["ending"] == "Completes")
         }

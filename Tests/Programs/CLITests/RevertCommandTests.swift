@@ -32,7 +32,7 @@ struct RevertCommandTests {
 
     /// Creates the revision for the current spec, as the hub's controllers do.
     private func resolve(_ hub: TestHub, runs: Bool = false) async throws -> ClusterRevision {
-        let snapshot = try await PlanSnapshot(hub.client, namespaces: ["default"], applied: [])
+        let snapshot = try await hub.planSnapshot()
         let cluster = try #require(snapshot.clusters.first)
         let revision = try await hub.client.create(try await snapshot.input(for: cluster).plan().revision, by: "test")
         var resolved = Samples.healthy(cluster)

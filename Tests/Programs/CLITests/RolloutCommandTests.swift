@@ -230,7 +230,7 @@ struct RolloutCommandTests {
         try await TestHub.run { hub in
             let all = Samples.profile() + "---\n" + Samples.cluster
             _ = try await hub.corbel("apply", "--no-wait", "-f", "-", input: all)
-            let snapshot = try await PlanSnapshot(hub.client, namespaces: ["default"], applied: [])
+            let snapshot = try await hub.planSnapshot()
             let cluster = try #require(snapshot.clusters.first)
             let first = try await hub.client.create(try await snapshot.input(for: cluster).plan().revision, by: "test")
             var update = Samples.update()
@@ -243,7 +243,8 @@ struct RolloutCommandTests {
             #expect(back.code == 0 && back.results.contains("restored the previous spec"), "\(back)")
             _ = try await hub.corbel("apply", "-f", "-", input: Samples.profile(maxPods: 200))
             let refused = try await hub.corbel("rollout", "revert", "site", "--no-wait")
-            #expect(refused.code == 1 && refused.progress.contains("layers that differ: k8s"), "\(refused)")
+            #expect(
+                refused.code == 1 && refused.progress.contains("these layers would still differ: k8s"), "\(refused)")
         }
     }
 

@@ -1,4 +1,5 @@
 import CorbelAPI
+import KubeClient
 import ResourceClient
 import Testing
 
@@ -64,6 +65,21 @@ struct SetProfileTests {
             let old = Self.cluster("a", in: "north", of: "base, version: 1.0.0")
             let applied = try await hub.corbel("apply", "--no-wait", "-f", "-", input: old)
             #expect(applied.code == 0 && applied.results.contains("a configured"), "\(applied)")
+        }
+    }
+
+    @Test("A profile that another client has added stays whole when the cluster's file is applied again")
+    func keepsProfileOfAnotherClient() async throws {
+        try await withFleet { hub in
+            let key = EdgeCluster.key(namespace: "default", name: "d")
+            _ = try await hub.client.amend(key, by: "kubectl-patch") { _ in
+                ["spec": ["profiles": [["name": "other", "version": "1.0.0"], ["name": "base", "version": "1.0.0"]]]]
+            }
+            #expect(try await hub.corbel("set-profile", "base", "1.1.0", "d").code == 0)
+            let old = Self.cluster("d", in: "north", of: "other, version: 1.0.0")
+            let applied = try await hub.corbel("apply", "--no-wait", "-f", "-", input: old)
+            #expect(applied.code == 0, "\(applied)")
+            #expect(try await EdgeCluster(hub.client.get(key)).profiles.map(\.version) == ["1.0.0", "1.1.0"])
         }
     }
 

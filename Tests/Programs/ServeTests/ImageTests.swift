@@ -14,14 +14,15 @@ struct ImageTests {
     @Test("An image that is read slowly stays at the server, and does not fill the memory of the host")
     func slowReaderAppliesBackpressure() async throws {
         try await ScratchDirectory.with { directory in
-            let images = directory + "/data/images"
+            let images = directory + "/data/registry/blobs/default"
             let digest = String(repeating: "0", count: 64)
             try await Self.files.makeDirectory(images, mode: 0o700)
             let made = try await SubprocessRunner().run(Command("truncate", ["--size=1G", "\(images)/\(digest)"]))
             try #require(made.isSuccess)
             try await ServeProcess.run(in: directory + "/data") { server in
                 defer { server.send(SIGTERM) }
-                let request = HTTPRequest("GET", server.url + "/images/v1/sha256:\(digest)", isBulk: true)
+                let request = HTTPRequest(
+                    "GET", server.url + "/v2/default/content/blobs/sha256:\(digest)", isBulk: true)
                 let stream = try await server.httpClient().open(request)
                 #expect(stream.status == 200)
                 let before = try await Self.memory()

@@ -1,5 +1,4 @@
 import CorbelAPI
-import Digests
 import Effects
 import EffectsLinux
 import Glibc
@@ -44,39 +43,6 @@ struct SharedStoreTests {
                     first.send(SIGTERM)
                 }
                 #expect(ended.termination == .exited(0), "\(Corbel.CommandOutput(ended).errors)")
-            }
-        }
-    }
-
-    @Test("A hub copies a missing system image from a peer when it is downloaded")
-    func copiesImageFromPeer() async throws {
-        let image = Array("a system".utf8)
-        let digits = SHA256Digest.hexadecimal(of: image)
-        try await EtcdMembers.with(1) { etcd in
-            try await LoopbackPorts.with(2) { ports in
-                let options = ports.map { port in
-                    let address = "127.0.0.1:\(port)"
-                    return ["--store", etcd.address, "--listen", address, "--advertise-address", address]
-                }
-                try await ScratchDirectory.with { directory in
-                    let (one, two) = (directory + "/one", directory + "/two")
-                    try await ServeProcess.run(in: one, options: options[0]) { first in
-                        try await LinuxFiles().writeDurably("\(one)/images/\(digits)", image, mode: 0o600)
-                        try await ServeProcess.run(in: two, options: options[1]) { second in
-                            let request = HTTPRequest("GET", second.url + "/images/v1/sha256:\(digits)")
-                            // The first hub may have yet to publish its address.
-                            let found = try await eventually("the second hub has the image") { () -> [UInt8]? in
-                                let response = try await second.httpClient().send(request, limit: 1 << 20)
-                                return response.status == 200 ? response.body : nil
-                            }
-                            #expect(found == image)
-                            let copy = try await LinuxFiles().read("\(two)/images/\(digits)", limit: 1 << 20)
-                            #expect(copy == image)
-                            second.send(SIGTERM)
-                        }
-                        first.send(SIGTERM)
-                    }
-                }
             }
         }
     }

@@ -22,11 +22,8 @@ struct StartTests {
             (freePort + ["--heartbeat-timeout=-5s"], ["--heartbeat-timeout", "-5s"]),
             (freePort + ["--heartbeat-timeout=soon"], ["--heartbeat-timeout", "soon"]),
             (freePort + ["--image-rate-per-site=0"], ["--image-rate-per-site", "0.0 is not between 0.1 and 100000"]),
-            (freePort + ["--advertise-address", "10.0.0.11:7443"], ["--advertise-address", "requires --store"]),
-            (
-                freePort + ["--store", "etcd://127.0.0.1:1", "--advertise-address", "0.0.0.0:7443"],
-                ["--advertise-address", "0.0.0.0:7443 is not reachable by other hubs"]
-            ),
+            (freePort + ["--registry-bucket", "s3://bucket"], ["--registry-bucket", "https://HOST/BUCKET"]),
+            (freePort + ["--registry-ca", "ca.pem"], ["--registry-ca", "require --registry-bucket"]),
             (freePort + ["--log-level", "loud"], ["--log-level", "\"loud\"", "notice"]),
             (freePort + ["--log-format", "xml"], ["--log-format", "xml", "json"]),
             (freePort + ["--data-directory", "x"], ["--data-directory"]),

@@ -67,7 +67,7 @@ struct HostInvariantTests {
 
     private func report(_ cause: HostTaskStatus.Cause) -> HostReport {
         HostReport(
-            task: HostTaskStatus(id: "update-edge-2-1", phase: .reverted, cause: cause, reason: "NotHealthy"),
+            task: HostTaskStatus(id: "update-edge-2-1", phase: .reverted, cause: cause, reason: .notHealthy),
             running: nil, booted: .a, committed: .a, slots: HostSlots(), failedImages: [], fencingToken: FencingToken(),
             bootID: "")
     }

@@ -102,6 +102,52 @@ struct RehearsalTests {
         return (try Rehearsal(of: change), change)
     }
 
+    private func addon(_ manifests: [JSONValue], secretKeys: [String] = []) -> JSONValue {
+        var layer = RevisionLayer(profile: "infra", name: "addon", type: .addon)
+        layer.manifests = manifests.map { Unstructured(json: $0) }
+        layer.secretKeys = secretKeys
+        return layer.json
+    }
+
+    private func object(_ apiVersion: String, _ kind: String, _ name: String, hook: String? = nil) -> JSONValue {
+        var object: JSONValue = ["apiVersion": .string(apiVersion), "kind": .string(kind), "spec": [:]]
+        object["metadata"] = ["name": .string(name)]
+        if let hook { object["metadata", "annotations"] = ["helm.sh/hook": .string(hook)] }
+        return object
+    }
+
+    @Test("A chart with hooks, Jobs, custom resources and secret values is rehearsed, and a dropped Pod is removed")
+    func rehearsesCharts() throws {
+        var secret = object("v1", "Secret", "keys")
+        secret["data"] = ["key": .string(SecretPlaceholder.text(for: "generated-1"))]
+        let common = [
+            secret, object("batch/v1", "Job", "migrate", hook: "pre-install,pre-upgrade"),
+            object("v1", "Pod", "check", hook: "post-install,post-upgrade"), object("batch/v1", "Job", "seed"),
+            object("apiextensions.k8s.io/v1", "CustomResourceDefinition", "pools.example.com"),
+            object("example.com/v1", "Pool", "a"),
+        ]
+        let dropped = [object("v1", "Pod", "printer"), object("example.com/v1", "Pool", "b")]
+        let (rehearsal, _) = try rehearsal(
+            of: revision(2, tills: addon(common, secretKeys: ["generated-1"])),
+            from: revision(1, tills: addon(common + dropped, secretKeys: ["generated-1"])))
+        let run = rehearsal.run(1)
+        #expect(run.ending == .completes)
+        #expect(run.workloads.filter(\.isRemoved).map(\.key.name) == ["printer"] && run.workloadsDown == [])
+    }
+
+    @Test("A cluster whose workloads run on its control plane, beside a tainted worker pool, is rehearsed")
+    func rehearsesTaintedWorkers() throws {
+        var tainted = cluster
+        tainted.json["spec", "pools"] = [
+            ["name": "masters", "role": "control-plane", "hosts": ["m1"]],
+            ["name": "tills", "role": "worker", "hosts": ["t1"], "taints": [["key": "till", "effect": "NoSchedule"]]],
+        ]
+        let (rehearsal, _) = try rehearsal(
+            of: revision(2, tills: tills(maxUnavailable: 1, image: "two")), tainted,
+            from: revision(1, tills: tills(maxUnavailable: 1)))
+        #expect(rehearsal.run(1).ending == .completes)
+    }
+
     @Test("An operating system update takes one host at a time, the control plane first")
     func updatesHostsInOrder() throws {
         let (rehearsal, change) = try rehearsal(of: revision(2, os: "6.0.0"))

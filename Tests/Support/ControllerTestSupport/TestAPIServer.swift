@@ -37,7 +37,7 @@ public struct TestAPIServer: Sendable {
         case .delete(let key, let uid, let version): try delete(key, uid: uid, version: version, now: now)
         case .remove(let key): try remove(key, now: now)
         case .evict(let key, let uid): try evict(key, uid: uid)
-        case .applyManifest(let object, _): apply(object, now: now)
+        case .applyManifest(let object, _, _): apply(object, now: now)
         case .event(let event): events.append(event)
         }
     }

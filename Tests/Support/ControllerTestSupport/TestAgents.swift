@@ -69,7 +69,7 @@ public struct TestAgents: Sendable {
             status.cause = cause
         }
         if next == .reverted || next == .failed {
-            status.reason = "NotHealthy"
+            status.reason = .notHealthy
             status.message = "the kubelet did not become healthy"
         }
         machine.taskStatus = status

@@ -18,6 +18,8 @@ public struct TestWorld: Sendable {
     public var workloadsRun = true
     private var lastPass: [String: Int] = [:]
     private var requeues: [String: Timestamp] = [:]
+    /// The kinds in the layers of `TestResolver`.
+    private static let layerKinds = [Namespace.groupKind, Deployment.groupKind, DaemonSet.groupKind]
     /// The kinds that each reconciler watches, by API server and reconciler.
     private static let kindsRead: [String: [GroupKind]] = {
         let servers = [
@@ -25,7 +27,10 @@ public struct TestWorld: Sendable {
             "site": Reconcilers.site(term: LeadershipTerm(transitions: 1)),
         ]
         let kinds = servers.flatMap { server, reconcilers in
-            reconcilers.map { ("\(server) \($0.name)", [$0.primary] + $0.watches.map(\.kind)) }
+            reconcilers.map { reconciler -> (String, [GroupKind]) in
+                let indexed = reconciler.watchedIndex.map { $0.empty.sources + TestWorld.layerKinds } ?? []
+                return ("\(server) \(reconciler.name)", [reconciler.primary] + reconciler.watches.map(\.kind) + indexed)
+            }
         }
         return Dictionary(uniqueKeysWithValues: kinds)
     }()

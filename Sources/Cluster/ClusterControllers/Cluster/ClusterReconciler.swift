@@ -71,7 +71,3 @@ public struct ClusterReconciler: Reconciler {
             + scope.machines.filter { !$0.isControlPlane }.map(Unstructured.init)
     }
 }
-
-extension Resource {
-    fileprivate var hasStatus: Bool { json["status"] != nil }
-}

@@ -95,7 +95,7 @@ struct DatastoreMemberRemoval {
     private func wait(on executor: HostMachine) -> Wait {
         let status = executor.currentTaskStatus
         // The agent's message explains a stuck task, for example a full disk that keeps it from recording the result.
-        let detail = status.flatMap { $0.reason.isEmpty ? nil : ": \($0.message)" } ?? ""
+        let detail = status.flatMap { $0.reason == nil ? nil : ": \($0.message)" } ?? ""
         return Wait(
             .removingDatastoreMember, "\(executor.hostName) is removing the etcd member of \(host.hostName)\(detail)",
             on: executor.key, since: status?.since, unblockedBy: "the agent of \(executor.hostName) finishes its task")

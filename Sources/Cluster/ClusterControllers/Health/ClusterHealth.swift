@@ -164,12 +164,15 @@ struct ClusterHealth {
     }
 
     private static func layer(_ layer: LayerPlan.Layer) -> [Finding] {
+        if let wait = layer.missingContent ?? layer.failedHook {
+            return [Finding(level: .yellow, reason: .layerNotReady, message: wait.message)]
+        }
         guard layer.map != nil else {
-            if layer.objects.isEmpty { return [] }
+            if layer.isEmpty { return [] }
             let message = "the layer \(layer.name) is not installed yet"
             return [Finding(level: .yellow, reason: .layerMissing, message: message)]
         }
-        let drifted = layer.objects.filter { $0.state != .inSync }.map {
+        let drifted = layer.objects.filter { $0.state != .inSync && $0.state != .unknown }.map {
             Finding(
                 level: .yellow, reason: .profileDrift,
                 message: "\($0.key) differs from the layer \(layer.name) and is being corrected")

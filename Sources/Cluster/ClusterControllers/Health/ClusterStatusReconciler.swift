@@ -25,8 +25,8 @@ public struct ClusterStatusReconciler: Reconciler {
 
     /// - Parameters:
     ///   - reconcilers: The reconcilers whose waits are reported, in the order of display.
-    ///   - reportsLayers: Whether `LayerReconciler` runs too. If not, the layers' kinds are not watched, which at the
-    ///     hub would mean the ConfigMaps of every cluster.
+    ///   - reportsLayers: Whether `LayerReconciler` runs too. If not, no layer is loaded or watched, which at the hub
+    ///     would mean those of every cluster.
     public init(gathering reconcilers: [any Reconciler], reportsLayers: Bool) {
         authors = reconcilers.map(\.name)
         self.reportsLayers = reportsLayers
@@ -43,9 +43,10 @@ public struct ClusterStatusReconciler: Reconciler {
             },
             Watching.cluster(of: Machine.self, wakes: EdgeCluster.groupKind) { $0.isTrue(.ready) },
         ]
-        let observed = reportsLayers ? LayerPlan.observedKinds : []
-        return read + (own + observed).map { Watching.everything(of: $0, wakes: EdgeCluster.groupKind) }
+        return read + own.map { Watching.everything(of: $0, wakes: EdgeCluster.groupKind) }
     }
+
+    public var watchedIndex: WatchedIndex? { reportsLayers ? LayerIndex.watched(wakes: primary) : nil }
 
     public func objectsToWake(forWaitsAt key: ObjectKey, in snapshot: Snapshot) -> [ObjectKey] {
         snapshot.list(primary).map(\.key)
@@ -87,7 +88,7 @@ public struct ClusterStatusReconciler: Reconciler {
         writeCounts(scope, into: &status)
         let plan = reportsLayers && scope.hasWorkloadAPI ? scope.revision.map { LayerPlan(scope, $0, now: now) } : nil
         status.health = ClusterHealth(scope, layers: plan?.layers ?? []).status
-        status.layers = plan?.layers.map(Self.layerStatus)
+        status.layers = plan.map { ($0.layers + $0.removed.filter { !$0.leftBehind.isEmpty }).map(Self.layerStatus) }
         if let site = SiteAddress(of: scope.hostMachines) { status.site = site }
         let waits = gatherWaits(scope)
         status.setWaits(waits, by: Self.author, now: now)
@@ -141,11 +142,11 @@ public struct ClusterStatusReconciler: Reconciler {
     }
 
     private static func layerStatus(of layer: LayerPlan.Layer) -> LayerStatus {
-        let waits = LayerPlan.waits(of: layer)
+        let waits = layer.isRetired ? [] : layer.isRemoved ? [layer.removalWait] : layer.waits
         var status = LayerStatus()
         status.name = layer.name
         status.isReady = waits.isEmpty
-        status.message = waits.first?.message
+        status.message = layer.isRetired ? "the layer has been removed" : waits.first?.message
         status.leftBehind = layer.leftBehind.map(\.key.description)
         return status
     }

@@ -1,6 +1,7 @@
 import APIMachinery
 import ControlLoop
 public import CorbelAPI
+import Revisions
 
 /// A system pod that is assigned to a node, and is failing or not ready yet.
 ///
@@ -61,11 +62,12 @@ public struct UnreadySystemPod: Sendable {
 }
 
 extension ClusterScope {
-    /// The unready system pods on all nodes.
+    /// The unready system pods on all nodes. Until the `cni` layer's content is loaded, only priority classes count.
     var unreadySystemPods: [UnreadySystemPod] {
         UnreadySystemPod.all(
             among: snapshot.list(Pod.self),
-            networkManifests: (revision?.layers ?? []).filter { $0.type == .cni }.flatMap(\.manifests))
+            networkManifests: (revision?.layers ?? []).filter { $0.type == .cni }
+                .compactMap { $0.embedding(snapshot.document) }.flatMap(\.manifests))
     }
 }
 

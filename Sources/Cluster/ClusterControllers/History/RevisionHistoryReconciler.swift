@@ -58,8 +58,27 @@ public struct RevisionHistoryReconciler: Reconciler {
         let retention = RevisionRetention(scope)
         var decision = Decision()
         for update in retention.leftOverUpdates.prefix(Self.batchSize) { decision.delete(update) }
-        for revision in retention.leftOverRevisions.prefix(Self.batchSize) { decision.delete(revision) }
+        let deleted = Array(retention.leftOverRevisions.prefix(Self.batchSize))
+        for revision in deleted { decision.delete(revision) }
+        if !deleted.isEmpty { pruneLayerSecrets(of: cluster, after: deleted, in: snapshot, &decision) }
         return decision.outcome
+    }
+
+    /// Removes the entries of the layers' Secrets that no remaining revision lists.
+    private func pruneLayerSecrets(
+        of cluster: EdgeCluster, after deleted: [ClusterRevision], in snapshot: Snapshot, _ decision: inout Decision
+    ) {
+        let names = Set(deleted.map(\.name))
+        let remaining = snapshot.list(ClusterRevision.self, namespace: cluster.namespace)
+            .filter { $0.clusterName == cluster.name && !names.contains($0.name) }.flatMap(\.layers)
+        for layer in Set(deleted.flatMap(\.layers).map(\.name)).sorted() {
+            let name = ObjectName.layerSecret(layer, of: cluster.name)
+            guard let stored = snapshot.get(Secret.self, namespace: cluster.namespace, name: name) else { continue }
+            let listed = Set(remaining.filter { $0.name == layer }.flatMap(\.secretKeys))
+            var pruned = stored
+            pruned.encodedData = stored.encodedData.filter { listed.contains($0.key) }
+            if listed.isEmpty { decision.delete(stored) } else { decision.update(pruned, from: stored) }
+        }
     }
 
     /// Whether the cluster is paused, pivoting, being deleted, or being restored from a backup.

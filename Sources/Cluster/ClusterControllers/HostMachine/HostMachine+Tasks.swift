@@ -68,7 +68,7 @@ extension HostMachine {
     }
 
     /// Whether the agent postpones its task, because the datastore would lose its quorum without this host.
-    var awaitsQuorum: Bool { currentTaskStatus?.reason == HostTaskStatus.waitingForDatastore }
+    var awaitsQuorum: Bool { currentTaskStatus?.reason == .waitingForDatastore }
 
     /// Whether the host reports a running Kubernetes version.
     public var hasBootstrapped: Bool { self.running?.kubernetesVersion.isEmpty == false }

@@ -182,7 +182,7 @@ public struct HostMachineReconciler: Reconciler {
     private func failure(of host: HostMachine, _ attempt: BootstrapAttempt, _ scope: ClusterScope) -> Wait {
         let status = host.currentTaskStatus
         let otherSystem =
-            status?.reason == HostTaskStatus.imageFailedBefore
+            status?.reason == .imageFailedBefore
             ? "; or an update to another operating system is approved, with the Kubernetes version of the cluster" : ""
         return Wait(
             .bootstrapFailed,

@@ -14,9 +14,13 @@ struct DriftCorrection: Hashable {
     var count = 0
     var at: Timestamp?
 
-    /// Returns the generation of the object or, for the many kinds that have none, its resourceVersion.
-    static func version(of live: Unstructured) -> String {
-        live.generation > 0 ? String(live.generation) : live.resourceVersion
+    /// Returns the generation of the object, which ignores its status. Returns its resourceVersion for the many kinds
+    /// that have no generation, and if labels or annotations differ, which the generation ignores too.
+    static func version(of live: Unstructured, appliedAs manifest: Unstructured) -> String {
+        var metadata = manifest.json["metadata"] ?? [:]
+        metadata["namespace"] = nil
+        let hasMetadata = live.json["metadata"]?.contains(metadata) == true
+        return live.generation > 0 && hasMetadata ? String(live.generation) : "v\(live.resourceVersion)"
     }
 
     func consecutiveCount(now: Timestamp) -> Int {

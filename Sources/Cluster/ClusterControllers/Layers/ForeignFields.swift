@@ -10,12 +10,24 @@ enum ForeignFields {
         let managers = live.json["metadata", "managedFields"]?.arrayValue ?? []
         var stripped = manifest
         if isScaled(managers) { stripped.json["spec", "replicas"] = nil }
-        if hasForeignCABundle(managers) {
-            stripped.json["spec", caBundleField] = nil
-            stripped.json["spec", "conversion", "webhook", "clientConfig", caBundleField] = nil
-            stripped.json["webhooks"] = manifest.json["webhooks"]?.arrayValue.map { webhooks in
-                .array(webhooks.map(withoutCABundle))
-            }
+        // The rules of an aggregated ClusterRole are collected from other roles.
+        if manifest.groupKind == ClusterRole.groupKind, manifest.json["aggregationRule"]?.objectValue != nil {
+            stripped.json["rules"] = nil
+        }
+        let injectors = caInjectors(among: managers)
+        guard !injectors.isEmpty else { return stripped }
+        stripped.json["spec", caBundleField] = nil
+        stripped.json["spec", "conversion", "webhook", "clientConfig", caBundleField] = nil
+        // Some charts let a webhook fail open until its controller has injected the CA and enforces it.
+        let setsPolicy = injectors.contains { containsField("f:failurePolicy", in: $0["fieldsV1"] ?? [:]) }
+        stripped.json["webhooks"] = manifest.json["webhooks"]?.arrayValue.map { webhooks in
+            .array(
+                webhooks.map { original in
+                    var webhook = original
+                    webhook["clientConfig", caBundleField] = nil
+                    if setsPolicy { webhook["failurePolicy"] = nil }
+                    return webhook
+                })
         }
         return stripped
     }
@@ -27,20 +39,14 @@ enum ForeignFields {
         }
     }
 
-    /// Whether a controller has replaced the manifest's CA bundle.
-    private static func hasForeignCABundle(_ managers: [JSONValue]) -> Bool {
+    /// Returns the controllers that have replaced the manifest's CA bundle.
+    private static func caInjectors(among managers: [JSONValue]) -> [JSONValue] {
         func isOwn(_ manager: JSONValue) -> Bool { manager["manager"]?.stringValue == LayerReconciler.fieldManager }
         let owners = managers.filter { containsField("f:\(caBundleField)", in: $0["fieldsV1"] ?? [:]) }
-        return managers.contains(where: isOwn) && !owners.isEmpty && !owners.contains(where: isOwn)
+        return managers.contains(where: isOwn) && !owners.contains(where: isOwn) ? owners : []
     }
 
     private static func containsField(_ field: String, in fields: JSONValue) -> Bool {
         fields.objectValue?.contains { $0.key == field || containsField(field, in: $0.value) } ?? false
-    }
-
-    private static func withoutCABundle(_ webhook: JSONValue) -> JSONValue {
-        var stripped = webhook
-        stripped["clientConfig", caBundleField] = nil
-        return stripped
     }
 }

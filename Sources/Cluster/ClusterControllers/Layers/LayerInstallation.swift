@@ -23,7 +23,6 @@ struct LayerInstallation {
             if object.isReplaced { decision.remove(object.key) }
             apply(object)
         }
-        // Objects of unwatched kinds cause no events, so the write of the inventory triggers the next reconcile.
         for (layer, recorded, objects) in rejected {
             var applied = recorded
             for object in objects { applied.entries[object.key] = object.applied(now: now) }
@@ -34,46 +33,67 @@ struct LayerInstallation {
 
     private mutating func install(_ plan: LayerPlan) {
         for layer in plan.layers {
-            let waits = LayerPlan.waits(of: layer)
-            advance(layer, of: plan, isReady: waits.isEmpty)
+            let waits = layer.waits
+            if layer.missingInput == nil { advance(layer, of: plan, isReady: waits.isEmpty) }
             decision.wait(waits)
             for object in layer.objects { reportContested(object, of: layer) }
             guard layer.isSettled || waits.isEmpty else { return }
         }
-        // Remove layers in reverse order of installation: a layer may depend on those below it.
-        if let layer = plan.removed.first { remove(layer) }
+        for layer in plan.removed where layer.isRetired { remove(layer) }
+        if let layer = plan.nextToRemove { remove(layer) }
         decision.wait(plan.waits)
     }
 
     private mutating func advance(_ layer: LayerPlan.Layer, of plan: LayerPlan, isReady: Bool) {
-        guard layer.manifests.missingSecrets.isEmpty else { return }
-        var extended = layer.inventory
-        for object in layer.objects where extended.entries[object.key] == nil {
-            extended.entries[object.key] = .init(configuration: plan.configuration(of: object.key))
+        var recorded = layer.inventory
+        for object in layer.objects where recorded.entries[object.key] == nil {
+            recorded.entries[object.key] = .init(configuration: plan.configuration(of: object.key))
         }
-        guard extended == layer.inventory else { return write(extended, over: layer.map) }
-        var recorded = extended
+        recorded.operation = layer.operation
+        guard recorded == layer.inventory else { return write(recorded, over: layer.map) }
         for object in layer.objects { recorded.entries[object.key] = object.recorded }
         // Apply and record configuration before the pods that read it are created or replaced.
-        let due = layer.toApply.filter { $0.refusal == nil }
-        let first = due.filter { LayerPlan.place(of: $0.key.kind) <= .configuration }
+        let toApply = layer.toApply
+        let due = toApply.filter { $0.refusal == nil }
+        let first = due.filter { $0.place <= .configuration }
         for object in first.isEmpty ? due : first {
             apply(object)
             recorded.entries[object.key] = object.applied(now: now)
         }
         // The old object is deleted even if the new one is rejected, so its manifest must count as not applied.
-        for object in layer.toApply where object.isReplaced {
+        for object in toApply where object.isReplaced {
             recorded.entries[object.key]?.digest = LayerInventory.Entry.deleted
         }
-        prune(layer, &recorded)
+        if layer.operation?.phase != .pre {
+            prune(layer, &recorded)
+            let hasDeleteHooks = layer.manifests.hooks.contains(where: \.isForDeletion)
+            recorded.revisionOfDeleteHooks = hasDeleteHooks ? cluster.annotation(Annotation.revision) : nil
+        }
         // Clear `settled` when the manifests change, so that reverted manifests have to become ready again.
-        if layer.inventory.settled != layer.digest {
-            recorded.settled = isReady && !layer.objects.isEmpty ? layer.digest : nil
+        if layer.inventory.settled != layer.manifests.digest {
+            recorded.settled = isReady && !layer.isEmpty ? layer.manifests.digest : nil
         }
         // Writes are made in order, so everything recorded here has been applied.
         if recorded != layer.inventory { write(recorded, over: layer.map) }
-        let retried = layer.toApply.filter { $0.refusal != nil }
+        let retried = toApply.filter { $0.refusal != nil }
         if !retried.isEmpty { rejected.append((layer, recorded, retried)) }
+        runHooks(of: layer)
+    }
+
+    /// Takes the next step of the current phase's hooks. The operation must have been recorded.
+    private mutating func runHooks(of layer: LayerPlan.Layer) {
+        guard let run = layer.operation?.run, !layer.hooksAwaitObjects,
+            layer.unlistedWait(among: layer.hooks.map(\.key)) == nil
+        else { return }
+        guard let (hook, state) = layer.nextHook else {
+            for object in layer.hookLeftovers { decision.delete(object) }
+            return
+        }
+        switch state {
+        case .due: apply(hook.object(for: run), of: hook.manifest)
+        case .outdated(let live): decision.delete(live)
+        case .running, .failed, .finished: break
+        }
     }
 
     private mutating func reportContested(_ object: LayerObject, of layer: LayerPlan.Layer) {
@@ -96,7 +116,9 @@ struct LayerInstallation {
     /// an object that may cause a rejection: a webhook, or a non-workload of the same kind, such as a Service with the
     /// same port.
     private mutating func prune(_ layer: LayerPlan.Layer, _ inventory: inout LayerInventory) {
-        let rejected = Set(layer.toApply.filter { $0.refusal != nil }.map(\.key.kind))
+        guard layer.pruningBlocker == nil else { return }
+        let outstanding = layer.objects.filter { $0.isDue || $0.state == .unknown }
+        let rejected = Set(outstanding.filter { $0.refusal != nil }.map(\.key.kind))
         for object in layer.toPrune {
             let mayBlock =
                 switch LayerPlan.place(of: object.groupKind) {
@@ -104,32 +126,30 @@ struct LayerInstallation {
                 case .gate: !rejected.isEmpty && LayerPlan.webhooks.contains(object.groupKind)
                 default: rejected.contains(object.groupKind)
                 }
-            if layer.toApply.isEmpty || mayBlock { decision.delete(object) }
+            if outstanding.isEmpty || mayBlock { decision.delete(object) }
         }
-        let wanted = Set(layer.objects.map(\.key)).union(layer.former.map(\.key))
-        inventory.entries = inventory.entries.filter { wanted.contains($0.key) }
+        inventory.retain(layer.objects.map(\.key) + layer.former.map(\.key))
     }
 
     private mutating func remove(_ layer: LayerPlan.Layer) {
-        // The deletion of these objects is not observed. Mark them as unapplied first, in case the layer returns
-        // meanwhile.
-        var marked = layer.inventory
-        for key in layer.unseen { marked.entries[key]?.digest = LayerInventory.Entry.deleted }
-        marked.settled = nil
-        guard marked == layer.inventory else { return write(marked, over: layer.map) }
-        let next = layer.nextToDelete
-        for object in next.objects { decision.delete(object) }
-        for key in next.unseen { decision.remove(key) }
-        guard next.objects.isEmpty, let map = layer.map else { return }
-        // Later writes happen only after all of these are gone.
-        if layer.toPrune.isEmpty, next.unseen.count == layer.unseen.count { return decision.delete(map) }
-        var remaining = layer.inventory
-        for key in next.unseen { remaining.entries[key] = nil }
-        write(remaining, over: map)
+        guard layer.missingInput == nil, layer.pruningBlocker == nil, let map = layer.map else { return }
+        var recorded = layer.inventory
+        recorded.settled = nil
+        recorded.operation = layer.operation
+        recorded.retain(layer.former.map(\.key))
+        if layer.operation?.phase == .done {
+            if layer.leftBehind.isEmpty { return decision.delete(map) }
+            recorded.revisionOfDeleteHooks = nil
+        }
+        if recorded != layer.inventory { write(recorded, over: map) }
+        for object in layer.nextToDelete { decision.delete(object) }
+        if recorded.operation == layer.inventory.operation { runHooks(of: layer) }
     }
 
-    private mutating func apply(_ object: LayerObject) {
-        decision.apply(object.manifest, fieldManager: LayerReconciler.fieldManager)
+    private mutating func apply(_ object: LayerObject) { apply(object.manifest, of: object.source) }
+
+    private mutating func apply(_ manifest: Unstructured, of source: LayerManifest) {
+        decision.apply(manifest, fieldManager: LayerReconciler.fieldManager, secrets: source.secrets)
     }
 
     private mutating func write(_ inventory: LayerInventory, over present: ConfigMap?) {

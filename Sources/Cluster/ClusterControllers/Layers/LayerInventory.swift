@@ -24,20 +24,32 @@ struct LayerInventory: Hashable {
     var entries: [ObjectKey: Entry] = [:]
     /// The digest of the manifests with which the layer was last complete and ready.
     var settled: String?
+    var operation: LayerOperation?
+    /// The revision that was last applied, if the layer has hooks for its deletion there.
+    var revisionOfDeleteHooks: String?
 
     init(layer: String) { self.layer = layer }
 
     init(_ map: ConfigMap) {
         layer = map.label(Self.layerLabel) ?? ""
-        settled = map.data["settled"]
-        let text = map.data["objects"] ?? "[]"
+        let data = map.data
+        settled = data["settled"]
+        operation = data["operation"].flatMap { try? JSONValue(parsing: $0) }.flatMap(LayerOperation.init(json:))
+        revisionOfDeleteHooks = data["revision"]
+        let text = data["objects"] ?? "[]"
         let list = (try? JSONValue(parsing: text))?.arrayValue ?? []
         entries = Dictionary(list.map(Self.entry), uniquingKeysWith: { $1 })
     }
 
     /// Returns the inventories of all layers of a cluster.
-    static func all(of scope: ClusterScope) -> [(map: ConfigMap, inventory: LayerInventory)] {
-        scope.list(ConfigMap.self).filter { $0.label(layerLabel) != nil }.map { ($0, LayerInventory($0)) }
+    static func maps(of scope: ClusterScope) -> [ConfigMap] {
+        scope.list(ConfigMap.self).filter { $0.label(layerLabel) != nil }
+    }
+
+    /// Drops the entries of all other objects.
+    mutating func retain(_ keys: [ObjectKey]) {
+        let wanted = Set(keys)
+        entries = entries.filter { wanted.contains($0.key) }
     }
 
     func configMap(over present: ConfigMap?, scope: ClusterScope, owner: Cluster) -> ConfigMap {
@@ -49,6 +61,8 @@ struct LayerInventory: Hashable {
         let list = entries.sorted { $0.key < $1.key }.map { Self.json($0.key, $0.value) }
         map.data = ["objects": JSONValue.array(list).encodedText]
         map.data["settled"] = settled
+        map.data["operation"] = operation?.json.encodedText
+        map.data["revision"] = revisionOfDeleteHooks
         return map
     }
 

@@ -1,81 +1,54 @@
 import CorbelAPI
 import Revisions
 
-/// A layer's objects as they are applied, with secrets filled in and the layer's label on each.
+/// The manifests of a layer, prepared for applying. This hashes all of them, so `LayerIndex` keeps the result.
 struct LayerManifests {
-    /// In the order in which they are applied.
-    let objects: [Unstructured]
-    /// The same objects with fingerprints in place of the sensitive values. Only these are hashed.
-    let masked: [Unstructured]
-    /// The sensitive variables whose values are missing.
+    /// The layer as its revision has it, and the values that were filled in.
+    let source: (layer: RevisionLayer, secrets: SensitiveValues)
+    /// In the order in which they are applied, without the hooks.
+    let objects: [LayerManifest]
+    /// In the order in which they run.
+    let hooks: [LayerHook]
+    /// The digest of the objects and hooks.
+    let digest: String
+    /// The placeholders whose values are missing.
     let missingSecrets: [String]
+    private let keys: Set<ObjectKey>
+    /// The keys without their namespaces.
+    private let names: Set<ObjectKey>
+    private let namespaces: Set<String>
 
-    /// The manifests of a layer that has been removed.
-    static let none = LayerManifests(RevisionLayer(profile: "", name: "", type: .addon), secrets: SensitiveValues())
+    /// Stands for manifests that are not needed or not at hand.
+    static let empty = LayerManifests([], of: RevisionLayer(profile: "", name: "", type: .addon), SensitiveValues())
 
-    init(_ layer: RevisionLayer, secrets: SensitiveValues) {
-        let (objects, missing) = Self.objects(of: layer, filledWith: secrets.values)
+    init(_ manifests: [Unstructured], of layer: RevisionLayer, _ secrets: SensitiveValues) {
+        source = (layer, secrets)
+        let (name, values, fingerprints) = (layer.name, secrets.values, secrets.fingerprints)
+        // The sort is stable.
+        let all = manifests.map { LayerManifest($0, layer: name, values: values, fingerprints: fingerprints) }
+            .sorted { $0.place < $1.place }
+        var objects = all.filter { $0.object.hookEvents.isEmpty }
+        let configuration = PodConfiguration(of: objects.map(\.masked))
+        for index in objects.indices { objects[index].configuration = configuration.hash(for: objects[index].masked) }
+        let hooks = all.compactMap(LayerHook.init).sorted { ($0.weight, $0.key.name) < ($1.weight, $1.key.name) }
+        let used = objects + hooks.map(\.manifest)
         self.objects = objects
-        masked = secrets.values.isEmpty ? objects : Self.objects(of: layer, filledWith: secrets.fingerprints).objects
-        missingSecrets = missing.sorted()
+        self.hooks = hooks
+        digest = LayerManifest.digest(of: used.flatMap { Array($0.digest.utf8) })
+        missingSecrets = Set(used.flatMap(\.missingSecrets)).sorted()
+        keys = Set(used.map(\.key))
+        names = Set(used.map { ObjectKey($0.key.kind, name: $0.key.name) })
+        namespaces = Set(used.map(\.key.namespace))
     }
 
-    private static func objects(
-        of layer: RevisionLayer, filledWith values: [String: String]
-    ) -> (objects: [Unstructured], missing: Set<String>) {
-        var missing: Set<String> = []
-        let prepared = layer.manifests.map { manifest in
-            let filled = SecretPlaceholder.filling(manifest.json, with: values)
-            missing.formUnion(filled.missing)
-            return Self.prepared(Unstructured(json: filled.tree), layer: layer.name)
-        }
-        let places = prepared.map { LayerPlan.place(of: $0.groupKind) }
-        let order = prepared.indices.sorted { (places[$0], $0) < (places[$1], $1) }
-        return (order.map { prepared[$0] }, missing)
+    /// Whether a manifest describes the live object with this key, as in `Snapshot.object(appliedAs:)`.
+    func contains(_ key: ObjectKey) -> Bool {
+        if key.namespace.isEmpty { return names.contains(key) }
+        return keys.contains(key) || key.namespace == "default" && keys.contains(ObjectKey(key.kind, name: key.name))
     }
 
-    /// Whether the layer has the object or, if it is a namespace, objects in it.
+    /// Whether the layer has the live object or, if it is a namespace, objects in it.
     func needs(_ key: ObjectKey) -> Bool {
-        objects.contains { object in
-            if key.kind == Namespace.groupKind, object.namespace == key.name { return true }
-            return object.key == key || Self.mayBeSame(object.key, key)
-        }
-    }
-
-    /// Whether two keys may refer to the same object. For an unwatched kind, it is unknown which namespace the server
-    /// gives an object whose manifest names none.
-    private static func mayBeSame(_ one: ObjectKey, _ other: ObjectKey) -> Bool {
-        one.kind == other.kind && one.name == other.name && (one.namespace.isEmpty || other.namespace.isEmpty)
-            && !LayerPlan.observedKinds.contains(one.kind)
-    }
-
-    /// The metadata that an API server assigns. Exported manifests contain it, and another API server would reject it,
-    /// or garbage-collect the object because its owner does not exist there.
-    private static let assignedFields = [
-        "creationTimestamp", "deletionGracePeriodSeconds", "deletionTimestamp", "generation", "managedFields",
-        "ownerReferences", "resourceVersion", "selfLink", "uid",
-    ]
-
-    private static func prepared(_ manifest: Unstructured, layer: String) -> Unstructured {
-        var object = manifest
-        object.json["metadata", "labels", LayerInventory.layerLabel] = .string(layer)
-        object.json["status"] = nil
-        // Keep the nulls that many tools write. Dropping them would change the digest, and so reapply every layer.
-        for field in assignedFields where object.json["metadata", field]?.isNull == false {
-            object.json["metadata", field] = nil
-        }
-        // Default the namespace as the API server does, so that the manifest's key matches the live object's.
-        if LayerPlan.clusterKinds.contains(object.groupKind) {
-            object.namespace = ""
-        } else if object.namespace.isEmpty, LayerPlan.observedKinds.contains(object.groupKind) {
-            object.namespace = "default"
-        }
-        guard object.groupKind == Secret.groupKind, let texts = object.json["stringData"]?.stringMap else {
-            return object
-        }
-        // The server stores only `data`, so a manifest needs the same form to be compared with it.
-        for (key, text) in texts { object.json["data", key] = .string(Base64.encode(Array(text.utf8))) }
-        object.json["stringData"] = nil
-        return object
+        contains(key) || key.kind == Namespace.groupKind && namespaces.contains(key.name)
     }
 }

@@ -1,12 +1,11 @@
 import ControlLoop
 import CorbelAPI
-import Digests
 import Revisions
 
 /// An object of a layer, and its state in the cluster.
 struct LayerObject {
     enum State: Hashable {
-        /// The object matches its manifest, as far as can be observed.
+        /// The object matches its manifest.
         case inSync
         /// The manifest has changed since it was last applied.
         case changed
@@ -14,57 +13,85 @@ struct LayerObject {
         case drifted
         /// Another client undoes every correction, so the object is left alone for this long.
         case contested(Duration)
+        /// Its kind has not been listed yet.
+        case unknown
     }
+
+    /// Whether one version of the live object has all fields of one version of the manifest.
+    struct Comparison {
+        let resourceVersion: String
+        let digest: String
+        let matches: Bool
+    }
+
+    let source: LayerManifest
+    /// The digest of the manifest to apply.
+    let digest: String
+    let live: Unstructured?
+    /// The hash of the configuration that its pods read when it was installed.
+    let configuration: String?
+    private(set) var state = State.unknown
+    private(set) var comparison: Comparison?
+    /// The error from the last attempt to apply the object, if any.
+    private(set) var refusal: RefusedWrite?
+    private let entry: LayerInventory.Entry
+
+    /// - Parameter known: An earlier comparison, which is used if it still applies.
+    init(
+        _ source: LayerManifest, _ entry: LayerInventory.Entry, _ known: Comparison?, in snapshot: Snapshot,
+        now: Timestamp
+    ) {
+        self.source = source
+        self.entry = entry
+        let configuration = entry.configuration ?? source.configuration
+        self.configuration = configuration
+        digest = source.digest + (source.configuration == configuration ? "" : source.configuration ?? "")
+        live = snapshot.object(appliedAs: source.key)
+        if snapshot.unlistedKinds.contains(key.kind) { return }
+        if let live, entry.digest == digest {
+            let isKnown = known?.digest == digest && known?.resourceVersion == live.resourceVersion
+            comparison =
+                isKnown
+                ? known
+                : Comparison(resourceVersion: live.resourceVersion, digest: digest, matches: live.json.contains(wanted))
+        }
+        state = entry.digest == digest ? stateOfAppliedObject(now: now) : .changed
+        if state != .inSync { refusal = snapshot.waits.refusal(of: manifest.key) }
+    }
+
+    var key: ObjectKey { source.key }
+    var place: LayerPlan.Place { source.place }
 
     /// The manifest to apply: the layer's manifest without `ForeignFields`, and with the `PodConfiguration` hash if
     /// that has changed.
-    let manifest: Unstructured
-    /// The digest of the layer's manifest, with fingerprints in place of the sensitive values.
-    let digest: String
-    let live: Unstructured?
-    let state: State
-    /// The error from the last attempt to apply the object, if any.
-    let refusal: RefusedWrite?
-    /// The hash of the configuration that its pods read when it was installed.
-    let configuration: String?
-    private let entry: LayerInventory.Entry
-
-    /// - Parameters:
-    ///   - masked: The manifest with fingerprints in place of the sensitive values.
-    ///   - configuration: The hash of the configuration that its pods are to read.
-    init(
-        _ manifest: Unstructured, masked: Unstructured, configuration: String?, _ entry: LayerInventory.Entry,
-        in snapshot: Snapshot, now: Timestamp
-    ) {
-        self.configuration = entry.configuration ?? configuration
-        var (manifest, masked) = (manifest, masked)
-        if let configuration, configuration != self.configuration {
-            let annotation = PodConfiguration.annotation
-            manifest.json["spec", "template", "metadata", "annotations", annotation] = .string(configuration)
-            masked.json["spec", "template", "metadata", "annotations", annotation] = .string(configuration)
+    var manifest: Unstructured {
+        var manifest = source.object
+        if let hash = source.configuration, hash != configuration {
+            manifest.json["spec", "template", "metadata", "annotations", PodConfiguration.annotation] = .string(hash)
         }
-        let live = snapshot[manifest.key]
-        let applied = live.map { ForeignFields.removed(from: manifest, as: $0) } ?? manifest
-        self.manifest = applied
-        self.live = live
-        self.entry = entry
-        digest = SHA256Digest.prefixed(of: masked.json.encoded)
-        state = entry.digest == digest ? Self.state(of: live, applied, entry, now: now) : .changed
-        refusal = state == .inSync ? nil : snapshot.waits.refusal(of: manifest.key)
+        guard let live else { return manifest }
+        manifest.namespace = live.namespace
+        return ForeignFields.removed(from: manifest, as: live)
     }
 
-    var key: ObjectKey { manifest.key }
+    /// The fields that the live object has to contain. It is watched in the server's preferred version. If fields
+    /// differ between the versions, they look like values that the server has normalised.
+    private var wanted: JSONValue {
+        var wanted = manifest.json
+        wanted["apiVersion"] = nil
+        return wanted
+    }
 
-    /// Whether the object is to be applied now.
+    /// Whether the object is to be applied.
     var isDue: Bool {
         switch state {
         case .changed, .drifted: true
-        case .inSync, .contested: false
+        case .inSync, .contested, .unknown: false
         }
     }
 
     /// The path of the first field whose live value differs from the manifest, or `nil` if there is none.
-    var difference: ValuePath? { live?.json.firstDifference(from: manifest.json) }
+    var difference: ValuePath? { live?.json.firstDifference(from: wanted) }
 
     /// Whether the object is missing because another client keeps deleting it.
     var isRepeatedlyDeleted: Bool {
@@ -73,16 +100,16 @@ struct LayerObject {
 
     /// Whether the object has to be deleted and created again: a Job, which is mostly immutable. A Job that the layer
     /// has never applied belongs to someone else, and stays.
-    var isReplaced: Bool {
-        manifest.groupKind == LayerPlan.job && refusal?.violatesImmutability == true && !entry.digest.isEmpty
-    }
+    var isReplaced: Bool { key.kind == LayerPlan.job && refusal?.violatesImmutability == true && !entry.digest.isEmpty }
 
     /// The inventory entry if nothing is written.
     var recorded: LayerInventory.Entry {
         var recorded = entry
         recorded.configuration = configuration
         // Nobody has changed the object since the last correction, so the difference is the API server's normalisation.
-        if let live, entry.correction?.version == DriftCorrection.version(of: live) { recorded.correction?.count = 0 }
+        if let correction = entry.correction, correction.count > 0, correction.version == version {
+            recorded.correction?.count = 0
+        }
         return recorded
     }
 
@@ -90,7 +117,7 @@ struct LayerObject {
     func applied(now: Timestamp) -> LayerInventory.Entry {
         var applied = LayerInventory.Entry(digest: digest, configuration: configuration)
         guard live != nil || state == .drifted else { return applied }
-        var correction = DriftCorrection(version: live.map { DriftCorrection.version(of: $0) } ?? "")
+        var correction = DriftCorrection(version: version ?? "")
         if state == .drifted {
             (correction.count, correction.at) = ((entry.correction?.consecutiveCount(now: now) ?? 0) + 1, now)
         }
@@ -98,15 +125,14 @@ struct LayerObject {
         return applied
     }
 
-    /// Returns the state of an object whose manifest has been applied.
-    private static func state(
-        of live: Unstructured?, _ manifest: Unstructured, _ entry: LayerInventory.Entry, now: Timestamp
-    ) -> State {
-        guard LayerPlan.observedKinds.contains(manifest.groupKind) else { return .inSync }
-        if let live, live.isDeleting || live.json.contains(manifest.json) { return .inSync }
+    private var version: String? { live.map { DriftCorrection.version(of: $0, appliedAs: source.object) } }
+
+    private func stateOfAppliedObject(now: Timestamp) -> State {
+        if live?.isDeleting == true || comparison?.matches == true { return .inSync }
+        if live == nil, source.object.hasTimeToLive { return .inSync }
         // The first deletion is repaired at once, even after other changes.
         guard let correction = entry.correction, live != nil || correction.version.isEmpty else { return .drifted }
-        if let live, correction.version == DriftCorrection.version(of: live) { return .inSync }
+        if correction.version == version { return .inSync }
         return correction.backoff(now: now).map(State.contested) ?? .drifted
     }
 }

@@ -1,40 +1,19 @@
-import ControlLoop
 import CorbelAPI
 
 // How the kind of an object affects the way that its layer is applied and removed.
 extension LayerPlan {
-    /// The kinds that are watched, so that their objects are checked for drift and pruned. Objects of other kinds are
-    /// applied when their manifest changes, and deleted only with their whole layer: when a manifest disappears, the
-    /// same object may have moved to another API group.
-    static let observedKinds: [GroupKind] =
-        clusterKinds + [
-            ConfigMap.groupKind, Secret.groupKind, Deployment.groupKind, DaemonSet.groupKind, statefulSet,
-            PodDisruptionBudget.groupKind, GroupKind(APIGroup.core, "Service"), serviceAccount, Role.groupKind,
-            RoleBinding.groupKind,
-        ]
-
-    /// The cluster-scoped kinds among them.
-    static let clusterKinds: [GroupKind] =
-        gates + [
-            Namespace.groupKind, CustomResourceDefinition.groupKind, ClusterRole.groupKind,
-            ClusterRoleBinding.groupKind,
-        ]
-
-    /// The kinds whose deletion cascades. Their objects are deleted only with their whole layer, and the update's plan
-    /// warns about that.
-    static let kindsThatHoldOthers: Set<GroupKind> = [Namespace.groupKind, CustomResourceDefinition.groupKind]
-
-    /// Whether no layer may delete `object`: a standard Namespace, or the Namespace or a CustomResourceDefinition of
-    /// Corbel's own objects, whose deletion would reset every host.
-    static func isEssential(_ object: Unstructured, in snapshot: Snapshot) -> Bool {
-        switch object.groupKind {
-        case Namespace.groupKind:
-            Namespace.standardNames.contains(object.name)
-                || !snapshot.list(Cluster.groupKind, namespace: object.name).isEmpty
-        case CustomResourceDefinition.groupKind:
-            ResourceRegistry.site.definitions.contains { $0.groupResource.description == object.name }
-        default: false
+    /// Whether objects of a kind have a namespace; `nil` if only the API server knows.
+    static func isNamespaced(_ kind: GroupKind) -> Bool? {
+        switch place(of: kind) {
+        case .workload, .account, .configuration: true
+        case .namespace, .definition, .gate: false
+        case .access, .other, .customResource: ResourceRegistry.site[kind]?.isNamespaced
         }
+    }
+
+    /// Whether the status of a kind's objects tells if they are ready, or if a hook has finished.
+    static func readsStatus(of kind: GroupKind) -> Bool {
+        [Place.namespace, .definition, .workload].contains(places[kind] ?? .other)
     }
 
     /// The order in which the objects of a layer are applied, as in Helm and Kustomize: dependencies first, and

@@ -5,9 +5,12 @@ public import CorbelAPI
 /// contains.
 ///
 ///     a layer, first match                       step
-///     objects that its inventory lacks           record them
+///     its content or a secret value is missing   wait
+///     objects or progress that are not recorded  record them in its inventory
+///     hooks that run before its objects          run them, in the phases of `LayerOperation`
 ///     objects missing, changed or drifted        apply them, then record what was applied; retry refused ones later
 ///     objects that are in no layer               delete them, then drop their records; Namespaces and CRDs stay
+///     hooks that run after its objects           run them
 ///     objects that are not ready                 wait
 ///
 /// While a layer is being installed or changed, the layers above it wait. Once it has been ready, its problems are
@@ -22,15 +25,14 @@ public struct LayerReconciler: Reconciler {
     public init() {}
 
     public var watches: [WatchedKind] {
-        let own = [EdgeCluster.groupKind, ClusterRevision.groupKind].map {
-            Watching.cluster(of: $0, wakes: Cluster.groupKind)
-        }
-        let read = [
+        [
+            Watching.cluster(of: EdgeCluster.groupKind, wakes: Cluster.groupKind),
             Watching.everything(of: Node.groupKind, Watching.nodeReadiness, wakes: Cluster.groupKind),
             Watching.everything(of: Pod.groupKind, Self.readiness, wakes: Cluster.groupKind),
         ]
-        return own + read + LayerPlan.observedKinds.map { Watching.everything(of: $0, wakes: Cluster.groupKind) }
     }
+
+    public var watchedIndex: WatchedIndex? { LayerIndex.watched(wakes: primary) }
 
     /// Changes that matter here: whether a DaemonSet's pod is ready, or being deleted.
     private static let readiness = ChangePredicate.matching { change in

@@ -2,6 +2,8 @@
 public enum Finalizer {
     public static let edgeCluster = "edgecluster.corbel.dev"
     public static let cluster = "cluster.cluster.x-k8s.io"
+    /// Keeps a ClusterProfile or a Pack until no cluster uses it.
+    public static let usedByCluster = "corbel.dev/used-by-cluster"
 }
 
 /// Cluster API's type of the Secrets that belong to a cluster.

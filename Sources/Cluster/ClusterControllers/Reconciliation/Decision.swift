@@ -46,7 +46,7 @@ public struct Decision {
         add(.delete(object.key, uid: object.uid, resourceVersion: object.resourceVersion), to: object.key)
     }
 
-    /// Removes an object of an unwatched kind before anything else is written under its name.
+    /// Removes an object before anything else is written under its name.
     mutating func remove(_ key: ObjectKey) { mutations.append(.remove(key)) }
 
     /// Removes one of Corbel's finalizers. A deleted object disappears with its last finalizer.
@@ -58,8 +58,8 @@ public struct Decision {
 
     mutating func evict(_ pod: Pod) { add(.evict(pod.key, uid: pod.uid), to: pod.key) }
 
-    mutating func apply(_ manifest: Unstructured, fieldManager: String) {
-        add(.applyManifest(manifest, fieldManager: fieldManager), to: manifest.key)
+    mutating func apply(_ manifest: Unstructured, fieldManager: String, secrets: [String]) {
+        add(.applyManifest(manifest, fieldManager: fieldManager, secrets: secrets), to: manifest.key)
     }
 
     /// Records an event about an earlier write of this decision. Without a write, the event is dropped, because every

@@ -34,24 +34,27 @@ public struct ClusterUpdateReconciler: Reconciler {
     public var watches: [WatchedKind] {
         let own = [
             EdgeCluster.groupKind, Cluster.groupKind, ClusterRevision.groupKind, HostMachine.groupKind,
-            EtcdSnapshot.groupKind, ConfigMap.groupKind,
+            EtcdSnapshot.groupKind,
         ].map { Watching.cluster(of: $0, wakes: ClusterUpdate.groupKind) }
         let read = [
             Watching.cluster(of: Machine.groupKind, .spec, wakes: ClusterUpdate.groupKind),
             // An update may wait for another one, or be superseded by it.
             Watching.cluster(of: ClusterUpdate.self, wakes: ClusterUpdate.groupKind) { $0.phase },
         ]
-        let active = LayerPlan.observedKinds + [Node.groupKind, Pod.groupKind, PodDisruptionBudget.groupKind]
+        let active = [Node.groupKind, Pod.groupKind, PodDisruptionBudget.groupKind]
         return own + read
             + active.map { kind in
                 WatchedKind(kind) { _, snapshot in snapshot.list(ClusterUpdate.self).filter(\.isActive).map(\.key) }
             }
     }
 
+    public var watchedIndex: WatchedIndex? {
+        WatchedIndex(LayerIndex()) { $0.list(ClusterUpdate.self).filter(\.isActive).map(\.key) }
+    }
+
     /// Returns the objects that the running layers' `readyToProceed` probes check, while an update may be running.
     ///
-    /// Their kinds cannot be watched: only profiles name them, and some are not served until a layer is installed. The
-    /// caller of this reconciler has to poll them.
+    /// No watch reports them unless a layer has applied them, so the caller of this reconciler has to poll them.
     @Sendable
     public static func probedObjects(in snapshot: Snapshot) -> Set<ObjectKey> {
         guard snapshot.list(ClusterUpdate.self).contains(where: \.mayBeUnderWay) else { return [] }
@@ -208,7 +211,8 @@ public struct ClusterUpdateReconciler: Reconciler {
         let task = failed.taskStatus
         let cause = task?.cause == .cluster ? "the cluster" : "the host"
         let what = task?.phase == .reverted ? "rolled back to what it ran before" : "failed"
-        let detail = [task?.reason, task?.message].compactMap { $0 }.filter { !$0.isEmpty }.joined(separator: ": ")
+        let detail = [task?.reason?.rawValue, task?.message].compactMap { $0 }.filter { !$0.isEmpty }.joined(
+            separator: ": ")
         let message =
             task?.phase == .done
             ? "\(failed.host) runs its previous system again, because the new one no longer boots"
@@ -263,6 +267,8 @@ public struct ClusterUpdateReconciler: Reconciler {
             return decision.wait(joiningWait(joining, context))
         }
         guard cluster.annotation(Annotation.revision) == context.target.name else {
+            if let wait = RolloutGates(context: context, hosts: context.hosts).content { return decision.wait(wait) }
+            if let wait = context.missingContent { return decision.wait(wait) }
             var changed = cluster
             changed.annotations[Annotation.revision] = context.target.name
             return decision.update(changed, from: cluster)

@@ -29,6 +29,13 @@ struct RolloutContext {
 
     var attempt: Int { update.attempt }
 
+    /// The wait for the content of the target's layers. Without it, the update could disrupt hosts and never complete.
+    var missingContent: Wait? {
+        target.layers.compactMap { layer in
+            layer.content.flatMap { Wait(forContent: $0, ofLayer: layer.name, in: scope.snapshot) }
+        }.first
+    }
+
     /// Returns the wait for a system pod.
     ///
     /// - Parameter consequence: What cannot happen meanwhile.

@@ -19,7 +19,7 @@ struct RolloutGates {
     /// Returns the wait before `host`, or `nil` if it may proceed.
     func wait(before host: HostRollout) -> Wait? {
         order(of: host).wait ?? approval(for: host).wait ?? budget(for: host).wait ?? probes(before: host)
-            ?? skew(of: host) ?? images(before: host) ?? systemPods(before: host)
+            ?? context.missingContent ?? skew(of: host) ?? images(before: host) ?? content ?? systemPods(before: host)
     }
 
     /// The control plane goes first, one host at a time, and workers wait until all of it is done.
@@ -65,7 +65,7 @@ struct RolloutGates {
     private func probes(before host: HostRollout) -> Wait? {
         if host.isCordoned { return nil }
         for layer in scope.revision?.layers ?? [] {
-            for probe in layer.readyToProceed where !probe.isSatisfied(by: scope.snapshot[probe.key]) {
+            for probe in layer.readyToProceed where !probe.isSatisfied(by: scope.snapshot.polled(probe.key)) {
                 return Wait(
                     .probeFailed, "the layer \(layer.name) is not ready for the next host: \(probe.name)",
                     on: probe.key,
@@ -92,6 +92,21 @@ struct RolloutGates {
                 on: other.machine.key, since: other.taskStatus?.since,
                 unblockedBy: "\(other.host) is Prepared, or is put into maintenance")
         }
+    }
+
+    /// The wait until the target's layers and container images are at the site, from where on the update needs no hub.
+    /// Each control-plane host keeps a copy, since any of them may be down when it is needed.
+    var content: Wait? {
+        let target = context.target.name
+        for host in hosts where host.machine.role == .controlPlane && host.absence == nil {
+            guard let content = host.machine.content, !content.revisions.contains(target) else { continue }
+            return Wait(
+                .waitingForImages,
+                "\(host.host) does not have the layers and container images of \(target) yet"
+                    + (content.message.map { ": \($0)" } ?? ""),
+                on: host.machine.key, unblockedBy: "\(host.host) has fetched them, or is put into maintenance")
+        }
+        return nil
     }
 
     /// Waits for the system pods on other hosts. The host's own do not count, because its update may repair them. Nor

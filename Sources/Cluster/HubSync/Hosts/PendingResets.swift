@@ -53,7 +53,7 @@ public struct PendingResets {
                 continue
             }
             let status = machine.currentTaskStatus
-            let isReset = status?.phase == .done || status?.reason == HostTaskStatus.belongsToAnotherCluster
+            let isReset = status?.phase == .done || status?.reason == .belongsToAnotherCluster
             if isReset {
                 completed.append(host)
             } else {

@@ -145,9 +145,12 @@ extension Mutation {
         return !revisions.isDisjoint(with: ClusterUpdate(object).revisions)
     }
 
-    /// Whether this creates a revision with a variable whose value is in the Secret.
+    /// Whether this creates a revision with a variable or a layer whose values are in the Secret.
     fileprivate func createsRevision(needing secret: String) -> Bool {
         guard case .create(let object) = self, object.hasKind(ClusterRevision.groupKind) else { return false }
-        return ClusterRevision(object).variables.contains { $0.secret?.name == secret }
+        let revision = ClusterRevision(object)
+        let layers = revision.layers.filter { !$0.secretKeys.isEmpty }
+        return revision.variables.contains { $0.secret?.name == secret }
+            || layers.contains { ObjectName.layerSecret($0.name, of: revision.clusterName) == secret }
     }
 }

@@ -69,7 +69,12 @@ struct LinkedCluster {
         guard let present = site.get(Secret.self, namespace: original.namespace, name: name) else {
             return down.create(LinkMirror.copy(secret))
         }
-        down.update(LinkMirror.down(secret, into: present), from: present)
+        var wanted = LinkMirror.down(secret, into: present)
+        // A hub that was restored from a backup lacks later entries, or has generated other passwords for them.
+        if original.layerSecretNames.contains(name), !present.encodedData.isEmpty {
+            wanted.encodedData = present.encodedData.merging(secret.encodedData) { own, _ in own }
+        }
+        down.update(wanted, from: present)
     }
 
     private func pushUpdates(_ down: inout Decision) {

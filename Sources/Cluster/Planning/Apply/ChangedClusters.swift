@@ -16,6 +16,7 @@ public struct ChangedClusters: Sendable {
     private static let inputKinds: Set<GroupKind> = [ClusterProfile.groupKind, Pack.groupKind, Secret.groupKind]
 
     private let client: any ResourceClient
+    private let planning: any PlanningService
     /// The `latestRevision` of each running cluster before the apply.
     private let revisions: [ObjectKey: String]
 
@@ -23,8 +24,10 @@ public struct ChangedClusters: Sendable {
     ///
     /// Skips paused and restored clusters, for which the hub creates no revisions, and the clusters in `manifests`,
     /// for which the caller waits separately.
-    public init(before manifests: [Manifest], _ client: any ResourceClient) async throws {
+    public init(before manifests: [Manifest], _ client: any ResourceClient, planning: any PlanningService) async throws
+    {
         self.client = client
+        self.planning = planning
         let objects = manifests.map(\.object)
         let namespaces = Self.namespaces(ofInputsAmong: objects)
         let written = Set(objects.map(\.key))
@@ -53,29 +56,29 @@ public struct ChangedClusters: Sendable {
         guard !revisions.isEmpty else { return [] }
         let namespaces = Set(revisions.keys.map(\.namespace))
         return try await Self.ifPermitted {
-            let snapshot = try await PlanSnapshot(client, namespaces: namespaces, applied: [])
+            let snapshot = try await PlanSnapshot(client, planning: planning, namespaces: namespaces, applied: [])
             let clusters = snapshot.clusters.filter { revisions[$0.key] != nil }
             let updates = try await snapshot.updates(of: clusters)
             var changes: [Change] = []
             for cluster in clusters {
                 let input = try await snapshot.input(for: cluster, updates: updates[cluster.key] ?? [])
-                if let change = change(for: input, report: report) { changes.append(change) }
+                if let change = try await change(for: input, report: report) { changes.append(change) }
             }
             return changes
         } ?? []
     }
 
-    private func change(for input: PlanInput, report: (String) -> Void) -> Change? {
+    private func change(for input: PlanInput, report: (String) -> Void) async throws -> Change? {
         let cluster = input.cluster
         if let validity = cluster.condition(.specValid), validity.status == .isFalse {
             report("\(cluster.name) accepts no changes until its spec is corrected: \(validity.message)")
             return nil
         }
         do {
-            let plan = try input.plan()
+            let plan = try await input.plan(readsLayers: false)
             guard plan.plan.hasChanges, plan.revision.name != revisions[cluster.key] else { return nil }
             return Change(cluster: cluster.key, revision: plan.revision.name)
-        } catch {
+        } catch let error as UserFacingError {
             report(error.message)
             return nil
         }

@@ -7,11 +7,13 @@ import Revisions
 /// Runs the checks of `corbel check` on clusters, hosts and profiles.
 public struct FleetChecker: Sendable {
     private let client: any ResourceClient
+    private let planning: any PlanningService
     private let images: ImageCatalog
     private let now: Timestamp
 
-    public init(client: any ResourceClient, images: ImageCatalog, now: Timestamp) {
+    public init(client: any ResourceClient, planning: any PlanningService, images: ImageCatalog, now: Timestamp) {
         self.client = client
+        self.planning = planning
         self.images = images
         self.now = now
     }
@@ -52,17 +54,20 @@ public struct FleetChecker: Sendable {
     }
 
     private func spec(ofCluster name: String, in namespace: String, hosts: [EdgeHost]) async throws -> CheckGroup {
-        let snapshot = try await PlanSnapshot(client, namespaces: [namespace], applied: [])
+        let snapshot = try await PlanSnapshot(client, planning: planning, namespaces: [namespace], applied: [])
         guard let cluster = snapshot.clusters.first(where: { $0.name == name }) else {
             throw UserFacingError.noCluster(name, in: namespace)
         }
         let input = try await snapshot.input(for: cluster)
         var checks = SpecChecks(input: input, hosts: hosts)
-        // `SpecChecks` reports a spec that does not resolve to a revision.
-        if var plan = try? input.plan() {
+        do {
+            var plan = try await input.plan(readsLayers: false)
+            checks.resolution = .success(plan.plan.warnings)
             var images = images
             plan.lacksImage = try await images.status(of: plan.revision).isMissing
             checks.missingImage = input.preflight(of: plan, now: now).findings.first { $0.reason == .imageMissing }
+        } catch let error as UserFacingError {
+            checks.resolution = .failure(error)
         }
         return checks.group
     }
@@ -72,14 +77,16 @@ public struct FleetChecker: Sendable {
             return [
                 .failure(
                     "profiles exist", "there are none",
-                    hint: "apply your own, or the samples: `corbel apply -f examples/packs -f examples/profiles`")
+                    hint: "apply your own, or the examples: `corbel apply -f examples/packs -f examples/profiles`")
             ]
         }
         return profiles.map { profile in
             let name = "profile \(profile.profileName) \(profile.version) is valid"
             let problems = ProfileResolver.validate(profile).map(\.description)
+            // The hub imports a pack from its registry when a cluster first needs it.
             let missing = profile.layers.compactMap(\.pack).filter { reference in
-                !packs.contains { $0.packName == reference.name && $0.version == reference.version }
+                reference.registry == nil
+                    && !packs.contains { $0.packName == reference.name && $0.version == reference.version }
             }.map { "pack \($0.name) \($0.version) does not exist" }
             let all = problems + missing
             guard !all.isEmpty else { return .ok(name) }

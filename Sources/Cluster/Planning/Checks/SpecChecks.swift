@@ -7,6 +7,8 @@ import Revisions
 struct SpecChecks {
     let input: PlanInput
     let hosts: [EdgeHost]
+    /// The warnings of the cluster's resolution, or why it fails.
+    var resolution: Result<[Notice], UserFacingError> = .success([])
     /// The preflight finding about an operating system image that the hub does not have.
     var missingImage: PreflightFinding?
 
@@ -33,11 +35,11 @@ struct SpecChecks {
     private var profiles: CheckResult {
         let name = "the profiles resolve to a revision"
         do {
-            let warnings = try input.plan().plan.warnings.map(\.message)
+            let warnings = try resolution.get().map(\.message)
             guard !warnings.isEmpty else { return .ok(name) }
             return .warning(
                 name, warnings.joined(separator: "; "),
-                hint: "replace placeholder packs with real ones from `corbel pack`")
+                hint: "correct the packs or the values of these layers")
         } catch {
             return .failure(name, error.message, hint: error.hint)
         }

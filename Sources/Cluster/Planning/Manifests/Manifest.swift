@@ -22,15 +22,16 @@ public struct Manifest: Sendable, Hashable {
 }
 
 extension Manifest {
-    /// Parses YAML documents, or JSON if `file` ends in `.json`. A `List` is replaced by its items.
+    /// Parses YAML documents or a sequence of JSON objects. A `List` is replaced by its items.
     ///
+    /// - Parameter isStrict: Whether to refuse duplicate keys in YAML. The manifests of other projects may have them.
     /// - Throws: `UserFacingError` that names the file, the line and the object.
-    public static func parse(_ text: String, file: String) throws -> [Manifest] {
+    public static func parse(_ text: String, file: String, isStrict: Bool = true) throws -> [Manifest] {
         var manifests: [Manifest] = []
-        for (value, line) in try documents(of: text, file: file) where !value.isNull {
-            let isList = value["kind"]?.stringValue?.hasSuffix("List") == true
-            let objects = isList ? value["items"]?.arrayValue ?? [value] : [value]
-            for object in objects {
+        for (value, line) in try documents(of: text, file: file, isStrict: isStrict) {
+            // Helm prints these lines before the manifests of a chart that it has pulled from an OCI registry.
+            if value.objectValue?.keys == ["Digest", "Pulled"] { continue }
+            for object in value.listedObjects {
                 let manifest = Manifest(
                     object: Unstructured(json: object), file: file, line: line, position: manifests.count + 1)
                 try manifest.validate()
@@ -40,10 +41,16 @@ extension Manifest {
         return manifests
     }
 
-    private static func documents(of text: String, file: String) throws -> [(JSONValue, line: Int)] {
+    private static func documents(of text: String, file: String, isStrict: Bool) throws -> [(JSONValue, line: Int)] {
         do {
-            if file.hasSuffix(".json") { return [(try JSONValue(parsing: text), 0)] }
-            return try YAMLDocument.stream(parsing: text, limits: limits).map { ($0.value, $0.line) }
+            if text.first(where: { !$0.isWhitespace }) == "{" {
+                if file.hasSuffix(".json") { return try jsonValues(in: text).map { ($0, 0) } }
+                // YAML's flow style starts like JSON.
+                if let values = try? jsonValues(in: text) { return values.map { ($0, 0) } }
+            }
+            let documents = try YAMLDocument.stream(parsing: text, limits: limits)
+            if isStrict, let duplicate = documents.compactMap(\.duplicateKey).first { throw duplicate }
+            return documents.map { ($0.value, $0.line) }
         } catch let error as YAMLError {
             let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
             let hasTemplate = lines.dropFirst(error.line - 1).first?.contains("{{") == true
@@ -54,6 +61,32 @@ extension Manifest {
             let before = text.utf8.prefix(error.offset).split(separator: 0x0A, omittingEmptySubsequences: false)
             let column = (before.last?.count ?? 0) + 1
             throw UserFacingError("\(file):\(max(before.count, 1)):\(column): \(error.message)", hint: syntaxHint)
+        }
+    }
+
+    /// Parses JSON objects that follow each other, as `jq` prints them.
+    private static func jsonValues(in text: String) throws -> [JSONValue] {
+        var values: [JSONValue] = []
+        let bytes = Array(text.utf8)
+        var (start, depth, isInString, isEscaped) = (0, 0, false, false)
+        for (index, byte) in bytes.enumerated() {
+            if byte == UInt8(ascii: "\""), !isEscaped { isInString.toggle() }
+            isEscaped = byte == UInt8(ascii: "\\") && !isEscaped
+            guard !isInString, byte == UInt8(ascii: "{") || byte == UInt8(ascii: "}") else { continue }
+            depth += byte == UInt8(ascii: "{") ? 1 : -1
+            guard depth == 0 else { continue }
+            values.append(try jsonValue(bytes[start...index]))
+            start = index + 1
+        }
+        return bytes[start...].allSatisfy { $0 <= 0x20 } ? values : values + [try jsonValue(bytes[start...])]
+    }
+
+    private static func jsonValue(_ bytes: ArraySlice<UInt8>) throws -> JSONValue {
+        do {
+            return try JSONValue(parsing: bytes)
+        } catch var error as JSONError {
+            error.offset += bytes.startIndex
+            throw error
         }
     }
 

@@ -6,8 +6,12 @@ public import Revisions
 public struct ClusterPlan: Sendable, Hashable {
     public var namespace: String
     public var plan: UpdatePlan
-    /// The revision that the plan leads to.
+    /// The revision that the plan leads to, as the hub would store it.
     public var revision: ClusterRevision
+    /// `revision` with the objects of its layers.
+    public var embeddedRevision: ClusterRevision
+    /// The revisions that the hosts run, with the objects of their layers, oldest first.
+    var embeddedOrigins: [ClusterRevision]
     var membership: [MembershipChange]
     /// The progress of a cluster that is still being provisioned.
     var provisioning: String?
@@ -24,8 +28,9 @@ public struct ClusterPlan: Sendable, Hashable {
     var hasChanges: Bool { plan.hasChanges || !membership.isEmpty }
 
     /// The plan as in `ClusterUpdate.spec.plan`, with `namespace`, `digest`, `membership: [{pool, host, change}]`,
-    /// the progress of `provisioning`, the preflight `findings`, the start of the next maintenance window
-    /// (`windowOpensAt`), and the `forecast` of the requested rehearsal or else of the pending update.
+    /// the progress of `provisioning`, the preflight `findings`, how objects were checked (`contentCheck`), the start
+    /// of the next maintenance window (`windowOpensAt`), and the `forecast` of the requested rehearsal or else of the
+    /// pending update.
     public var json: JSONValue {
         var json = plan.record.json
         json["namespace"] = .string(namespace)
@@ -33,6 +38,8 @@ public struct ClusterPlan: Sendable, Hashable {
         json["membership"] = .array(membership.map(\.json))
         json["provisioning"] = provisioning.map { .string($0) }
         json["findings"] = preflight?.json
+        json["contentCheck"] = preflight?.content?.json
+        json["contentCheck"]?["findings"] = nil
         json["windowOpensAt"] = preflight?.window.map { .string($0.opensAt.rfc3339) }
         json["forecast"] = (requestedForecast ?? pendingForecast)?.json
         return json
@@ -52,8 +59,16 @@ public struct ClusterPlan: Sendable, Hashable {
         let members = membership.isEmpty ? "" : "\nMembers:\n" + membership.map { $0.line + "\n" }.joined()
         let findings = preflight.map(\.text) ?? ""
         let window = preflight?.window.map { "\nWhen:\n    \($0.text)\n" } ?? ""
-        return progress + plan.text + window + members + (findings.isEmpty ? "" : "\n" + findings)
-            + (forecast.map { "\n" + $0.text } ?? pendingForecastText)
+        let checks = preflight?.content?.sentence.map { "\nChecks:\n    \($0)\n" } ?? ""
+        return progress + plan.text + window + members + checks + (findings.isEmpty ? "" : "\n" + findings)
+            + (requestedForecastText ?? pendingForecastText)
+    }
+
+    private var requestedForecastText: String? {
+        guard let forecast else { return nil }
+        let hasProblems = preflight?.findings.contains { $0.severity != .warns } ?? false
+        let caveat = hasProblems ? "Not safe: the rehearsal assumes that the findings above are resolved.\n" : ""
+        return "\n" + caveat + forecast.text
     }
 
     private var pendingForecastText: String {

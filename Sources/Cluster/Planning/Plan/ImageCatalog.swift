@@ -1,30 +1,34 @@
+public import ContentStore
 import CorbelAPI
 import Revisions
 
 /// The operating-system images at the hub. Each image is looked up once.
 public struct ImageCatalog: Sendable {
     /// What the hub reports about an image. By default, nothing is known.
-    public struct Status: Sendable, Hashable {
+    struct Status: Sendable, Hashable {
         var byteCount: Int64?
-        var isMissing: Bool
-
-        public init(byteCount: Int64? = nil, isMissing: Bool = false) {
-            self.byteCount = byteCount
-            self.isMissing = isMissing
-        }
+        var isMissing = false
     }
 
-    private let lookUp: @Sendable (_ digest: String) async throws -> Status
+    private let registry: any ContentSource
     private var cache: [String: Status] = [:]
 
-    public init(lookUp: @escaping @Sendable (_ digest: String) async throws -> Status) { self.lookUp = lookUp }
+    public init(registry: any ContentSource) { self.registry = registry }
 
     /// Returns the status of a revision's image. Nothing is known about an image that is not referenced by digest.
     mutating func status(of revision: ClusterRevision) async throws -> Status {
         guard let digest = ImageDigest.of(reference: revision.osImage) else { return Status() }
-        if let cached = cache[digest] { return cached }
-        let status = try await lookUp(digest)
-        cache[digest] = status
+        let key = "\(revision.namespace)@\(digest)"
+        if let cached = cache[key] { return cached }
+        var status = Status()
+        do {
+            status.byteCount = try await registry.size(ofImageOf: revision)
+            status.isMissing = status.byteCount == nil
+        } catch let error as StatusError where error.reason == .forbidden {
+            // A user may be allowed to approve updates without being allowed to pull.
+            status = Status()
+        }
+        cache[key] = status
         return status
     }
 }

@@ -19,14 +19,15 @@ public struct PlanDraft: Sendable {
     ///   - now: The time against which preflight checks compare expiry dates and maintenance windows.
     /// - Throws: `UserFacingError` if a manifest is invalid, or if the named cluster is missing or cannot be planned.
     public init(
-        manifests: [Manifest], cluster: String?, applier: ObjectApplier, images: ImageCatalog, now: Timestamp
+        manifests: [Manifest], cluster: String?, applier: ObjectApplier, planning: any PlanningService,
+        images: ImageCatalog, now: Timestamp
     ) async throws {
         self.images = images
         self.manifests = try applier.prepare(manifests)
         var applied: [AppliedObject] = []
         for manifest in self.manifests { applied.append(try await applier.dryRun(manifest)) }
         let namespaces = Set(applied.map(\.object.namespace)).subtracting([""]).union([applier.namespace])
-        snapshot = try await PlanSnapshot(applier.client, namespaces: namespaces, applied: applied)
+        snapshot = try await PlanSnapshot(applier.client, planning: planning, namespaces: namespaces, applied: applied)
         report = PlanReport(objects: applied, clusters: [])
         guard let cluster else {
             try await planAffectedClusters(now: now)
@@ -36,7 +37,8 @@ public struct PlanDraft: Sendable {
         guard !named.isEmpty else { throw Self.noCluster(cluster, in: namespaces) }
         for cluster in named {
             let input = try await snapshot.input(for: cluster)
-            try await add(try input.plan(), from: input, now: now)
+            if let failure = input.userDataFailure { report.failed.append(failure) }
+            try await add(try await input.plan(), from: input, now: now)
         }
     }
 
@@ -57,13 +59,20 @@ public struct PlanDraft: Sendable {
         let updates = try await snapshot.updates(of: candidates)
         for cluster in candidates {
             let input = try await snapshot.input(for: cluster, updates: updates[cluster.key] ?? [])
+            let secret = cluster.userDataSecretName.map { Secret.key(namespace: cluster.namespace, name: $0) }
+            if requested.contains(cluster.key) || requested.contains(where: { $0 == secret }),
+                let failure = input.userDataFailure
+            {
+                report.failed.append(failure)
+            }
             let plan: ClusterPlan
             do {
-                plan = try input.plan()
-            } catch {
+                plan = try await input.plan()
+            } catch let error as UserFacingError {
                 // Ignore an unrelated cluster that was already invalid.
                 if requested.contains(cluster.key) || EdgeClusterSummary(cluster).validationError == nil {
-                    report.failed.append(FailedPlan(cluster: cluster.key, failure: error))
+                    report.failed.append(
+                        FailedPlan(cluster: cluster.key, failure: error, lacksObjects: input.lacksObjects))
                 }
                 continue
             }
@@ -79,7 +88,9 @@ public struct PlanDraft: Sendable {
         let image = try await images.status(of: plan.revision)
         plan.imageBytes = image.byteCount
         plan.lacksImage = image.isMissing
-        plan.preflight = input.preflight(of: plan, now: now)
+        let content = plan.plan.hasChanges ? try await input.planning.check(plan.revision, of: input.cluster) : nil
+        plan.preflight = input.preflight(of: plan, content: content, now: now)
+        if let failure = plan.objectFailure { report.failed.append(failure) }
         report.clusters.append(plan)
         inputs.append(input)
     }
@@ -93,14 +104,15 @@ public struct PlanDraft: Sendable {
         let durations = FleetDurations.shared(inputs.map(\.durations))
         for (index, plan) in report.clusters.enumerated() where plan.plan.hasChanges {
             let (input, name) = (inputs[index], plan.plan.clusterName)
-            guard let running = input.current else {
+            guard let current = input.current else {
                 progress("\(name) does not exist yet: nothing to rehearse")
                 continue
             }
             progress("rehearsing the change to \(name)")
+            let running = plan.embeddedOrigins.first { $0.name == current.name } ?? current
             let change = ProposedChange(
-                cluster: input.cluster, from: running, to: plan.revision, plan: plan.plan,
-                revisions: input.revisions, durations: durations[index], imageBytes: plan.imageBytes)
+                cluster: input.cluster, from: running, to: plan.embeddedRevision, plan: plan.plan,
+                revisions: plan.embeddedOrigins, durations: durations[index], imageBytes: plan.imageBytes)
             do {
                 report.clusters[index].forecast = try await forecast(change)
             } catch let failure as UserFacingError {

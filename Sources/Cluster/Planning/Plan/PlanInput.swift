@@ -1,5 +1,4 @@
 import CorbelAPI
-import Profiles
 import Reports
 import Revisions
 
@@ -11,35 +10,78 @@ struct PlanInput: Sendable {
     var cluster: EdgeCluster
     var profiles: [ClusterProfile]
     var packs: [Pack]
-    var secrets: [Secret]
+    var registries: [PackRegistry]
+    /// All Secrets of the namespace, by name.
+    var projectSecrets: [String: Secret]
+    /// The revisions as they are stored.
     var revisions: [ClusterRevision]
     var updates: [ClusterUpdate]
     var edgeHosts: [EdgeHost]
-    let resolver: ProfileResolver
+    let planning: any PlanningService
 
+    /// The Secrets of `spec.variablesFrom`.
+    var secrets: [Secret] { cluster.variableSecretNames.compactMap { projectSecrets[$0] } }
+
+    /// - Parameter readsLayers: Whether the plan shows the objects that change, and not only that some do.
     /// - Throws: `UserFacingError` with all problems of the profiles.
-    func plan() throws(UserFacingError) -> ClusterPlan {
+    func plan(readsLayers: Bool = true) async throws -> ClusterPlan {
+        let resolved = try await resolved()
+        let revision = ClusterRevision.next(for: resolved, of: cluster, after: ownRevisions.max { $0.precedes($1) })
+        let target = readsLayers ? try await planning.embedded(revision) : revision
+        let originRevisions = readsLayers ? try await embedded(origins.revisions) : origins.revisions
+        let plan = UpdatePlan(
+            from: origins.replacing(originRevisions), to: target, hosts: hosts, pools: cluster.pools.map(\.name),
+            warnings: resolved.warnings)
+        let update = ownUpdates.first { $0.toRevision == revision.name && ($0.phase == .aborted || !$0.isFinal) }
+        return ClusterPlan(
+            namespace: cluster.namespace, plan: plan, revision: revision, embeddedRevision: target,
+            embeddedOrigins: originRevisions,
+            membership: MembershipChange.changes(
+                from: before.map { $0.scaled($0.pools) } ?? [], to: cluster.scaled(cluster.pools)),
+            provisioning: provisioning, update: plan.hasChanges ? update : nil)
+    }
+
+    /// What the hub needs to resolve the cluster.
+    var request: PlanRequest {
         let input = ResolutionInput(
-            cluster: cluster, profiles: profiles, packs: packs, secrets: secrets, running: current,
-            newestKubernetes: origins.newestKubernetes(on: hosts))
-        switch resolver.resolve(input) {
-        case .invalid(let problems):
-            let list = problems.map(\.description).joined(separator: "; ")
-            throw UserFacingError(
-                "\(cluster.name) cannot be planned: \(list)",
-                hint: "correct these problems; nothing was changed")
-        case .resolved(let resolved):
-            let revision = ClusterRevision.next(for: resolved, of: cluster, after: ownRevisions.max { $0.precedes($1) })
-            let plan = UpdatePlan(
-                from: origins, to: revision, hosts: hosts, pools: cluster.pools.map(\.name), warnings: resolved.warnings
-            )
-            let update = ownUpdates.first { $0.toRevision == revision.name && ($0.phase == .aborted || !$0.isFinal) }
-            return ClusterPlan(
-                namespace: cluster.namespace, plan: plan, revision: revision,
-                membership: MembershipChange.changes(
-                    from: before.map { $0.scaled($0.pools) } ?? [], to: cluster.scaled(cluster.pools)),
-                provisioning: provisioning, update: plan.hasChanges ? update : nil)
+            of: cluster, profiles: profiles, packs: packs, running: current,
+            newestKubernetes: origins.newestKubernetes(on: hosts)
+        ) { projectSecrets[$0] }
+        var objects = input.objects
+        let missing = input.missingPacks
+        for registry in registries where missing.contains(where: { $0.registry == registry.name }) {
+            objects.append(Unstructured(registry))
+            if let secret = registry.secretName.flatMap({ projectSecrets[$0] }) { objects.append(Unstructured(secret)) }
         }
+        return PlanRequest(cluster: input.cluster, objects: objects, newestKubernetes: input.newestKubernetes)
+    }
+
+    private func resolved() async throws -> ResolvedRevision {
+        let problems: [String]
+        do {
+            switch try await planning.resolve(request) {
+            case .resolved(let resolved): return resolved
+            case .invalid(let found): problems = found
+            }
+        } catch let error as StatusError where error.reason == .serviceUnavailable && error.connectionFailure == nil {
+            problems = [error.message]
+        }
+        throw UserFacingError(
+            "\(cluster.name) cannot be planned", problems: problems,
+            hint: "correct these problems; nothing was changed")
+    }
+
+    /// Returns the revisions with their objects. One whose objects are lost, as after a restore, stays as it is.
+    private func embedded(_ revisions: [ClusterRevision]) async throws -> [ClusterRevision] {
+        var all: [ClusterRevision] = []
+        for revision in revisions {
+            do {
+                all.append(try await planning.embedded(revision))
+            } catch let error as StatusError where error.reason == .notFound {
+                all.append(revision)
+            }
+        }
+        return all
     }
 
     /// The progress of a cluster that is still being provisioned.
@@ -62,11 +104,11 @@ struct PlanInput: Sendable {
     var durations: StepDurations { StepDurations(observedIn: ownUpdates) }
 
     /// Runs the preflight checks of a plan.
-    func preflight(of plan: ClusterPlan, now: Timestamp) -> Preflight {
+    func preflight(of plan: ClusterPlan, content: ContentCheck? = nil, now: Timestamp) -> Preflight {
         Preflight(
-            of: plan.plan, to: plan.revision, joining: joining(by: plan), cluster: cluster, hosts: edgeHosts,
-            updates: ownUpdates, revisions: ownRevisions, imageBytes: plan.imageBytes, lacksImage: plan.lacksImage,
-            now: now)
+            of: plan.plan, to: plan.revision, joining: joining(by: plan), isPending: before?.phase == .pending,
+            cluster: cluster, hosts: edgeHosts, updates: ownUpdates, revisions: ownRevisions,
+            imageBytes: plan.imageBytes, lacksImage: plan.lacksImage, content: content, now: now)
     }
 
     /// Returns the hosts that the plan adds; during provisioning, all hosts that are not claimed yet.

@@ -6,6 +6,13 @@ public import Reports
 public struct FailedPlan: Sendable, Hashable {
     public var cluster: ObjectKey
     public var failure: UserFacingError
+    /// Whether the cluster refers to objects that do not exist, which a later apply may add.
+    var lacksObjects = false
+    /// `failure` without what the findings of the cluster's plan say already.
+    var summary: UserFacingError?
+
+    /// The error to show to a user who sees the plan too.
+    public var failureBelowPlan: UserFacingError { summary ?? failure }
 
     var json: JSONValue {
         [

@@ -1,5 +1,4 @@
 import CorbelAPI
-import Profiles
 import ResourceClient
 
 /// The live objects, overlaid with the results of a dry run.
@@ -8,16 +7,20 @@ struct PlanSnapshot: Sendable {
     /// The objects without the overlay.
     private(set) var live: [ObjectKey: Unstructured] = [:]
     private let client: any ResourceClient
-    private let resolver = ProfileResolver(parse: TemplateCache().template)
+    private let planning: any PlanningService
 
     /// The kinds that are listed in full. Revisions and updates are read per cluster: a project's can take gigabytes.
     private static let kinds = [
         EdgeCluster.groupKind, ClusterProfile.groupKind, Pack.groupKind, Secret.groupKind, EdgeHost.groupKind,
+        PackRegistry.groupKind,
     ]
 
     /// Reads the namespaces, and overlays the applied objects.
-    init(_ client: any ResourceClient, namespaces: Set<String>, applied: [AppliedObject]) async throws {
+    init(
+        _ client: any ResourceClient, planning: any PlanningService, namespaces: Set<String>, applied: [AppliedObject]
+    ) async throws {
         self.client = client
+        self.planning = planning
         for namespace in namespaces.sorted() {
             for kind in Self.kinds {
                 for item in try await client.list(kind, ListOptions(namespace: namespace)).items {
@@ -26,7 +29,11 @@ struct PlanSnapshot: Sendable {
             }
         }
         objects = live
-        for object in applied.map(\.object) { objects[object.key] = object }
+        for var object in applied.map(\.object) {
+            // Each dry run invents another UID, with which the hub could reuse nothing from an earlier plan.
+            if live[object.key] == nil { object.json["metadata", "uid"] = "00000000-0000-0000-0000-000000000000" }
+            objects[object.key] = object
+        }
     }
 
     var clusters: [EdgeCluster] { list(EdgeCluster.self, in: nil).filter { !$0.isDeleting } }
@@ -50,7 +57,6 @@ struct PlanSnapshot: Sendable {
         for cluster: EdgeCluster, updates: [ClusterUpdate]? = nil, withRevisions names: [String] = []
     ) async throws -> PlanInput {
         let namespace = cluster.namespace
-        let secretNames = cluster.variableSecretNames
         let before = live[cluster.key].map { EdgeCluster($0) }
         let updates =
             if let updates { updates } else { try await client.updates(ofCluster: cluster.name, in: namespace) }
@@ -60,10 +66,10 @@ struct PlanSnapshot: Sendable {
         let revisions = Set(known + started.map(\.toRevision) + names).sorted()
         return PlanInput(
             before: before, cluster: cluster, profiles: list(ClusterProfile.self, in: namespace),
-            packs: list(Pack.self, in: namespace),
-            secrets: list(Secret.self, in: namespace).filter { secretNames.contains($0.name) },
+            packs: list(Pack.self, in: namespace), registries: list(PackRegistry.self, in: namespace),
+            projectSecrets: Dictionary(list(Secret.self, in: namespace).map { ($0.name, $0) }) { $1 },
             revisions: try await client.find(ClusterRevision.self, namespace: namespace, names: revisions),
-            updates: updates, edgeHosts: list(EdgeHost.self, in: namespace), resolver: resolver)
+            updates: updates, edgeHosts: list(EdgeHost.self, in: namespace), planning: planning)
     }
 
     private func list<Kind: TypedResource>(_: Kind.Type, in namespace: String?) -> [Kind] {

@@ -58,6 +58,9 @@ public struct SavedPlan: Sendable, Hashable {
         objects.enumerated().map { Manifest(object: $1, file: "plan", line: 0, position: $0 + 1) }
     }
 
+    /// The names of the Secrets whose data is in the plan.
+    public var secretNames: [String] { objects.filter { $0.hasKind(Secret.groupKind) }.map(\.name) }
+
     /// - Throws: `UserFacingError` that names the first object that has changed.
     public func verify(with client: any ResourceClient) async throws {
         for dependency in dependencies { try dependency.check(try await client.find(dependency.key)) }

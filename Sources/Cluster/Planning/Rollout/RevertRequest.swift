@@ -17,10 +17,14 @@ public struct RevertRequest: Sendable {
     ///
     /// - Parameter name: The name of an update, or of a cluster whose latest change to revert.
     /// - Throws: `UserFacingError` if there is nothing to revert, or if the cluster is being updated.
-    public init(of name: String, in namespace: String, _ client: any ResourceClient) async throws {
+    public init(
+        of name: String, in namespace: String, _ client: any ResourceClient, planning: any PlanningService
+    )
+        async throws
+    {
         let selection = UpdateSelection(client: client, namespace: namespace)
         let found = try await selection.find(name)
-        let snapshot = try await PlanSnapshot(client, namespaces: [namespace], applied: [])
+        let snapshot = try await PlanSnapshot(client, planning: planning, namespaces: [namespace], applied: [])
         guard let cluster = snapshot.clusters.first(where: { $0.name == found.clusterName }) else {
             throw UserFacingError("cluster \(found.clusterName) no longer exists")
         }
@@ -54,6 +58,8 @@ public struct RevertRequest: Sendable {
             ProfileReference {
                 $0.name = profile.name
                 $0.version = profile.version
+                // A revision does not record the cluster's own values, which may be secret.
+                $0.overrides = input.cluster.profiles.first { $0.name == profile.name }?.overrides ?? []
             }
         }
         let values = target.variables.compactMap { variable in variable.value.map { (variable.name, $0) } }
@@ -64,16 +70,17 @@ public struct RevertRequest: Sendable {
 
     /// Returns the plan of the revert.
     ///
-    /// - Throws: `UserFacingError` if the profiles were edited, so that the old spec no longer yields the old revision.
-    public func plan() throws -> ClusterPlan {
-        let plan = try input.plan()
+    /// - Throws: `UserFacingError` if the old profiles and variables no longer yield the old revision.
+    public func plan() async throws -> ClusterPlan {
+        let plan = try await input.plan()
         guard plan.revision.digest == target.digest else {
             let diff = RevisionDiff(from: target, to: plan.revision)
             let layers = diff.changedLayers.map(\.name).joined(separator: ", ")
             throw UserFacingError(
-                "the profiles of \(target.name) have changed; layers that differ: \(layers)",
-                hint: "reapply the profiles of that revision, with the same versions, then try again"
-            )
+                "cannot revert to \(target.name), because these layers would still differ: \(layers)",
+                hint: "a revert restores only the versions of profiles, and variables. Use `corbel apply` to undo "
+                    + "edits of a profile, of a sensitive variable, or of the cluster's values in "
+                    + "spec.profiles[].layers")
         }
         return plan
     }

@@ -37,12 +37,18 @@ struct MacroEvaluator {
     }
 
     /// The maximum length of everything that macros insert, in bytes: references to long values, and to values that
-    /// refer to others, could make a small profile huge. The limit is over five times the size of a revision.
+    /// refer to others, could make a small profile huge.
     static let insertionLimit = 8 << 20
     static let chainLimit = 64
 
     private let layers: [LayerSource]
     private let system: [SystemMacro: String]
+    /// Returns what takes the place of a sensitive variable's value; `nil` for a placeholder.
+    private let reveal: ((String) -> String)?
+    /// The paths that macros have referred to, by layer.
+    private(set) var referenced: [Set<[String]>]
+    /// The layers whose macros have referred to values, by the layer of the values.
+    private(set) var readers: [Set<Int>]
     private var references: [String: Evaluated?] = [:]
     private var chain: [String] = []
     private var reportedCycles: Set<[String]> = []
@@ -50,7 +56,10 @@ struct MacroEvaluator {
     private var inserted = 0
     private(set) var problems = ProblemList()
 
-    init(layers: [LayerSource], system: [SystemMacro: String]) {
+    init(layers: [LayerSource], system: [SystemMacro: String], reveal: ((String) -> String)? = nil) {
+        self.reveal = reveal
+        referenced = layers.map { _ in [] }
+        readers = layers.map { _ in [] }
         self.layers = layers
         self.system = system
     }
@@ -58,6 +67,7 @@ struct MacroEvaluator {
     /// Returns the tree with its macros resolved. A macro that cannot be resolved becomes `null`, or is left out of
     /// its text, and is reported in ``problems``.
     mutating func evaluate(_ tree: JSONValue, at location: Location) -> Evaluated {
+        if let size = MacroTemplate.sizeWithoutMacros(of: tree) { return Evaluated(value: tree, size: size) }
         switch tree {
         case .string(let text): return evaluate(text, at: location)
         case .array(let elements):
@@ -93,7 +103,8 @@ struct MacroEvaluator {
 
     private mutating func evaluate(_ text: String, at location: Location) -> Evaluated {
         if let expression = MacroTemplate.bareExpression(in: text) {
-            return resolve(expression, at: location) ?? Evaluated(value: .null)
+            // The quotes that a function adds to a whole scalar are those of YAML.
+            return resolve(expression, at: location, omitting: [.quote, .squote]) ?? Evaluated(value: .null)
         }
         var result = Evaluated(value: .null)
         var expanded = ""
@@ -102,10 +113,13 @@ struct MacroEvaluator {
             case .text(let text):
                 expanded += text
                 result.size += text.utf8.count
-            case .macro(let expression):
-                guard let part = resolve(expression, at: location) else { continue }
-                expanded += merge(part, into: &result).interpolated
-                if part.value.arrayValue != nil || part.value.objectValue != nil || part.value.isNull {
+            case .macro(let expression, let isAligned):
+                let applied: [MacroFunction] = isAligned ? [.indent, .nindent] : []
+                guard let part = resolve(expression, at: location, omitting: applied) else { continue }
+                let inserted = merge(part, into: &result).interpolated
+                let margin = isAligned ? String(expanded.reversed().prefix { $0 == " " }) : ""
+                expanded += margin.isEmpty ? inserted : inserted.replacing("\n", with: "\n" + margin)
+                if !part.value.isScalar {
                     let message =
                         "the value is of type \(part.value.typeName); only a string, a number or a boolean can be "
                         + "inserted into text"
@@ -117,8 +131,13 @@ struct MacroEvaluator {
         return result
     }
 
-    private mutating func resolve(_ expression: String, at location: Location) -> Evaluated? {
-        guard !isStopped, let evaluated = value(of: expression, at: location), !isStopped else { return nil }
+    /// - Parameter omitted: The functions that only convert to a string if they are the last.
+    private mutating func resolve(
+        _ expression: String, at location: Location, omitting omitted: [MacroFunction]
+    ) -> Evaluated? {
+        guard !isStopped, let pipeline = pipeline(expression, at: location, omitting: omitted),
+            let evaluated = value(of: pipeline, written: expression, at: location), !isStopped
+        else { return nil }
         inserted += evaluated.size + evaluated.inputs.count
         if inserted > Self.insertionLimit {
             let message =
@@ -131,13 +150,75 @@ struct MacroEvaluator {
     /// Whether a limit is reached. The layers are then invalid, and evaluation stops.
     private var isStopped: Bool { inserted > Self.insertionLimit || problems.isFull }
 
-    private mutating func value(of expression: String, at location: Location) -> Evaluated? {
-        guard let reference = MacroReference(expression) else {
-            report(
-                .unknownMacro, at: location, value: .string(macro(expression)), "unknown macro: \(MacroReference.known)"
-            )
+    private mutating func pipeline(
+        _ expression: String, at location: Location, omitting omitted: [MacroFunction]
+    ) -> MacroPipeline? {
+        do throws(MacroPipeline.Failure) {
+            var pipeline = try MacroPipeline(expression)
+            if let last = pipeline.commands.last, let function = last.function, omitted.contains(function) {
+                let operands = function.argumentCount == 1 ? last.operands : []
+                pipeline.commands[pipeline.commands.count - 1] = .init(function: .toString, operands: operands)
+            }
+            return pipeline
+        } catch {
+            report(.unknownMacro, at: location, value: .string(macro(expression)), error.message)
             return nil
         }
+    }
+
+    private mutating func value(of pipeline: MacroPipeline, written: String, at location: Location) -> Evaluated? {
+        let hasDefault = pipeline.commands.contains { $0.function == .default }
+        var result = Evaluated(value: .null)
+        for (index, command) in pipeline.commands.enumerated() {
+            var arguments: [JSONValue] = []
+            for operand in command.operands {
+                switch operand {
+                case .literal(let value): arguments.append(value)
+                case .reference(let reference) where hasDefault && isAbsent(reference, at: location):
+                    arguments.append(.null)
+                case .reference(let reference):
+                    guard let part = value(of: reference, at: location) else { return nil }
+                    arguments.append(merge(part, into: &result))
+                }
+            }
+            if index > 0 { arguments.append(result.value) }
+            guard let function = command.function, function == .default || !hasDefault || arguments.last != .null else {
+                result.value = arguments.last ?? .null
+                continue
+            }
+            // Whatever is computed from a sensitive variable is sensitive.
+            let secret = SecretPlaceholder.variables(in: .array(arguments)).first.map(SecretPlaceholder.text(for:))
+            guard let value = secret.map({ JSONValue.string($0) }) ?? function(arguments),
+                value.stringValue?.utf8.count ?? 0 <= Self.insertionLimit
+            else {
+                let types = arguments.map(\.typeName).joined(separator: ", ")
+                let message = "\(function) fails for these arguments (\(types)), or its result is too long"
+                report(.unresolvedReference, at: location, value: .string(macro(written)), message)
+                return nil
+            }
+            result.value = value
+            result.size = max(result.size, value.stringValue?.utf8.count ?? 0)
+        }
+        return result
+    }
+
+    /// Whether a reference has no value, which a `default` makes up for.
+    private func isAbsent(_ reference: MacroReference, at location: Location) -> Bool {
+        switch reference {
+        case .variable(let name): return layers[location.layer].profile.variables[name] == .absent
+        case .system(let name): return text(of: name, at: location).isEmpty
+        case .pack(let pack, let path):
+            var current = layers.first { $0.layer.pack?.name == pack }?.values
+            for component in path {
+                guard let value = current else { break }
+                if MacroTemplate.bareExpression(in: value.stringValue ?? "") != nil { return false }
+                current = child(component, of: value)
+            }
+            return current == nil
+        }
+    }
+
+    private mutating func value(of reference: MacroReference, at location: Location) -> Evaluated? {
         switch reference {
         case .variable(let name): return variable(name, at: location)
         case .system(let name): return system(name, at: location)
@@ -152,7 +233,9 @@ struct MacroEvaluator {
         let input: Set = ["var.\(name)"]
         switch layers[location.layer].profile.variables[name] {
         case .value(let value)?: return Evaluated(value: value, inputs: input, size: value.interpolated.utf8.count)
-        case .secret?: return Evaluated(value: .string(SecretPlaceholder.text(for: name)), inputs: input)
+        case .secret(_, let text)?:
+            let shown = reveal?(text) ?? SecretPlaceholder.text(for: name)
+            return Evaluated(value: .string(shown), inputs: input, size: shown.utf8.count)
         case .invalid?: return nil
         case .absent?:
             let message = "variable \(name) has neither a value nor a default"
@@ -167,17 +250,21 @@ struct MacroEvaluator {
         }
     }
 
-    private mutating func system(_ name: SystemMacro, at location: Location) -> Evaluated? {
+    /// Returns the value of a system macro, which is empty if it has none.
+    private func text(of name: SystemMacro, at location: Location) -> String {
         let profile = layers[location.layer].profile
-        let known: String? =
-            switch name {
-            case .profileName: profile.name
-            case .profileVersion: profile.version
-            default: system[name]
-            }
-        guard let text = known, !text.isEmpty else {
-            let message = "{{ .corbel.system.\(name.rawValue) }} is not known yet"
-            report(.unresolvedReference, at: location, message)
+        return switch name {
+        case .profileName: profile.name
+        case .profileVersion: profile.version
+        case .profileUID: profile.uid
+        default: system[name] ?? ""
+        }
+    }
+
+    private mutating func system(_ name: SystemMacro, at location: Location) -> Evaluated? {
+        let text = self.text(of: name, at: location)
+        guard !text.isEmpty else {
+            report(.unresolvedReference, at: location, "{{ .corbel.system.\(name.rawValue) }} \(name.absence)")
             return nil
         }
         return Evaluated(value: .string(text), inputs: ["system.\(name.rawValue)"], size: text.utf8.count)
@@ -189,14 +276,17 @@ extension MacroEvaluator {
     /// Returns the resolved value at a path of a pack's values.
     mutating func reference(_ pack: String, _ path: [String], at location: Location) -> Evaluated? {
         let key = MacroReference.pack(pack, path: path).inputName
+        let owner = layers.firstIndex { $0.layer.pack?.name == pack }
+        if let owner { readers[owner].insert(location.layer) }
         if let known = references[key] { return known }
         guard !isCycle(key, at: location) else { return nil }
-        guard let layer = layers.firstIndex(where: { $0.layer.pack?.name == pack }) else {
+        guard let layer = owner else {
             let packs = layers.compactMap { $0.layer.pack?.name }.joined(separator: ", ")
             let message = "no layer has the pack \(pack); the packs are \(packs)"
             report(.unresolvedReference, at: location, value: .string(macro(".corbel.\(key)")), message)
             return nil
         }
+        referenced[layer].insert(path)
         chain.append(key)
         let result = follow(path, in: layer, from: location)
         chain.removeLast()
@@ -252,7 +342,7 @@ extension MacroEvaluator {
         return false
     }
 
-    private func macro(_ expression: String) -> String { "{{ \(expression) }}" }
+    private func macro(_ expression: String) -> String { MacroText.written(expression) }
 
     mutating func report(
         _ reason: ProfileProblem.Reason, at location: Location, value: JSONValue? = nil, _ message: String

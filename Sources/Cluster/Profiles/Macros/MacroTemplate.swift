@@ -12,22 +12,53 @@ public struct MacroTemplate: Sendable {
     /// A piece of a string in a tree.
     enum Piece: Hashable {
         case text(String)
-        case macro(String)
+        /// A macro is aligned if its final `indent` or `nindent` has been applied to the YAML text.
+        case macro(String, isAligned: Bool)
     }
 
     private static let mark: Character = "\u{10FFF1}"
     private static let bareMark: Character = "\u{10FFF3}"
+    private static let alignedMark: Character = "\u{10FFF4}"
     private static let endMark: Character = "\u{10FFF2}"
 
     var documents: [YAMLDocument]
 
     /// - Throws: ``YAMLError`` with the line in the original text.
     public init(parsing text: String) throws(YAMLError) {
-        let marks = [Self.mark, Self.bareMark, Self.endMark]
+        let marks = [Self.mark, Self.bareMark, Self.alignedMark, Self.endMark]
         guard !Self.mayContainMarks(text) || !text.contains(where: marks.contains) else {
-            throw YAMLError("characters U+10FFF1 to U+10FFF3 are not accepted", line: 1, column: 1)
+            throw YAMLError("characters U+10FFF1 to U+10FFF4 are not accepted", line: 1, column: 1)
         }
-        documents = try YAMLDocument.stream(parsing: Self.encodingMacros(text), plainScalar: Self.markingBare)
+        try self.init(encoded: Self.encodingMacros(text))
+    }
+
+    /// Parses a text whose macros are encoded already, such as a string of another template.
+    init(encoded text: String) throws(YAMLError) {
+        // The manifests of packs can be larger than anything in an object. What aliases add to them stays limited.
+        var limits = YAMLLimits()
+        limits.bytes += text.utf8.count
+        limits.values = max(limits.values, text.utf8.count / 8)
+        documents = try YAMLDocument.stream(parsing: text, limits: limits, plainScalar: Self.markingBare)
+    }
+
+    /// Returns the approximate length of a tree in bytes; `nil` if it may contain a macro.
+    static func sizeWithoutMacros(of tree: JSONValue) -> Int? {
+        var size = 1
+        switch tree {
+        case .string(let text): return mayContainMarks(text) ? nil : size + text.utf8.count
+        case .array(let elements):
+            for element in elements {
+                guard let part = sizeWithoutMacros(of: element) else { return nil }
+                size += part
+            }
+        case .object(let object):
+            for (key, value) in object {
+                guard !mayContainMarks(key), let part = sizeWithoutMacros(of: value) else { return nil }
+                size += key.utf8.count + part
+            }
+        case .null, .bool, .integer, .double: break
+        }
+        return size
     }
 
     /// Whether the text contains the byte with which the marks and few other characters start. Scanning bytes is cheap,
@@ -36,6 +67,7 @@ public struct MacroTemplate: Sendable {
 
     /// Returns the only document, or an empty object for an empty text.
     func singleObject() throws(YAMLError) -> JSONValue {
+        let documents = documents.filter { !$0.value.isNull }
         if documents.count > 1 { throw YAMLError("expected one document", line: documents[1].line, column: 1) }
         let value = documents.first?.value ?? .null
         guard value.objectValue != nil || value.isNull else {
@@ -51,12 +83,28 @@ public struct MacroTemplate: Sendable {
         var remaining = text[...]
         while let (range, expression) = MacroText.next(in: remaining) {
             encoded += remaining[..<range.lowerBound]
-            encoded.append(mark)
+            let indentation = indentation(of: expression, after: encoded, before: remaining[range.upperBound...])
+            encoded += indentation ?? ""
+            encoded.append(indentation == nil ? mark : alignedMark)
             encoded += expression.utf8.map { String($0, radix: 16) }.joined(separator: "_")
             encoded.append(endMark)
             remaining = remaining[range.upperBound...]
         }
         return encoded + remaining
+    }
+
+    /// Returns the space that a macro's final `indent` or `nindent` adds to the structure of the YAML text, as it does
+    /// in Palette, which expands macros before it parses. `nil` if the macro is not at the start or the end of a line.
+    private static func indentation(of expression: String, after head: String, before tail: Substring) -> String? {
+        guard expression.contains("indent"), let last = (try? MacroPipeline(expression))?.commands.last,
+            last.operands.count == 1, case .literal(let value) = last.operands[0], let count = value.intValue,
+            (0...MacroFunction.indentLimit).contains(count)
+        else { return nil }
+        let spaces = String(repeating: " ", count: count)
+        if last.function == .indent { return head.last?.isNewline == false ? nil : spaces }
+        guard last.function == .nindent, tail.first?.isNewline != false else { return nil }
+        let line = head.reversed().prefix { !$0.isNewline }
+        return line.last { !$0.isWhitespace } == "#" ? nil : "\n" + spaces
     }
 
     private static func markingBare(_ scalar: String) -> String {
@@ -66,7 +114,7 @@ public struct MacroTemplate: Sendable {
 
     /// Returns the expression of a macro that is a whole scalar without quotes, or `nil` for any other text.
     static func bareExpression(in text: String) -> String? {
-        guard text.first == bareMark, case .macro(let expression)? = pieces(of: text).first else { return nil }
+        guard text.first == bareMark, case .macro(let expression, _)? = pieces(of: text).first else { return nil }
         return expression
     }
 
@@ -74,14 +122,14 @@ public struct MacroTemplate: Sendable {
         guard mayContainMarks(text) else { return text.isEmpty ? [] : [.text(text)] }
         var pieces: [Piece] = []
         var remaining = text[...]
-        while let start = remaining.firstIndex(where: { $0 == mark || $0 == bareMark }),
+        while let start = remaining.firstIndex(where: { $0 == mark || $0 == bareMark || $0 == alignedMark }),
             let end = remaining[start...].firstIndex(of: endMark)
         {
             if start > remaining.startIndex { pieces.append(.text(String(remaining[..<start]))) }
             let bytes = remaining[remaining.index(after: start)..<end].split(separator: "_").compactMap {
                 UInt8($0, radix: 16)
             }
-            pieces.append(.macro(String(decoding: bytes, as: UTF8.self)))
+            pieces.append(.macro(String(decoding: bytes, as: UTF8.self), isAligned: remaining[start] == alignedMark))
             remaining = remaining[remaining.index(after: end)...]
         }
         return remaining.isEmpty ? pieces : pieces + [.text(String(remaining))]
@@ -91,10 +139,11 @@ public struct MacroTemplate: Sendable {
     static func expressions(
         in tree: JSONValue, at path: ValuePath = ValuePath()
     ) -> [(path: ValuePath, expression: String)] {
+        guard sizeWithoutMacros(of: tree) == nil else { return [] }
         switch tree {
         case .string(let text):
             return pieces(of: text).compactMap { piece in
-                if case .macro(let expression) = piece { (path, expression) } else { nil }
+                if case .macro(let expression, _) = piece { (path, expression) } else { nil }
             }
         case .array(let elements):
             return elements.enumerated().flatMap { expressions(in: $1, at: path.index($0)) }

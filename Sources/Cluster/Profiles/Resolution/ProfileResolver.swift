@@ -7,6 +7,9 @@ public struct ProfileResolver: RevisionResolver {
     /// Parses a text of a layer or a pack.
     public typealias Parser = @Sendable (String) throws(YAMLError) -> MacroTemplate
 
+    /// The maximum number of warnings, which plans store.
+    private static let warningLimit = 100
+
     private let parse: Parser
 
     /// - Parameter parse: Parses the texts. Clusters share most of them, so a caching parser saves most of the
@@ -14,7 +17,7 @@ public struct ProfileResolver: RevisionResolver {
     public init(parse: @escaping Parser = MacroTemplate.init(parsing:)) { self.parse = parse }
 
     /// Resolves the profiles of a cluster to a revision, or reports all problems of the first phase that fails. Later
-    /// phases would report only follow-on errors.
+    /// phases would report only follow-on errors. Requests are made only while there are no problems.
     public func resolve(_ input: ResolutionInput) -> Resolution {
         let (profiles, notFound) = Composition.select(input)
         if !notFound.isEmpty { return Self.invalid(notFound) }
@@ -28,13 +31,15 @@ public struct ProfileResolver: RevisionResolver {
         if !structural.isEmpty { return Self.invalid(structural) }
 
         var variables = VariableResolution(input, patternSteps: patternSteps)
-        var loading = LayerLoading(packs: input.packs, parse: parse)
+        var loading = LayerLoading(input, parse: parse)
         variables.checkNames(against: profiles)
         var layers: [LayerSource] = []
-        for profile in profiles {
+        for (index, profile) in profiles.enumerated() {
             var source = ProfileSource(profile)
             source.variables = variables.values(for: profile)
-            layers += loading.layers(of: profile, as: source)
+            layers += loading.layers(
+                of: profile, as: source, overrides: input.cluster.profiles[index].overrides,
+                in: "spec.profiles[\(index)].layers")
         }
         layers = Composition.inOrder(layers)
         let continuity =
@@ -44,11 +49,18 @@ public struct ProfileResolver: RevisionResolver {
         let problems =
             variables.problems.listed + loading.problems + Composition.checkKubernetes(in: layers) + continuity
         if !loading.problems.isEmpty { return Self.invalid(problems) }
+        let dependencies = PackDependencies(of: layers)
+        let known = problems + dependencies.problems
+        if !loading.requests.isEmpty { return known.isEmpty ? .pending(loading.requests) : Self.invalid(known) }
 
         var rendering = RevisionRendering(input: input, profiles: profiles.map(ProfileSource.init), layers: layers)
-        let resolved = rendering.render(variables: variables.recorded)
-        let all = problems + rendering.problems + RevisionSize.problems(of: resolved.spec)
-        return all.isEmpty ? .resolved(resolved) : Self.invalid(all)
+        var resolved = rendering.render(variables: variables.recorded)
+        let all = known + rendering.problems
+        guard all.isEmpty else { return Self.invalid(all) }
+        guard rendering.requests.isEmpty else { return .pending(rendering.requests) }
+        resolved.warnings = Array((dependencies.warnings + resolved.warnings).prefix(Self.warningLimit))
+        let oversized = RevisionSize.problems(of: resolved.spec)
+        return oversized.isEmpty ? .resolved(resolved) : Self.invalid(oversized)
     }
 
     private static func invalid(_ problems: [ProfileProblem]) -> Resolution { .invalid(ProblemList(problems).listed) }

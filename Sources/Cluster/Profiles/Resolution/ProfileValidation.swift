@@ -104,6 +104,10 @@ struct ProfileValidation {
             [try template.singleObject()]
         }
         for (index, manifest) in layer.manifests.enumerated() {
+            if manifest.blob != nil {
+                let message = "only packs can refer to blobs: put the text into content"
+                report(.invalidManifest, layer: layer, field: "\(field).manifests[\(index)].blob", message)
+            }
             let contentField = "\(field).manifests[\(index)].content"
             checkText(manifest.content, of: layer, place: "manifest \(manifest.name)", field: contentField) {
                 template in
@@ -121,6 +125,8 @@ struct ProfileValidation {
                 report(.packMissing, layer: layer, field: field, "a \(layer.type.title) layer must have a pack")
             } else if layer.manifests.isEmpty {
                 report(.packMissing, layer: layer, field: field, "an add-on layer must have a pack or manifests")
+            } else if !layer.presets.isEmpty {
+                report(.packMissing, layer: layer, field: field, "a layer with presets must have a pack")
             }
             return
         }
@@ -157,18 +163,22 @@ struct ProfileValidation {
     private mutating func check(
         _ expression: String, of layer: ProfileLayer, at path: ValuePath, in place: String, field: String
     ) {
-        let (reason, message): (ProfileProblem.Reason, String)
-        switch MacroReference(expression) {
-        case nil: (reason, message) = (.unknownMacro, "unknown macro: \(MacroReference.known)")
-        case .variable(let name)? where !declared.contains(name):
-            let known = declared.sorted().joined(separator: ", ")
-            reason = .undeclaredVariable
-            message = "the profile declares no variable \(name); it declares \(known.isEmpty ? "none" : known)"
-        case .variable, .pack, .system: return
-        }
+        guard let (reason, message) = problem(of: expression) else { return }
         report(
             reason, layer: layer, path: place == "values" ? path.description : "\(place): \(path)",
-            value: .string("{{ \(expression) }}"), field: field, message)
+            value: .string(MacroText.written(expression)), field: field, message)
+    }
+
+    private func problem(of expression: String) -> (ProfileProblem.Reason, String)? {
+        do throws(MacroPipeline.Failure) {
+            for case .variable(let name) in try MacroPipeline(expression).references where !declared.contains(name) {
+                let known = declared.isEmpty ? "none" : declared.sorted().joined(separator: ", ")
+                return (.undeclaredVariable, "the profile declares no variable \(name); it declares \(known)")
+            }
+            return nil
+        } catch {
+            return (.unknownMacro, error.message)
+        }
     }
 
     private mutating func check(_ probe: ReadinessProbe, of layer: ProfileLayer, field: String) {

@@ -8,22 +8,32 @@ struct RevisionRendering {
     private let input: ResolutionInput
     private let profiles: [ProfileSource]
     private let layers: [LayerSource]
-    private var evaluator: MacroEvaluator
-    private var manifests = ManifestRendering()
+    private var macros: MacroExpander
+    private var objects: LayerRendering
     private var ownProblems = ProblemList()
+    private var ownRequests: [ResolutionRequest] = []
+    private var warnings: [Notice] = []
 
-    var problems: [ProfileProblem] { evaluator.problems.listed + manifests.problems.listed + ownProblems.listed }
+    var problems: [ProfileProblem] { macros.problems + objects.problems + ownProblems.listed }
+    var requests: [ResolutionRequest] { ownRequests + objects.requests }
 
     init(input: ResolutionInput, profiles: [ProfileSource], layers: [LayerSource]) {
         self.input = input
         self.profiles = profiles
         self.layers = layers
-        evaluator = MacroEvaluator(layers: layers, system: Self.system(input, profiles, layers))
+        let system = Self.system(input, profiles, layers)
+        macros = MacroExpander(layers: layers, system: system)
+        objects = LayerRendering(input: input, layers: layers, kubernetesVersion: system[.kubernetesVersion] ?? "")
     }
 
+    /// Returns the revision, which is complete only if there are neither ``problems`` nor ``requests``.
     mutating func render(variables: [RevisionVariable]) -> ResolvedRevision {
+        var values: [Expansion] = []
         var rendered: [RevisionLayer] = []
-        for index in layers.indices { rendered.append(layer(index)) }
+        for (index, source) in layers.enumerated() {
+            values.append(macros.expand(source.values, at: .init(layer: index, field: source.valuesField)))
+            rendered.append(layer(index, values: values[index].masked))
+        }
         let kubernetes = layers.first { $0.layer.type == .k8s }?.layer.pack
         let distribution = kubernetes.flatMap { KubernetesPacks.distribution(ofPack: $0.name) } ?? .kubeadm
         // Every field that is set here is hashed. Empty lists are stored too.
@@ -32,56 +42,89 @@ struct RevisionRendering {
         content.distribution = distribution
         content.kubernetesVersion = kubernetes?.version ?? ""
         content.profiles = profiles.map { RevisionProfile(name: $0.name, version: $0.version, type: $0.type) }
-        content.layers = rendered
         content.variables = variables
-        setOperatingSystem(of: &content, from: rendered)
-        return ResolvedRevision(spec: content.spec, warnings: warnings)
-    }
-
-    /// Warns about sample packs with manifests, which lack the products that they are named after, such as a pod
-    /// network. A sample that has only values works like the real pack.
-    private var warnings: [Notice] {
-        let samples = layers.compactMap(\.pack).filter {
-            $0.annotation(Pack.sampleAnnotation) != nil && !$0.manifests.isEmpty
+        setOperatingSystem(of: &content, from: &rendered)
+        Self.joinStages(of: &rendered)
+        let hasValidValues = problems.isEmpty
+        for own in values { objects.addLayer(values: hasValidValues ? own : nil, macros: &macros) }
+        guard requests.isEmpty, objects.problems.isEmpty else { return ResolvedRevision(spec: [:]) }
+        objects.complete(&rendered, readers: macros.evaluator.readers)
+        content.layers = rendered
+        let unread = zip(layers, macros.evaluator.referenced).flatMap { layer, paths in
+            UnreadValues(of: layer, referenced: paths.sorted { $0.lexicographicallyPrecedes($1) }).warnings
         }
-        guard !samples.isEmpty else { return [] }
-        let names = samples.map(\.packName).joined(separator: ", ")
-        return [Notice(reason: "SamplePacks", message: "these packs are samples, not the real products: \(names)")]
+        var resolved = ResolvedRevision(spec: content.spec, warnings: warnings + objects.warnings + unread)
+        resolved.layerSecrets = objects.layerSecrets
+        return resolved
     }
 
-    private mutating func layer(_ index: Int) -> RevisionLayer {
+    private mutating func layer(_ index: Int, values: JSONValue) -> RevisionLayer {
         let source = layers[index]
         var layer = RevisionLayer(profile: source.profile.name, name: source.layer.name, type: source.layer.type)
         layer.pack = source.layer.pack?.name
         layer.packVersion = source.layer.pack?.version
         layer.installPriority = source.layer.installPriority
         layer.valuesText = source.layer.values
-        layer.values = evaluator.evaluate(source.values, at: .init(layer: index, field: source.valuesField)).value
+        layer.values = values
+        checkValues(values, at: index)
+        if layer.type == .k8s, let config = values["cluster", "config"] {
+            let converted = PaletteValues.kubeadmConfiguration(
+                config, version: layer.packVersion ?? "", network: input.cluster.network ?? NetworkSpec())
+            layer.values["cluster", "config"] = converted.config
+            warnings += converted.warnings.map { source.warning("OverriddenValue", $0) }
+        }
         checkStages(of: layer, at: index)
         checkSecrets(of: layer, at: index)
         checkInstallation(of: layer, at: index)
-        layer.manifests = manifests.objects(of: source, at: index, with: &evaluator)
         layer.readyToProceed = source.layer.readyToProceed
         return layer
     }
 
+    /// Rejects values that the pack's schema or Corbel itself does not allow.
+    private mutating func checkValues(_ values: JSONValue, at index: Int) {
+        guard macros.problems.isEmpty else { return }
+        let schema = ValuesSchema(layers[index].pack?.valuesSchema ?? [:], values: values)
+        for error in schema.errors + PackSettings(values: values).errors {
+            report(.invalidValue, index, path: error.field, value: error.value, error.detail)
+        }
+        for chart in layers[index].charts {
+            let path = [chart.section.rawValue, chart.name]
+            guard let own = values[path: path], !own.isNull, own.objectValue == nil else { continue }
+            report(.invalidValue, index, path: path.joined(separator: "."), value: nil, "must be of type object")
+        }
+        guard !schema.unchecked.isEmpty else { return }
+        let keywords = schema.unchecked.sorted().joined(separator: ", ")
+        let message = "these keywords of the pack's schema are not checked: \(keywords)"
+        warnings.append(layers[index].warning("UncheckedSchema", message))
+    }
+
     /// Rejects stages that hosts would skip.
     private mutating func checkStages(of layer: RevisionLayer, at index: Int) {
-        guard let stages = layer.values["stages"] else { return }
-        if layer.type == .k8s {
-            let message = "hosts run only the stages of the operating-system layer: move them there"
-            report(.invalidStage, index, path: "stages", value: nil, message)
-        }
-        guard layer.type == .os else { return }
+        guard layer.type == .os || layer.type == .k8s, let stages = layer.values["stages"] else { return }
         for error in StagePlan.problems(in: ["stages": stages]) {
             report(.invalidStage, index, path: error.field, value: error.value, error.detail)
         }
     }
 
+    /// Appends the stages of the Kubernetes layer to those of the operating-system layer, which hosts run.
+    private static func joinStages(of layers: inout [RevisionLayer]) {
+        guard let system = layers.firstIndex(where: { $0.type == .os }),
+            let kubernetes = layers.firstIndex(where: { $0.type == .k8s }),
+            let stages = layers[kubernetes].values["stages"]?.objectValue
+        else { return }
+        for (name, steps) in stages {
+            let earlier = layers[system].values["stages", name]?.arrayValue ?? []
+            layers[system].values["stages", name] = .array(earlier + (steps.arrayValue ?? []))
+        }
+        layers[kubernetes].values["stages"] = nil
+        // Otherwise a plan would take a changed stage for a change of this layer's notation too.
+        layers[kubernetes].valuesText = ""
+    }
+
     /// Rejects a configuration that every host would reject. Skipped if macros are unresolved, since
     /// values are then missing.
     private mutating func checkInstallation(of layer: RevisionLayer, at index: Int) {
-        guard layer.type == .k8s, evaluator.problems.isEmpty,
+        guard layer.type == .k8s, macros.problems.isEmpty,
             let installer = KubernetesPacks.installer(ofPack: layer.pack ?? "")
         else { return }
         let changes = input.running.map { installer.problems(changing: $0.kubernetesValues, to: layer.values) } ?? []
@@ -106,59 +149,65 @@ struct RevisionRendering {
 
     /// Rejects sensitive variables in the values that hosts use directly. Only manifests receive their values.
     private mutating func checkSecrets(of layer: RevisionLayer, at index: Int) {
-        let (usedPath, remedy): ([String], String)
-        switch layer.type {
-        case .os: (usedPath, remedy) = (["stages"], "put the stages into the Secret of spec.userDataFrom instead")
-        case .k8s:
+        guard layer.type == .os || layer.type == .k8s else { return }
+        var uses = [(["stages"], "put the stages into the Secret of spec.userDataFrom instead")]
+        if layer.type == .k8s {
             let file = "let the user data in the Secret of spec.userDataFrom write a file, and refer to that file here"
-            (usedPath, remedy) = (["cluster", "config"], file)
-        case .cni, .csi, .addon: return
+            uses.append((["cluster", "config"], file))
         }
-        let start = ValuePath(usedPath.map { .field($0) })
-        for (path, variable) in SecretPlaceholder.occurrences(in: layer.values[path: usedPath] ?? [:], at: start)
-        where !ownProblems.isFull {
-            report(
-                .sensitiveValue, index, path: path.description, value: .string("{{ .corbel.var.\(variable) }}"),
-                "hosts do not receive the value of a sensitive variable: \(remedy)")
+        for (usedPath, remedy) in uses {
+            let start = ValuePath(usedPath.map { .field($0) })
+            for (path, variable) in SecretPlaceholder.occurrences(in: layer.values[path: usedPath] ?? [:], at: start)
+            where !ownProblems.isFull {
+                report(
+                    .sensitiveValue, index, path: path.description, value: .string("{{ .corbel.var.\(variable) }}"),
+                    "hosts do not receive the value of a sensitive variable: \(remedy)")
+            }
         }
     }
 
-    private mutating func setOperatingSystem(of content: inout ClusterRevision, from rendered: [RevisionLayer]) {
+    private mutating func setOperatingSystem(of content: inout ClusterRevision, from rendered: inout [RevisionLayer]) {
         guard let index = layers.firstIndex(where: { $0.layer.type == .os }), let pack = layers[index].layer.pack else {
             return
         }
         let path = ["options", "system", "uri"]
         let uri = rendered[index].values[path: path]
-        let image = uri?.stringValue ?? ""
+        var image = uri?.stringValue ?? ""
         let location = MacroEvaluator.Location(layer: index, field: layers[index].valuesField)
-        if image.isEmpty || image.contains(where: \.isWhitespace) {
-            report(.imageMissing, index, value: uri, "options.system.uri must specify the operating-system image")
-        }
-        if !SecretPlaceholder.variables(in: .string(image)).isEmpty {
+        if image.hasPlaceholder {
             report(.sensitiveValue, index, value: nil, "the image reference must not contain a sensitive variable")
-        } else if !image.isEmpty, ImageDigest.of(reference: image) == nil {
-            report(
-                .imageNotPinned, index, value: uri,
-                "the image reference must end with its digest, @sha256: and 64 hexadecimal digits: a tag may refer "
-                    + "to a different image later")
+        } else if image.isEmpty || image.contains(where: \.isWhitespace) {
+            report(.imageMissing, index, value: uri, "options.system.uri must specify the operating-system image")
+        } else if !image.contains("@"), macros.problems.isEmpty {
+            // The values have the digest too, so that a plan shows a tag that has moved.
+            image = pinned(image, at: index)
+            rendered[index].values[path: path] = .string(image)
+        } else if image.contains("@"), ImageDigest.of(reference: image) == nil {
+            report(.imageNotPinned, index, value: uri, "a digest must be @sha256: and 64 hexadecimal digits")
         }
-        let inputs = uri == nil ? [] : evaluator.reference(pack.name, path, at: location)?.inputs ?? []
+        let inputs = uri == nil ? [] : macros.evaluator.reference(pack.name, path, at: location)?.inputs ?? []
         content.osPack = pack.name
         content.osVersion = pack.version
         content.osImage = image
         content.imageInputs = inputs.sorted()
     }
 
+    /// Returns the reference with the digest that its tag refers to, as soon as that is known.
+    private mutating func pinned(_ image: String, at index: Int) -> String {
+        let request = ResolutionRequest.systemImageDigest(reference: image)
+        switch input.results[request] {
+        case .text(let digest)?: return "\(image)@\(digest)"
+        case .failure(let message)?: report(.imageMissing, index, value: .string(image), message)
+        case .objects?, nil: ownRequests.append(request)
+        }
+        return image
+    }
+
     private mutating func report(
         _ reason: ProfileProblem.Reason, _ index: Int, path: String = "options.system.uri", value: JSONValue?,
         _ message: String
     ) {
-        let source = layers[index]
-        ownProblems.append(
-            ProfileProblem(
-                reason, profile: source.profile.title, layer: source.layer.name, path: path,
-                value: value,
-                field: source.valuesField, message))
+        ownProblems.append(layers[index].problem(reason, path: path, value: value, message))
     }
 
     private static func system(
@@ -170,6 +219,8 @@ struct RevisionRendering {
             .clusterNamespace: input.cluster.namespace, .projectName: input.cluster.namespace,
             .kubernetesVersion: layers.first { $0.layer.type == .k8s }?.layer.pack?.version ?? "",
             .infraProfileName: base?.name ?? "", .infraProfileVersion: base?.version ?? "",
+            .infraProfileUID: base?.uid ?? "", .endpoint: input.cluster.network?.controlPlaneEndpoint?.host ?? "",
+            .cloudType: "edge-native",
         ]
     }
 }

@@ -74,9 +74,13 @@ struct VariableResolution {
                 report(.invalidVariable, variable, source, "the entry of Secret \(name) \(error.message)")
                 return .invalid
             }
-            return .secret(RevisionVariable.SecretReference(name: name, key: variable.name))
+            return .secret(RevisionVariable.SecretReference(name: name, key: variable.name), text: entry)
         }
         guard variable.isRequired else { return .absent }
+        if let name = cluster.variableSecretNames.first(where: { name in !secrets.contains { $0.name == name } }) {
+            let message = "the variable is required, and the Secret \(name) of spec.variablesFrom does not exist"
+            return missing(variable, source, message)
+        }
         let names = cluster.variableSecretNames.joined(separator: ", ")
         return missing(
             variable, source,
@@ -96,7 +100,7 @@ struct VariableResolution {
         var record = RevisionVariable(profile: source.name, name: variable.name)
         switch value {
         case .value(let value): record.value = value
-        case .secret(let secret): record.secret = secret
+        case .secret(let secret, _): record.secret = secret
         case .absent, .invalid: return
         }
         recorded.append(record)
@@ -125,7 +129,7 @@ struct VariableResolution {
 
 extension Secret {
     /// Returns an entry as text, or `nil` if it is missing or is not text.
-    fileprivate func text(_ key: String) -> String? {
+    func text(_ key: String) -> String? {
         if let plain = json["stringData", key]?.stringValue { return plain }
         guard let bytes = encodedData[key].flatMap(Base64.decode) else { return nil }
         return String(validating: bytes, as: UTF8.self)

@@ -10,6 +10,8 @@ public struct EdgeClusterSummary: Sendable {
     /// The outcome, or `nil` while the cluster is still being reconciled.
     public var outcome: ClusterOutcome? {
         guard cluster.observedGeneration >= cluster.generation else { return nil }
+        // The conditions still describe the profiles and packs as they were before a change.
+        if cluster.hubWaits.contains(where: { $0.reason == .resolving }) { return nil }
         if let validationError { return .failed(validationError) }
         // The spec has not become a revision yet, or an approved update has not started yet.
         if cluster.isTrue(.reconciling) || upToDateReason == .resolving { return nil }

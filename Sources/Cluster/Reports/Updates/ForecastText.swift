@@ -51,7 +51,8 @@ public struct ForecastText: Sendable {
     }
 
     private static func findings(_ forecast: ForecastRecord) -> String? {
-        let (count, blocking) = (forecast.findings.count, forecast.findings.count { $0.severity == .blocks })
+        let count = forecast.findings.count { $0.severity != .warns }
+        let blocking = forecast.findings.count { $0.severity == .blocks }
         guard count > 0 else { return nil }
         let found = count == 1 ? "1 finding" : "\(count) findings"
         return "\(found) not included in the forecast" + (blocking > 0 ? ", \(blocking) of them blocking" : "")

@@ -1,6 +1,7 @@
 public import CorbelAPI
 
-/// The text that takes the place of a sensitive variable's value in a revision.
+/// The text that takes the place of a secret value in a revision. In objects, it names an entry of the layer's
+/// Secret. In values, it names a sensitive variable, or is the fingerprint of a value that ends up in a Secret.
 public enum SecretPlaceholder {
     private static let start = "{{ .corbel.secret."
     private static let end = " }}"
@@ -39,6 +40,13 @@ public enum SecretPlaceholder {
             }.joined()
         }
         return (filled, names.filter { values[$0] == nil })
+    }
+
+    /// Returns a message for users with words in place of its placeholders.
+    public static func describing(_ message: String) -> String {
+        pieces(of: message).map { piece -> String in
+            if case .text(let text) = piece { text } else { "(a secret value)" }
+        }.joined()
     }
 
     private enum Piece {

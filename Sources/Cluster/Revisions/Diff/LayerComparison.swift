@@ -6,19 +6,27 @@ struct LayerComparison {
 
     private let context: ImpactContext
     private let values: ValueDiff
+    private let objects: ObjectComparison
 
     init(from old: ClusterRevision, to new: ClusterRevision) {
         context = ImpactContext(from: old, to: new)
         values = ValueDiff(changedSecrets: VariableDiff.changedSecrets(from: old, to: new))
+        objects = ObjectComparison(oldRevision: old, newRevision: new, values: values)
+    }
+
+    func diff(removing layer: RevisionLayer) -> PlanRecord.Layer {
+        let removed = Change("layer", from: layer.packTitle ?? layer.name, to: nil, FixedRule.layerRemoved)
+        let changes = [removed] + objects.changes(removing: layer)
+        return PlanRecord.Layer(.removed, layer, from: layer.packTitle, to: nil, changes)
     }
 
     func diff(from old: RevisionLayer?, to new: RevisionLayer) -> PlanRecord.Layer {
         guard let old else {
             let added = Change("layer", from: nil, to: new.packTitle ?? new.name, FixedRule.layerAdded)
-            return PlanRecord.Layer(.added, new, from: nil, to: new.packTitle, [added])
+            let changes = [added] + objects.changes(adding: new)
+            return PlanRecord.Layer(.added, new, from: nil, to: new.packTitle, changes)
         }
-        let changes =
-            packChanges(old, new) + valueChanges(old, new) + manifestChanges(old, new) + settingChanges(old, new)
+        let changes = packChanges(old, new) + contentChanges(old, new) + settingChanges(old, new)
         return PlanRecord.Layer(
             changes.isEmpty ? .unchanged : .changed, new, from: old.packTitle, to: new.packTitle, changes)
     }
@@ -34,6 +42,16 @@ struct LayerComparison {
         return []
     }
 
+    /// Returns the changes of values and objects. If they are in a blob, only its digest can be compared.
+    private func contentChanges(_ old: RevisionLayer, _ new: RevisionLayer) -> [Change] {
+        guard old.content != nil || new.content != nil else {
+            return valueChanges(old, new) + objects.changes(from: old, to: new)
+        }
+        let (before, after) = (old.detachingContent.layer.content?.digest, new.detachingContent.layer.content?.digest)
+        let blob = before == after ? [] : [Change("content", from: before, to: after, FixedRule.manifest)]
+        return (new.type == .os || new.type == .k8s ? valueChanges(old, new) : []) + blob
+    }
+
     private func valueChanges(_ old: RevisionLayer, _ new: RevisionLayer) -> [Change] {
         let differences = values.differences(from: old.values, to: new.values)
         if differences.isEmpty, old.valuesText != new.valuesText {
@@ -42,27 +60,6 @@ struct LayerComparison {
         return differences.map { difference in
             let rule = context.rule(for: difference.path, in: new)
             return Change(difference.path.description, from: difference.from, to: difference.to, rule)
-        }
-    }
-
-    /// Returns one change per object, with the differences by path in `from` and `to`.
-    private func manifestChanges(_ old: RevisionLayer, _ new: RevisionLayer) -> [Change] {
-        let before = Dictionary(old.manifests.map { ($0.key, $0.withoutSchemaDescriptions) }) { $1 }
-        let after = Dictionary(new.manifests.map { ($0.key, $0.withoutSchemaDescriptions) }) { $1 }
-        return Set(before.keys).union(after.keys).sorted().compactMap { key in
-            let differences = values.differences(from: before[key]?.json, to: after[key]?.json)
-            guard !differences.isEmpty else { return nil }
-            func side(_ object: Unstructured?, _ value: KeyPath<ValueDifference, JSONValue?>) -> JSONValue? {
-                guard object != nil else { return nil }
-                let shown = differences.compactMap { difference in
-                    difference[keyPath: value].map { (difference.path.description, $0) }
-                }
-                return .object(JSONObject(shown) { $1 })
-            }
-            let exists = before[key] != nil && after[key] != nil
-            return Change(
-                "manifests/\(key)", from: exists ? side(before[key], \.from) : before[key].map { _ in "present" },
-                to: exists ? side(after[key], \.to) : after[key].map { _ in "present" }, FixedRule.manifest)
         }
     }
 

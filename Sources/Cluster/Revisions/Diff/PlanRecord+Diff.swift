@@ -16,12 +16,7 @@ extension PlanRecord.Layer {
     init(creating layer: RevisionLayer) {
         let rule = layer.type == .os || layer.type == .k8s ? FixedRule.created : FixedRule.layerAdded
         let change = PlanRecord.Change("layer", from: nil, to: layer.packTitle, rule)
-        self.init(.added, layer, from: nil, to: layer.packTitle, [change])
-    }
-
-    init(removing layer: RevisionLayer) {
-        let change = PlanRecord.Change("layer", from: layer.packTitle ?? layer.name, to: nil, FixedRule.layerRemoved)
-        self.init(.removed, layer, from: layer.packTitle, to: nil, [change])
+        self.init(.added, layer, from: nil, to: layer.packTitle, [change] + ObjectComparison.changes(creating: layer))
     }
 
     /// Adds the changes of `other`. Of two changes to one path, keeps the higher impact: one host may have the new
@@ -63,7 +58,7 @@ extension PlanRecord.Change {
 }
 
 extension JSONValue {
-    /// The value with ``RevisionDiff/mask`` in place of every string that contains a sensitive variable.
+    /// The value with ``RevisionDiff/mask`` in place of every string that has a placeholder for a secret value.
     fileprivate var masked: JSONValue {
         switch self {
         case .string: SecretPlaceholder.variables(in: self).isEmpty ? self : .string(RevisionDiff.mask)

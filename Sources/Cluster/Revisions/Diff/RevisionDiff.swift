@@ -31,7 +31,7 @@ public struct RevisionDiff: Sendable, Hashable {
             comparison.diff(from: oldLayers.first { $0.identity == layer.identity }, to: layer)
         }
         let kept = Set(newLayers.map(\.identity))
-        layers += oldLayers.filter { !kept.contains($0.identity) }.map { PlanRecord.Layer(removing: $0) }
+        layers += oldLayers.filter { !kept.contains($0.identity) }.map { comparison.diff(removing: $0) }
     }
 
     /// Merges the diff of hosts that run another revision into this one.

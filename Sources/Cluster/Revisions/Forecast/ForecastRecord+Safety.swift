@@ -17,7 +17,7 @@ extension ForecastRecord {
     /// Whether the forecast shows a problem. A forecast with effects in `notRehearsed` may be neither safe nor unsafe.
     public var isUnsafe: Bool {
         self.ending != .completes || !dangers.isEmpty || self.workloads.contains { $0.isHarmed }
-            || !self.findings.isEmpty
+            || self.findings.contains { $0.severity != .warns }
     }
 
     /// Descriptions of the fault scenarios that violate an invariant, or take down the cluster's API or a workload.

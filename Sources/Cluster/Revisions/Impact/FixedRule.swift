@@ -23,15 +23,28 @@ enum FixedRule {
     static let kubernetesPack = ImpactRule(
         "k8s-pack", .repave, "another Kubernetes pack: every host is set up again")
     static let packVersion = ImpactRule(
-        "pack-version", .workloadRollout, "another version of a pack: new images are pulled, pods restart")
-    static let packValue = ImpactRule("pack-value", .workloadRollout, "a value of a pack: pods restart")
+        "pack-version", .noOp, "another version of a pack: its only effect is that of the objects that change")
+    static let packValue = ImpactRule(
+        "pack-value", .noOp, "a value of a pack: its only effect is that of the objects that change")
     static let packReplaced = ImpactRule(
-        "pack-replaced", .workloadRollout, "another pack: its objects replace those of the old one")
+        "pack-replaced", .noOp, "another pack: its only effect is that of the objects that change")
     static let layerAdded = ImpactRule("layer-added", .workloadRollout, "a new layer: its objects are applied")
     static let layerRemoved = ImpactRule("layer-removed", .workloadRollout, "a removed layer: its objects are pruned")
     static let created = ImpactRule("created", .repave, "a new cluster: hosts are set up from scratch")
-    static let manifest = ImpactRule(
-        "manifest", .workloadRollout, "an object of a layer: it is applied, pods restart by their workload's strategy")
+    static let manifest = ImpactRule("manifest", .workloadRollout, "an object of a layer: it is applied")
+    static let podTemplate = ImpactRule(
+        "pod-template", .workloadRollout, "the pod template of a workload: its pods restart by its strategy")
+    static let configuration = ImpactRule(
+        "configuration", .workloadRollout, "a ConfigMap or a Secret: the layer's pods that read it restart")
+    static let hook = ImpactRule("hook", .workloadRollout, "a hook of a chart: it runs at these events")
+    static let objectDeleted = ImpactRule(
+        "object-deleted", .workloadRollout, "an object that the layer no longer has: it is deleted")
+    static let objectInUse = ImpactRule(
+        "object-in-use", .noOp, "an object that a layer or the cluster needs: it stays")
+    static let objectKept = ImpactRule(
+        "object-kept", .noOp, "an object with helm.sh/resource-policy: keep: it stays until you delete it")
+    static let holderKept = ImpactRule(
+        "holder-kept", .noOp, "deleting it would delete other objects too: it stays until you delete it")
     static let readinessProbes = ImpactRule(
         "ready-to-proceed", .noOp, "a readiness probe: it applies from the next rollout on")
     static let installPriority = ImpactRule(

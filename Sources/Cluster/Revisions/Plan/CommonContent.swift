@@ -1,6 +1,8 @@
 import CorbelAPI
+import Digests
 
-/// Removes the values and objects that are the same in all revisions and do not affect a rehearsal.
+/// Removes the values and objects that are the same in all revisions and do not affect a rehearsal, and the bulk of the
+/// other objects.
 enum CommonContent {
     /// The kinds whose pods are rehearsed.
     private static let workloads: Set<String> = ["Deployment", "StatefulSet", "DaemonSet"]
@@ -13,7 +15,9 @@ enum CommonContent {
                 let versions = layers.compactMap { all in
                     all.first { $0.profile == layer.profile && $0.name == layer.name }
                 }
-                return versions.count == revisions.count ? reduce(layer, among: versions) : layer
+                var reduced = versions.count == revisions.count ? reduce(layer, among: versions) : layer
+                reduced.manifests = reduced.manifests.map(withoutBulk)
+                return reduced
             }
             reduced.variables = revision.variables.filter { $0.secret != nil }
             return reduced
@@ -24,10 +28,25 @@ enum CommonContent {
         var reduced = layer
         reduced.valuesText = ""
         reduced.values = remainder(of: layer.values, among: all.map(\.values))
+        let objects = all.map { layer in Dictionary(layer.manifests.map { ($0.key, $0) }) { $1 } }
         reduced.manifests = layer.manifests.compactMap { object in
-            let isCommon = all.allSatisfy { $0.manifests.contains(object) }
+            let isCommon = objects.allSatisfy { $0[object.key] == object }
             if !isCommon || object.kind == PodDisruptionBudget.groupKind.kind { return object }
             return workloads.contains(object.kind) ? outline(of: object) : nil
+        }
+        return reduced
+    }
+
+    /// Returns a large object with a digest in place of its data or its schemas, so that it still differs where it did.
+    private static func withoutBulk(_ object: Unstructured) -> Unstructured {
+        let bytes = object.json.encoded
+        guard bytes.count > 4096, !workloads.contains(object.kind) else { return object }
+        var reduced = object
+        reduced.annotations["corbel.dev/digest"] = SHA256Digest.prefixed(of: bytes)
+        for key in ["data", "binaryData"] { reduced.json[key] = nil }
+        if object.hasKind(CustomResourceDefinition.groupKind), var versions = object.spec["versions"]?.arrayValue {
+            for index in versions.indices { versions[index]["schema"] = nil }
+            reduced.json["spec", "versions"] = .array(versions)
         }
         return reduced
     }

@@ -15,7 +15,7 @@ enum IrreversibleSteps {
         let names = Set(layers.map(\.name))
         let kept = Set(layers.flatMap(\.manifests).map(\.key))
         return old.layers.filter { layer in
-            !names.contains(layer.name) && layer.manifests.contains { !kept.contains($0.key) }
+            !names.contains(layer.name) && (layer.content != nil || layer.manifests.contains { !kept.contains($0.key) })
         }.map(\.name)
     }
 
@@ -29,8 +29,8 @@ enum IrreversibleSteps {
     }
 
     private static func removal(of layer: String) -> String {
-        "Layer \(layer) is removed: its objects are pruned, together with everything they own; a revert "
-            + "applies them again, without that data."
+        "Layer \(layer) is removed: its objects are pruned, together with everything they own, unless the plan "
+            + "lists them as left behind; a revert applies them again, without that data."
     }
 
     private static func minorUpgrade(of layer: PlanRecord.Layer) -> String? {

@@ -45,7 +45,7 @@ extension Preflight {
         guard !Set(names).isSubset(of: booted) else { return nil }
         return PreflightFinding(
             .blocks, .imageMissing, message: "the hub has no image \(digest)",
-            remedy: "put it into the hub's images directory (docs/how-to/prepare-hosts.md), or name another image")
+            remedy: "push it with `corbel image push` (docs/how-to/prepare-hosts.md), or name another image")
     }
 
     static func expiringCertificate(of cluster: EdgeCluster, before end: Timestamp) -> PreflightFinding? {

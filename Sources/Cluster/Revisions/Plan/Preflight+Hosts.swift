@@ -42,6 +42,18 @@ extension Preflight {
             remedy: "compare its key, then run `corbel host approve \(host.name) -n \(host.namespace)`")
     }
 
+    /// The host could not be reached from its own cluster, whose routes would take that address for a pod's or a
+    /// service's.
+    static func addressConflict(of host: EdgeHost, joining cluster: EdgeCluster) -> PreflightFinding? {
+        guard let address = host.address, let range = (cluster.network ?? NetworkSpec()).range(containing: address)
+        else { return nil }
+        return PreflightFinding(
+            .blocks, .addressConflict, host: host.name,
+            message: "the address of \(host.name), \(address), is within spec.network.\(range)",
+            remedy: "choose a range outside the site's network before the cluster is provisioned, or give the host "
+                + "another address")
+    }
+
     static func unreachable(_ host: EdgeHost, isBlocking: Bool) -> PreflightFinding? {
         guard let reachable = host.condition(.reachable), reachable.status != .isTrue else { return nil }
         let since = reachable.lastTransitionTime.map { " since \($0.rfc3339)" } ?? ""

@@ -10,28 +10,34 @@ public struct Preflight: Sendable, Hashable {
     public let findings: [PreflightFinding]
     /// The maintenance window that the change waits for. It is not a finding, because it needs no remedy.
     public let window: AwaitedWindow?
+    /// The check of the revision's objects and images, whose findings are among ``findings``.
+    public let content: ContentCheck?
     /// Whether the change needs an approval. Joining hosts need none.
     let awaitsApproval: Bool
 
     /// - Parameters:
     ///   - target: The plan's target revision.
     ///   - joining: The hosts that have yet to join the cluster.
+    ///   - isPending: Whether the cluster's creation has not started, so that it takes a change without an update.
     ///   - hosts: The EdgeHosts of the cluster's namespace.
     ///   - updates: The updates of the cluster.
     ///   - revisions: The target revisions of these updates.
     ///   - imageBytes: The size of the target's operating-system image, if known.
     ///   - lacksImage: Whether the hub reports that it does not have the image.
+    ///   - content: The hub's check of the target's objects and container images.
     public init(
-        of plan: UpdatePlan, to target: ClusterRevision, joining: Set<String> = [], cluster: EdgeCluster,
-        hosts: [EdgeHost], updates: [ClusterUpdate], revisions: [ClusterRevision], imageBytes: Int64? = nil,
-        lacksImage: Bool = false, now: Timestamp
+        of plan: UpdatePlan, to target: ClusterRevision, joining: Set<String> = [], isPending: Bool = false,
+        cluster: EdgeCluster, hosts: [EdgeHost], updates: [ClusterUpdate], revisions: [ClusterRevision],
+        imageBytes: Int64? = nil, lacksImage: Bool = false, content: ContentCheck? = nil, now: Timestamp
     ) {
-        awaitsApproval = plan.fromRevision != nil && plan.hasChanges
+        self.content = content
+        awaitsApproval = plan.fromRevision != nil && plan.hasChanges && !isPending
         let impact = awaitsApproval ? plan.hosts.map { $0.impact }.max() : nil
         window = AwaitedWindow(before: impact ?? .noOp, in: cluster, after: updates, now: now)
         let affected = plan.hosts.filter { $0.impact.touchesHosts || joining.contains($0.name) }
         guard !affected.isEmpty else {
-            findings = plan.hasChanges ? Self.findings(of: cluster, plan) : []
+            findings = Self.sorted(
+                (plan.hasChanges ? Self.findings(of: cluster, plan) : []) + (content?.findings ?? []))
             return
         }
         let blocking = Self.blockingHosts(plan, cluster, hosts)
@@ -44,6 +50,7 @@ public struct Preflight: Sendable, Hashable {
             }
             let findings: [PreflightFinding?] = [
                 joins ? Self.blocker(of: host, joining: cluster) : nil,
+                joins ? Self.addressConflict(of: host, joining: cluster) : nil,
                 Self.unreachable(host, isBlocking: blocking.contains(host.name)), Self.maintenance(of: host),
                 Self.expiringCertificate(of: host, now: now),
                 planned.impact == .repave ? Self.diskTooSmall(on: host, for: imageBytes) : nil, rollback,
@@ -60,7 +67,11 @@ public struct Preflight: Sendable, Hashable {
         if let finding = Self.expiringCertificate(of: cluster, before: end) { all.append(finding) }
         all += byHost + unaffected.compactMap { Self.unreachable($0, isBlocking: true) }
         if lacksImage, let finding = Self.missingImage(of: target, for: downloading, hosts) { all.append(finding) }
-        findings = all.filter { $0.severity == .blocks } + all.filter { $0.severity != .blocks }
+        findings = Self.sorted(all + (content?.findings ?? []))
+    }
+
+    private static func sorted(_ findings: [PreflightFinding]) -> [PreflightFinding] {
+        PreflightFinding.Severity.allCases.flatMap { severity in findings.filter { $0.severity == severity } }
     }
 
     /// Checks an existing update. Returns `nil` if `revisions` does not contain its revisions.
@@ -79,15 +90,16 @@ public struct Preflight: Sendable, Hashable {
         self.init(
             of: UpdatePlan(update.plan, from: from, to: to), to: to, cluster: cluster, hosts: hosts, updates: updates,
             revisions: revisions, imageBytes: imageBytes ?? update.forecast?.imageBytes,
-            lacksImage: lacksImage ?? lackedImage, now: now)
+            lacksImage: lacksImage ?? lackedImage, content: update.forecast?.contentCheck, now: now)
     }
 
-    /// Returns a forecast with the findings. A rehearsal starts with a healthy cluster, so any finding makes the
-    /// forecast unsafe.
+    /// Returns a forecast with the findings. A rehearsal starts with a healthy cluster, so any finding but a
+    /// warning makes the forecast unsafe.
     public func completing(_ forecast: ForecastRecord) -> ForecastRecord {
         var completed = forecast
         completed.findings = findings
-        if !findings.isEmpty { completed.isSafe = false }
+        completed.contentCheck = content
+        if findings.contains(where: { $0.severity != .warns }) { completed.isSafe = false }
         return completed
     }
 
@@ -105,5 +117,11 @@ public struct Preflight: Sendable, Hashable {
 
 extension PreflightFinding {
     /// One line, such as `blocks: reconciliation of berlin is paused`.
-    public var line: String { "\(self.severity == .blocks ? "blocks" : "risk"): \(self.message)" }
+    public var line: String {
+        switch self.severity {
+        case .blocks: "blocks: \(self.message)"
+        case .risks: "risk: \(self.message)"
+        case .warns: "warning: \(self.message)"
+        }
+    }
 }

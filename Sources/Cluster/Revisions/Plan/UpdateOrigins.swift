@@ -5,9 +5,9 @@ public import CorbelAPI
 /// After an interrupted rollout, the hosts that finished run its target, and the others their previous revision.
 public struct UpdateOrigins: Sendable, Hashable {
     /// The update's `fromRevision`: the target of the last interrupted rollout, or else the cluster's current revision.
-    public let start: ClusterRevision?
-    private let running: ClusterRevision?
-    private let updatedHosts: [String: ClusterRevision]
+    public private(set) var start: ClusterRevision?
+    private var running: ClusterRevision?
+    private var updatedHosts: [String: ClusterRevision]
 
     /// Creates origins in which every host runs the same revision; `nil` for a new cluster.
     public init(_ revision: ClusterRevision?) {
@@ -33,6 +33,22 @@ public struct UpdateOrigins: Sendable, Hashable {
         updatedHosts = interrupted.reduce(into: [:]) { updatedHosts, entry in
             for host in entry.update.hostStatuses where host.phase == .done { updatedHosts[host.name] = entry.target }
         }
+    }
+
+    /// The revisions that the update starts from, each once, oldest first.
+    public var revisions: [ClusterRevision] {
+        let all = [start, running].compactMap(\.self) + Array(updatedHosts.values)
+        return Dictionary(all.map { ($0.name, $0) }) { $1 }.values.sorted { $0.precedes($1) }
+    }
+
+    /// Returns the origins with each revision replaced by its namesake in `copies`, such as its embedded form.
+    public func replacing(_ copies: [ClusterRevision]) -> UpdateOrigins {
+        let copy = { (revision: ClusterRevision) in copies.first { $0.name == revision.name } ?? revision }
+        var replaced = self
+        replaced.start = start.map(copy)
+        replaced.running = running.map(copy)
+        replaced.updatedHosts = updatedHosts.mapValues(copy)
+        return replaced
     }
 
     public func revision(of host: String) -> ClusterRevision? { updatedHosts[host] ?? running }

@@ -29,8 +29,23 @@ extension UpdatePlan {
     private var layerLines: [String] {
         diff.changedLayers.flatMap { layer -> [String] in
             let title = "\(sign(layer.change)) \(layer.name) (\(layer.type.rawValue), profile \(layer.profile))"
-            return ["\(title): \(layer.impact.rawValue)"] + layer.changes.flatMap(lines)
+            return ["\(title): \(layer.impact.rawValue)"] + changeLines(layer)
         }
+    }
+
+    /// The objects that come or go with their layer have one line each, without a rule.
+    private func changeLines(_ layer: PlanRecord.Layer) -> [String] {
+        guard layer.change != .changed else { return layer.changes.flatMap(lines) }
+        let (rules, limit) = ([FixedRule.manifest.id, FixedRule.objectDeleted.id], 200)
+        let isListed = { (change: PlanRecord.Change) in
+            change.path.hasPrefix("manifests/") && rules.contains(change.ruleID) && change.from?.objectValue == nil
+        }
+        let objects = layer.changes.filter(isListed).map { change -> String in
+            let count = change.to?.intValue.map { ": \($0)" } ?? ""
+            return "    \(change.to == nil ? "-" : "+") \(change.path.dropFirst("manifests/".count))\(count)"
+        }
+        let more = objects.count > limit ? ["    and \(objects.count - limit) more objects"] : []
+        return layer.changes.filter { !isListed($0) }.flatMap(lines) + Array(objects.prefix(limit)) + more
     }
 
     private func sign(_ kind: PlanRecord.Layer.Kind) -> String {
@@ -45,10 +60,18 @@ extension UpdatePlan {
         let touched = hosts(touchedBy: change)
         let isAll = change.impact.touchesHosts && touched.count == hosts.count
         let scope = isAll ? "all hosts" : touched.isEmpty ? "no host" : touched.joined(separator: ", ")
-        return [
-            "    \(change.path): \(display(change.from)) -> \(display(change.to))",
-            "        \(change.impact.rawValue), \(scope); rule \(change.ruleID) (\(change.ruleText))",
-        ]
+        return differenceLines(change)
+            + ["        \(change.impact.rawValue), \(scope); rule \(change.ruleID) (\(change.ruleText))"]
+    }
+
+    /// An object has a line for each of its first fields that change.
+    private func differenceLines(_ change: PlanRecord.Change) -> [String] {
+        guard change.path.hasPrefix("manifests/"), let from = change.from?.objectValue, let to = change.to?.objectValue
+        else { return ["    \(change.path): \(display(change.from)) -> \(display(change.to))"] }
+        let (paths, limit) = (Set(from.keys + to.keys).sorted(), 10)
+        let more = paths.count > limit ? ["        and \(paths.count - limit) more fields"] : []
+        return ["    \(change.path):"]
+            + paths.prefix(limit).map { "        \($0): \(display(from[$0])) -> \(display(to[$0]))" } + more
     }
 
     private var variableLines: [String] {
@@ -80,7 +103,7 @@ extension Impact {
         switch self {
         case .noOp: "nothing happens"
         case .configReload: "hosts reload their configuration, nothing restarts"
-        case .workloadRollout: "pods restart"
+        case .workloadRollout: "objects change, and pods restart if their template or configuration does"
         case .serviceRestart: "services restart on every host, the control plane first"
         case .rollingUpgrade: "hosts are drained and upgraded one by one"
         case .reboot: "every host reboots, the control plane first"

@@ -68,14 +68,15 @@ public struct UpdatePlan: Sendable, Hashable {
         downtime = record.downtime
     }
 
-    /// The plan as stored in `ClusterUpdate.spec.plan`, without unchanged layers.
+    /// The plan as stored in `ClusterUpdate.spec.plan`, without unchanged layers. A huge diff is abridged.
     public var record: PlanRecord {
         var record = PlanRecord()
         record.clusterName = clusterName
         record.fromRevision = fromRevision
         record.toRevision = toRevision
         record.impact = impact
-        record.layers = diff.changedLayers.map(withAffectedHosts)
+        let layers = diff.changedLayers.map(withAffectedHosts)
+        record.layers = layers.map { $0.abridged(to: PlanRecord.Layer.changesLimit / layers.count) }
         record.variables = diff.variables
         record.hosts = hosts
         record.warnings = warnings

@@ -17,6 +17,10 @@ public struct ProfileProblem: Error, Sendable, Hashable {
         case packLayerMismatch = "PackLayerMismatch"
         case profileNotFound = "ProfileNotFound"
         case composition = "Composition"
+        case dependency = "Dependency"
+        case invalidPreset = "InvalidPreset"
+        case invalidValue = "InvalidValue"
+        case chartFailed = "ChartFailed"
         case unknownDistribution = "UnknownDistribution"
         case unknownMacro = "UnknownMacro"
         case unresolvedReference = "UnresolvedReference"
@@ -91,6 +95,6 @@ extension ProfileProblem: CustomStringConvertible {
         let places = [profile.isEmpty ? nil : "profile \(profile)", layer.map { "layer \($0)" }, path]
         let place = places.compactMap(\.self).joined(separator: ", ")
         let shown = value.map { ": \($0.encodedText.prefix(200))" } ?? ""
-        return (place.isEmpty ? field : place) + ": " + message + shown
+        return SecretPlaceholder.describing("\(place.isEmpty ? field : place): \(message)\(shown)")
     }
 }

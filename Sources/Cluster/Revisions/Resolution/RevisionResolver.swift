@@ -4,6 +4,24 @@ public import CorbelAPI
 /// protocol, so that reconcilers do not depend on a YAML parser.
 public protocol RevisionResolver: Sendable {
     func resolve(_ input: ResolutionInput) -> Resolution
+
+    /// Returns the revision with the objects of its layers; `nil` while they are being read. If they are lost, the
+    /// revision is returned as it is.
+    func embedded(_ revision: ClusterRevision) -> ClusterRevision?
+
+    /// Returns why a cluster's resolution is pending; `nil` if the resolver has only just started, and knows of no
+    /// change.
+    func progress(of cluster: ObjectKey) -> String?
+
+    /// Releases what is kept for a cluster that no longer exists.
+    func forget(_ cluster: ObjectKey)
+}
+
+/// A resolver that does no work in the background needs none of these.
+extension RevisionResolver {
+    public func embedded(_ revision: ClusterRevision) -> ClusterRevision? { revision }
+    public func progress(of cluster: ObjectKey) -> String? { nil }
+    public func forget(_ cluster: ObjectKey) {}
 }
 
 /// Everything that a resolution depends on.
@@ -12,13 +30,16 @@ public struct ResolutionInput: Sendable, Hashable {
     /// The profiles in the cluster's namespace.
     public var profiles: [ClusterProfile]
     public var packs: [Pack]
-    /// The Secrets of `spec.variablesFrom`. Their values are checked against the variables' formats, and used for
-    /// nothing else.
+    /// The Secrets of `spec.variablesFrom`, and those of the cluster's layers that exist.
     public var secrets: [Secret]
     /// The revision that the cluster runs, to detect a changed CNI, a downgrade or a changed immutable variable.
     public var running: ClusterRevision?
     /// The newest Kubernetes version on any host. After an interrupted update, it may be newer than in `running`.
     public var newestKubernetes: SemanticVersion?
+    /// The results of the requests of earlier attempts.
+    public var results: [ResolutionRequest: ResolutionResult] = [:]
+    /// The hub's key for the fingerprints that identify secret values in a revision.
+    public var fingerprintKey: [UInt8] = []
 
     public init(
         cluster: EdgeCluster, profiles: [ClusterProfile], packs: [Pack], secrets: [Secret] = [],
@@ -38,6 +59,8 @@ public enum Resolution: Sendable, Hashable {
     case resolved(ResolvedRevision)
     /// The problems, in the order of profiles and layers; never empty.
     case invalid([ProfileProblem])
+    /// The resolution has to be repeated with the results of these requests. Without requests, it is under way.
+    case pending([ResolutionRequest])
 }
 
 /// A revision's content, before it has an epoch, a sequence and a name.
@@ -45,6 +68,8 @@ public struct ResolvedRevision: Sendable, Hashable {
     /// The spec of a ``ClusterRevision`` without epoch, sequence, digest and signature.
     public var spec: JSONValue
     public var warnings: [Notice]
+    /// The entries that the Secret of each layer needs, by layer and key. An entry never changes once it is stored.
+    public var layerSecrets: [String: [String: String]] = [:]
 
     public init(spec: JSONValue, warnings: [Notice] = []) {
         self.spec = spec

@@ -32,6 +32,9 @@ public struct GroupResource: Sendable, Hashable, Comparable, CustomStringConvert
         self.resource = resource
     }
 
+    /// The repositories of a project in the hub's registry. Only roles know this resource; it has no objects.
+    public static let repositories = GroupResource(APIGroup.corbel, "repositories")
+
     public var description: String { group.isEmpty ? resource : "\(resource).\(group)" }
 
     public static func < (left: GroupResource, right: GroupResource) -> Bool {

@@ -34,5 +34,7 @@ public enum ObjectName {
     public static func cluster(ofRevision name: String) -> String {
         name.split(separator: "-", omittingEmptySubsequences: false).dropLast(3).joined(separator: "-")
     }
+    /// The Secret with the secret values of a layer's objects, for which revisions have placeholders.
+    public static func layerSecret(_ layer: String, of cluster: String) -> String { "\(cluster).layer.\(layer)" }
     public static func inventory(_ layer: String, of cluster: String) -> String { "\(cluster)-layer-\(layer)" }
 }

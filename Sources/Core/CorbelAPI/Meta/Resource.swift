@@ -146,6 +146,9 @@ extension Resource {
         set { json["status"] = newValue }
     }
 
+    /// Whether the object has a status, even an empty one.
+    public var hasStatus: Bool { json["status"] != nil }
+
     /// The generation that the status describes (`status.observedGeneration`).
     @inlinable public var observedGeneration: Int {
         get { json["status", "observedGeneration"]?.intValue ?? 0 }

@@ -8,6 +8,8 @@ public enum WaitReason: String, CaseIterable, FieldValue {
     case invalidSpec = "InvalidSpec"
     /// The cluster's profiles cannot be resolved into a revision.
     case profilesNotResolved = "ProfilesNotResolved"
+    /// The hub is importing packs, rendering charts or reading layers.
+    case resolving = "Resolving"
     /// A ClusterRevision has not reached the cluster's owner yet.
     case revisionMissing = "RevisionMissing"
     /// The Secret with the hosts' user data does not exist.
@@ -132,7 +134,7 @@ public enum WaitReason: String, CaseIterable, FieldValue {
     case hostApplying = "HostApplying"
     /// A host has finished its task, and its Node is not ready yet.
     case hostSettling = "HostSettling"
-    /// Another host does not have the container images of the new Kubernetes version yet.
+    /// A host does not have the container images of an update yet.
     case waitingForImages = "WaitingForImages"
     /// A host's new Kubernetes version would violate the version skew policy.
     case versionSkew = "VersionSkew"
@@ -179,7 +181,13 @@ public enum WaitReason: String, CaseIterable, FieldValue {
     case layerNotReady = "LayerNotReady"
     /// Objects that are no longer part of a layer are being deleted.
     case pruningLayer = "PruningLayer"
-    /// The value of a sensitive variable is missing.
+    /// The site has not loaded the manifests of a layer yet.
+    case layerContentMissing = "LayerContentMissing"
+    /// A Helm hook of a layer has not finished.
+    case hookRunning = "HookRunning"
+    /// A Helm hook of a layer has failed.
+    case hookFailed = "HookFailed"
+    /// The value of a sensitive variable, or another secret value of a layer, is missing.
     case secretMissing = "SecretMissing"
     /// Another client keeps changing an object of a layer.
     case driftCorrected = "DriftCorrected"

@@ -106,6 +106,10 @@ public struct IPAddressRange: Sendable, Hashable, CustomStringConvertible {
         bytes = address.bytes
     }
 
+    public func contains(_ address: IPAddress) -> Bool {
+        IPAddressRange("\(address)/\(address.bytes.count * 8)").map(overlaps) ?? false
+    }
+
     public func overlaps(_ other: IPAddressRange) -> Bool {
         guard isIPv6 == other.isIPv6 else { return false }
         let common = min(prefix, other.prefix)

@@ -5,7 +5,7 @@ import Synchronization
 ///
 /// An identity changes when its certificate is renewed. Only the newest few are kept.
 public final class HTTPClientCache: Sendable {
-    private static let limit = 8
+    private static let limit = 12
 
     private let clients = Mutex<[(identity: ClientIdentity, client: TLSHTTPClient)]>([])
 

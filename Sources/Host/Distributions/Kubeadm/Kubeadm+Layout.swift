@@ -21,7 +21,9 @@ extension Kubeadm {
 
     public var layout: NodeLayout {
         NodeLayout(
-            marker: Self.stateDirectory, clusterCA: Self.clusterCA, adminKubeconfig: "/etc/kubernetes/admin.conf",
+            marker: Self.stateDirectory, clusterCA: Self.clusterCA,
+            serverCertificate: Self.certificateDirectory + "/apiserver.crt",
+            serverKey: Self.certificateDirectory + "/apiserver.key", adminKubeconfig: "/etc/kubernetes/admin.conf",
             nodeKubeconfig: Self.kubeletKubeconfig)
     }
 

@@ -126,7 +126,7 @@ extension Kubeadm {
     public var valueUses: [(path: String, use: ValueUse)] {
         [
             ("cluster.config.initConfiguration", .join), ("cluster.config.joinConfiguration", .join),
-            ("cluster.config.kubeProxyConfiguration", .clusterCreation), ("cluster", .reconfiguration),
+            ("cluster.config.kubeProxyConfiguration", .clusterCreation), ("cluster.config", .reconfiguration),
         ]
     }
 

@@ -207,6 +207,9 @@ actor HubLink {
 
     // MARK: A registered host
 
+    /// The address of the hub, such as `https://hub:7443`.
+    var url: String { configuration.hubURL }
+
     /// Returns a client of the hub that acts as this host.
     ///
     /// - Precondition: The host has registered.

@@ -37,7 +37,7 @@ struct InventoryReporter: Sendable {
         patch.agentVersion = CorbelVersion.current
         patch.bootID = facts.bootID
         patch.os = BootedSystem {
-            $0.slot = facts.booted.rawValue
+            $0.slot = facts.booted
             $0.version = content?.version
             $0.digest = content?.digest
         }

@@ -26,7 +26,8 @@ actor MachineLink {
     private let changes: AsyncStream<Void>
     private let changeContinuation: AsyncStream<Void>.Continuation
 
-    private var machine: HostMachine?
+    /// The machine as it was last read; `nil` until an owner has it.
+    private(set) var machine: HostMachine?
     /// The name of the machine in each owner that it was found in.
     private var names: [String: String] = [:]
     private var client: (any ResourceClient)?
@@ -44,6 +45,8 @@ actor MachineLink {
     private var apiServer: APIServerAddress?
     /// The usage of CPU, memory and disk; empty until it is known.
     private var resources = ResourceUsage()
+    /// What the host keeps for its site; `nil` until it is known, and on a worker.
+    private var content: ContentStatus?
     /// Whether reports are held back during a pivot: the objects that it moves must not change meanwhile.
     private(set) var isHeld = false
     /// The uptime at which the owner's `Retry-After` ends.
@@ -163,6 +166,11 @@ actor MachineLink {
         changeContinuation.yield()
     }
 
+    func record(_ content: ContentStatus) {
+        self.content = content
+        changeContinuation.yield()
+    }
+
     /// Delivers accepted reports, one at a time, until it is cancelled. Call it once.
     func deliverChanges() async { for await _ in changes { await deliverIfPossible() } }
 
@@ -213,6 +221,7 @@ actor MachineLink {
         if let cpu = resources.cpu { updated.resources.cpu = cpu }
         if let memory = resources.memory { updated.resources.memory = memory }
         if let disk = resources.disk { updated.resources.disk = disk }
+        if let content, updated.role == .controlPlane { updated.content = content }
         report?.write(into: &updated)
         guard updated != before else { return }
         do {

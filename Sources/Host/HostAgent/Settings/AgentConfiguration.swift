@@ -28,9 +28,6 @@ public struct AgentConfiguration: Sendable, Hashable {
     public var namespace: String
     /// The port on 127.0.0.1 at which the host reaches its site's API servers, whichever of them are up.
     public var balancerPort: Int
-    /// The URL of a directory at the site that has copies of system images, with a slash at its end; `nil` if there is
-    /// none.
-    public var imageMirror: String?
     public var heartbeatInterval: Duration
     public var healthInterval: Duration
     /// Fields that this version does not know. They do not keep the agent from starting: the file outlives updates of
@@ -39,7 +36,7 @@ public struct AgentConfiguration: Sendable, Hashable {
 
     /// The fields `logLevel` and `host` are read by the agent's executable.
     private static let fields = [
-        "name", "address", "dataDirectory", "hub", "tokenFile", "namespace", "balancerPort", "imageMirror",
+        "name", "address", "dataDirectory", "hub", "tokenFile", "namespace", "balancerPort",
         "heartbeatSeconds", "healthSeconds", "logLevel", "host",
     ]
 
@@ -97,7 +94,6 @@ public struct AgentConfiguration: Sendable, Hashable {
         if let given = json["balancerPort"], !(1...65535).contains(balancerPort) || given.intValue == nil {
             problems.append(.invalid("balancerPort", given, "must be a port from 1 to 65535"))
         }
-        imageMirror = Self.mirror(json["imageMirror"], &problems)
         heartbeatInterval = seconds("heartbeatSeconds", default: Int(Defaults.heartbeatInterval.components.seconds))
         healthInterval = seconds("healthSeconds", default: 5)
         if !hubURL.isEmpty, !hubURL.hasPrefix("https://") {
@@ -122,21 +118,5 @@ public struct AgentConfiguration: Sendable, Hashable {
             return nil
         }
         return endpoint
-    }
-
-    /// - Parameter value: `http://…` or `https://…`.
-    private static func mirror(_ value: JSONValue?, _ problems: inout [FieldError]) -> String? {
-        guard let value else { return nil }
-        let text = value.stringValue ?? ""
-        if text.contains("@") {
-            // As for the proxy, leave out the value.
-            problems.append(.forbidden("imageMirror", "servers that require a password are not supported"))
-            return nil
-        }
-        guard text.hasPrefix("http://") || text.hasPrefix("https://") else {
-            problems.append(.invalid("imageMirror", value, "must start with http:// or https://"))
-            return nil
-        }
-        return text.hasSuffix("/") ? text : text + "/"
     }
 }

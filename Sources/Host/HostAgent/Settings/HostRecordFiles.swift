@@ -2,11 +2,11 @@ import CorbelAPI
 import Effects
 import HostStateMachine
 
-/// The agent's files on the persistent partition: the journal, downloaded images, the last settings and datastore
+/// The agent's files on the persistent partition: the journal, downloaded content, the last settings and datastore
 /// snapshots.
 ///
 ///     journal            what the host was doing
-///     images/<digest>    an image; `<digest>.part` during the download, `<digest>.copy` if it is from a mirror
+///     content/           the registry of ``ContentCache``
 ///     settings.json      the settings of the bootstrap Secret and the Kubernetes layer, for the host's current
 ///                        revision and the one before; see ``SettingsHistory``
 ///     next-settings.json the same for the target revision of a task
@@ -25,7 +25,7 @@ struct HostRecordFiles: Sendable {
     let files: any FileStore
 
     private var journalPath: String { directory + "/journal" }
-    private var imageDirectory: String { directory + "/images" }
+    var contentDirectory: String { directory + "/content" }
     private var settingsPath: String { directory + "/settings.json" }
     private var nextSettingsPath: String { directory + "/next-settings.json" }
     private var memberCountPath: String { directory + "/datastore-members" }
@@ -33,7 +33,7 @@ struct HostRecordFiles: Sendable {
 
     func prepare() async throws {
         try await files.makeDirectory(directory, mode: 0o700)
-        try await files.makeDirectory(imageDirectory, mode: 0o700)
+        try await files.makeDirectory(contentDirectory, mode: 0o700)
     }
 
     /// Returns the journal's bytes; `nil` if there is no journal.
@@ -76,27 +76,8 @@ struct HostRecordFiles: Sendable {
         try await files.writeDurably(journalPath, HostJournal.encode(entries), mode: 0o600)
     }
 
-    func imagePath(_ digest: String) -> String {
-        imageDirectory + "/" + digest.filter { $0.isASCII && ($0.isLetter || $0.isNumber) }
-    }
-
-    /// Removes all images but one: no other is needed again.
-    func removeImages(except digest: String) async throws {
-        let kept = imagePath(digest)
-        for entry in try await files.list(imageDirectory) where !"\(imageDirectory)/\(entry.name)".hasPrefix(kept) {
-            try await files.remove("\(imageDirectory)/\(entry.name)")
-        }
-    }
-
-    /// Returns the largest image that can be downloaded, in bytes: the free space beyond the reserve, plus the space
-    /// of the images that a download replaces.
-    func imageRoom() async throws -> Int64 {
-        let held = try await files.list(imageDirectory).reduce(Int64(0)) { $0 + Int64($1.size) }
-        return max(0, try await freeBytes() + held - Self.reserve)
-    }
-
-    /// Returns the free space of the disk for images, in bytes.
-    func freeBytes() async throws -> Int64 { try await files.freeBytes(at: imageDirectory) }
+    /// Returns how many bytes downloads may still take: the free space beyond the reserve.
+    func imageRoom() async throws -> Int64 { max(0, try await files.freeBytes(at: contentDirectory) - Self.reserve) }
 
     /// Returns the last known number of datastore members: a member that starts without a quorum cannot report it.
     func datastoreMemberCount() async throws -> Int? {

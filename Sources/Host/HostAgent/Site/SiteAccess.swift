@@ -36,6 +36,15 @@ struct SiteAccess: Sendable {
             server: "https://\(balancer)", httpClient: httpClient, registry: .site, userAgent: "corbel-agent")
     }
 
+    /// Returns the identity with which this host reads the content of others; `nil` while the site is unknown. Once the
+    /// certificate from the hub has expired, it is that of kubelet, which the site renews.
+    func peerIdentity() async throws -> ClientIdentity? {
+        guard let caBundle = try await directory.caBundle() else { return nil }
+        let identity = try await hub.identity(trusting: caBundle)
+        if isUsable(identity) { return identity }
+        return try await kubeconfigs.kubeconfig(at: effects.files.nodeLayout().nodeKubeconfig).identity
+    }
+
     private func isUsable(_ identity: ClientIdentity) -> Bool {
         guard let info = try? CertificateInfo(pem: PEM(bytes: identity.certificate)) else { return false }
         return effects.time.now <= info.validity.notAfter

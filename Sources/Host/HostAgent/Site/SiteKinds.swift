@@ -8,6 +8,7 @@ struct SiteKinds {
     /// The annotation with the version of Corbel that a definition is from.
     private static let versionAnnotation = "corbel.dev/version"
     private static let attempts = 5
+    private static let fieldManager = "corbel-agent"
 
     static let definitions = ResourceRegistry.site.definitions.filter { !$0.isBuiltIn }.map { kind in
         var definition = kind.customResourceDefinition
@@ -21,7 +22,8 @@ struct SiteKinds {
     /// Installs the definitions of this version. Definitions that are up to date are not written, and those of a
     /// newer version stay: while the hosts are updated one after the other, either version may lead.
     ///
-    /// A definition that the server refuses to change belongs to another owner, and stays as it is.
+    /// A definition stays as it is if it belongs to a layer or to Cluster API itself, or if the server refuses to
+    /// change it.
     func define() async throws {
         for definition in Self.definitions {
             do {
@@ -48,10 +50,14 @@ struct SiteKinds {
     }
 
     private func write(_ definition: Unstructured) async throws {
-        let options = WriteOptions(fieldManager: "corbel-agent")
+        let options = WriteOptions(fieldManager: Self.fieldManager)
         guard var present = try await site.find(CustomResourceDefinition.self, name: definition.name) else {
             _ = try await site.create(definition, options)
             return
+        }
+        if Self.isForeign(present) {
+            let metadata: Logger.Metadata = ["name": "\(definition.name)"]
+            return logger.notice("leaving a CustomResourceDefinition to its other owner", metadata: metadata)
         }
         switch Self.age(of: present) {
         case .newer: return
@@ -62,6 +68,15 @@ struct SiteKinds {
         present.spec = definition.spec
         present.annotations[Self.versionAnnotation] = CorbelVersion.current
         _ = try await site.update(Unstructured(present), subresource: nil, options)
+    }
+
+    /// Whether a layer has applied the definition, or another client has written one of Cluster API's. Upstream's have
+    /// the same names as Corbel's, and accept all of Corbel's objects.
+    private static func isForeign(_ definition: CustomResourceDefinition) -> Bool {
+        if definition.label("corbel.dev/layer") != nil { return true }
+        guard definition.spec["group"]?.stringValue == Cluster.groupKind.group else { return false }
+        let managers = definition.json["metadata", "managedFields"]?.arrayValue ?? []
+        return managers.contains { $0["manager"]?.stringValue != fieldManager && $0["fieldsV1", "f:spec"] != nil }
     }
 
     private enum Age {

@@ -17,6 +17,8 @@ struct SiteLeader: Sendable {
     let access: SiteAccess
     let leadership: SiteLeadership
     let holder: EndpointHolder
+    /// Loads the content of a layer.
+    let layerContent: @Sendable (BlobReference) async throws -> [UInt8]
     let logger: Logger
 
     /// Runs until it is cancelled. Does nothing on other than control-plane hosts.
@@ -59,9 +61,13 @@ struct SiteLeader: Sendable {
         try await SiteKinds(site: site, logger: logger).define()
         let runner = ControllerRunner(
             client: site, reconcilers: Reconcilers.site(term: term), time: effects.time, random: effects.random,
-            name: "corbel-site", logger: logger, reading: ClusterUpdateReconciler.probedObjects)
+            name: "corbel-site", logger: logger, reading: ClusterUpdateReconciler.probedObjects,
+            layerContent: layerContent)
         let publisher = JoinPublisher(namespace: registration.namespace, effects: effects, site: site, logger: logger)
-        try await runTogether([runner.run, { try await runLink(site) }, publisher.run])
+        let dryRunner = DryRunner(
+            hubURL: await hub.url, httpClient: { await hub.httpClient() }, site: site, time: effects.time,
+            logger: logger)
+        try await runTogether([runner.run, { try await runLink(site) }, publisher.run, dryRunner.run])
     }
 
     /// Exchanges with the hub whenever the link is up, until it is cancelled.

@@ -1,3 +1,4 @@
+import CorbelAPI
 import Digests
 import Effects
 
@@ -16,7 +17,7 @@ actor PartitionSlotWriter: SlotWriter {
     static let labelInterval: Int64 = 16 << 20
     private static let readSize: Int64 = 1 << 20
 
-    private let slot: SlotName
+    private let slot: Slot
     private let image: SlotImage
     private let device: any BlockDevice
     private let onClose: @Sendable () -> Void
@@ -27,7 +28,7 @@ actor PartitionSlotWriter: SlotWriter {
     private var isClosed = false
 
     init(
-        slot: SlotName, image: SlotImage, device: any BlockDevice, labels: SlotLabels, durableBytes: Int64,
+        slot: Slot, image: SlotImage, device: any BlockDevice, labels: SlotLabels, durableBytes: Int64,
         onClose: @escaping @Sendable () -> Void
     ) {
         self.slot = slot

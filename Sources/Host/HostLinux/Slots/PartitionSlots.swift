@@ -1,3 +1,4 @@
+public import CorbelAPI
 public import Effects
 import Synchronization
 
@@ -6,7 +7,7 @@ import Synchronization
 ///
 /// The boot loader passes the booted slot on the kernel's command line: `corbel.slot=A`.
 public final class PartitionSlots: SlotStore {
-    private let paths: [SlotName: String]
+    private let paths: [Slot: String]
     private let devices: any DeviceStore
     private let files: any FileReader
     private let isWriting = Mutex(false)
@@ -20,7 +21,7 @@ public final class PartitionSlots: SlotStore {
         self.files = files
     }
 
-    public func bootedSlot() async throws -> SlotName {
+    public func bootedSlot() async throws -> Slot {
         let line = String(decoding: try await files.read("/proc/cmdline", limit: 64 << 10), as: UTF8.self)
         guard let slot = KernelCommandLine(line).slot else {
             throw EffectError(
@@ -31,7 +32,7 @@ public final class PartitionSlots: SlotStore {
         return slot
     }
 
-    public func content(of slot: SlotName) async throws -> SlotState {
+    public func content(of slot: Slot) async throws -> SlotState {
         let device = try await open(slot, for: .reading)
         let result: Result<SlotState, any Error>
         do {
@@ -66,7 +67,7 @@ public final class PartitionSlots: SlotStore {
         }
     }
 
-    private func writer(for image: SlotImage, in slot: SlotName) async throws -> PartitionSlotWriter {
+    private func writer(for image: SlotImage, in slot: Slot) async throws -> PartitionSlotWriter {
         let device = try await open(slot, for: .writing)
         do {
             let capacity = SlotLabels.capacity(of: device)
@@ -90,12 +91,12 @@ public final class PartitionSlots: SlotStore {
         }
     }
 
-    func path(of slot: SlotName) -> String {
+    func path(of slot: Slot) -> String {
         guard let path = paths[slot] else { preconditionFailure("both slots have a path") }
         return path
     }
 
-    private func open(_ slot: SlotName, for access: DeviceAccess) async throws -> any BlockDevice {
+    private func open(_ slot: Slot, for access: DeviceAccess) async throws -> any BlockDevice {
         try await devices.open(path(of: slot), for: access)
     }
 }

@@ -1,3 +1,5 @@
+public import CorbelAPI
+
 /// Decides whether to reboot a machine whose agent cannot start. Without a running agent, only a reboot ends a trial.
 ///
 ///     booted system    | uptime                | the machine

@@ -1,3 +1,5 @@
+public import CorbelAPI
+
 /// A write of one copy of the boot variables. It must not touch anything else.
 public struct BootWrite: Sendable, Hashable {
     /// 0 or 1.

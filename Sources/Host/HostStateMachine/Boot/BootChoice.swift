@@ -1,3 +1,5 @@
+public import CorbelAPI
+
 /// The slot that the boot loader chooses from the boot variables. GRUB's script (`packaging/boot/grub.cfg`) and the
 /// simulated boot loaders follow the same rules.
 ///

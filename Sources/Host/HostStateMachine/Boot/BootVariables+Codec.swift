@@ -1,3 +1,5 @@
+import CorbelAPI
+
 extension BootVariables {
     /// The size of a block in bytes: one sector, which a disk writes atomically.
     public static let blockSize = 512

@@ -1,3 +1,5 @@
+public import CorbelAPI
+
 /// The boot loader's information about the slots.
 ///
 /// There are two copies, each in its own block with a sequence number and a checksum (``BootBlocks``). A write

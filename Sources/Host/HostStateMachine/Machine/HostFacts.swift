@@ -1,3 +1,5 @@
+public import CorbelAPI
+
 /// The facts that the agent finds when it starts.
 public struct HostFacts: Sendable, Hashable {
     public var booted: Slot

@@ -17,6 +17,22 @@ public struct HostFailure: Error, Sendable, Hashable {
         /// The action was cancelled.
         case cancelled = "Cancelled"
 
+        /// The reason to report for the failure.
+        var reason: HostTaskStatus.Reason {
+            switch self {
+            case .noSpace: .noSpace
+            case .digestMismatch: .digestMismatch
+            case .network: .network
+            case .timeout: .timeout
+            case .unavailable: .unavailable
+            case .commandFailed: .commandFailed
+            case .io: .io
+            case .invalid: .invalid
+            case .notFound: .notFound
+            case .cancelled: .cancelled
+            }
+        }
+
         var isTransient: Bool {
             switch self {
             case .network, .timeout, .unavailable, .commandFailed, .io, .digestMismatch: true

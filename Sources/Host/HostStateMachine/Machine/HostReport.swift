@@ -20,8 +20,8 @@ public struct HostReport: Sendable, Hashable {
         if let running { machine.running = running }
         machine.failedImages = failedImages
         machine.slots = SlotStatus {
-            $0.booted = booted.rawValue
-            $0.committed = committed.rawValue
+            $0.booted = booted
+            $0.committed = committed
             $0.a = slots.a?.status
             $0.b = slots.b?.status
         }

@@ -47,7 +47,7 @@ public struct HostSpec: Sendable, Hashable {
         guard let task = machine.task else { return false }
         if task.parameters.isClusterInitialized { return true }
         guard let status = machine.taskStatus else { return false }
-        return status.reason == HostTaskStatus.clusterAlreadyInitialized
+        return status.reason == .clusterAlreadyInitialized
             || (status.id == task.id && status.phase == .done)
     }
 }

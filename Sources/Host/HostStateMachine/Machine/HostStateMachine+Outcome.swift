@@ -90,7 +90,7 @@ extension HostStateMachine {
         switch batch.purpose {
         case .step: stepFailed(failure, of: action)
         case .commit where isExhausted:
-            rollBack(.host, HostTaskStatus.commitFailed, "cannot commit the slot: \(failure.message)")
+            rollBack(.host, .commitFailed, "cannot commit the slot: \(failure.message)")
         case .configuration where isExhausted:
             retry = Retry()
             if failure.kind == .unavailable || configurationPostponedUntil != nil { return postponeConfiguration() }
@@ -176,15 +176,15 @@ extension HostStateMachine {
             // Rendering the running state later repairs what the task has left behind.
             postponeConfiguration()
             let message = "\(progress.message); the rollback failed too: \(failure.message)"
-            return finish(.failed, progress, cause: progress.cause, reason: failure.kind.rawValue, message: message)
+            return finish(.failed, progress, cause: progress.cause, reason: failure.kind.reason, message: message)
         }
         if progress.step == .rebooting {
             let message = "cannot write the boot variables: \(failure.message)"
-            return rollBack(.host, HostTaskStatus.bootVariablesNotWritable, message)
+            return rollBack(.host, .bootVariablesNotWritable, message)
         }
         // A failed download is the fault of the network or the registry, unless the host's disk is full.
         let isFetching = progress.step == .downloading && failure.kind != .noSpace
-        rollBack(isFetching ? .cluster : failure.kind.cause, failure.kind.rawValue, failure.message)
+        rollBack(isFetching ? .cluster : failure.kind.cause, failure.kind.reason, failure.message)
     }
 }
 
@@ -222,7 +222,7 @@ extension HostStateMachine {
     }
 
     /// Starts the rollback of a task. A failure in a new slot that is the host's fault marks the image as failed.
-    mutating func rollBack(_ cause: HostTaskStatus.Cause, _ reason: String, _ message: String) {
+    mutating func rollBack(_ cause: HostTaskStatus.Cause, _ reason: HostTaskStatus.Reason, _ message: String) {
         guard var progress = record.current, let world else { return }
         progress.cause = cause
         progress.reason = reason
@@ -245,13 +245,13 @@ extension HostStateMachine {
         if progress.newSlot != nil, let digest = progress.task.target?.osDigest { clearFailedImage(digest) }
         if progress.task.type == .reset { return leave(progress) }
         guard let target = progress.task.target else {
-            return finish(.done, progress, cause: nil, reason: "", message: "")
+            return finish(.done, progress, cause: nil, reason: nil, message: "")
         }
         let running = JournalEntry.running(progress.isReconstructed ? nil : withBootedSystem(target))
         // The journal now has the running state, unless the task was reconstructed.
         mayRestoreRunningState = progress.isReconstructed
         persist(running)
-        finish(.done, progress, cause: nil, reason: "", message: "")
+        finish(.done, progress, cause: nil, reason: nil, message: "")
         // Written twice: if corruption destroyed the only entry, the host would report its previous state as running.
         persist(running)
     }
@@ -284,7 +284,8 @@ extension HostStateMachine {
     }
 
     mutating func finish(
-        _ phase: HostTaskStatus.Phase, _ progress: TaskProgress, cause: HostTaskStatus.Cause?, reason: String,
+        _ phase: HostTaskStatus.Phase, _ progress: TaskProgress, cause: HostTaskStatus.Cause?,
+        reason: HostTaskStatus.Reason?,
         message: String
     ) {
         let irreversible = progress.cannotBeUndone.joined(separator: "; ")

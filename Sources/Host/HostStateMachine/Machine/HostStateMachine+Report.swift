@@ -25,7 +25,7 @@ extension HostStateMachine {
         if report?.task == nil {
             report?.task = record.current.map { HostTaskStatus(id: $0.task.id, type: $0.task.type, phase: .accepted) }
         }
-        report?.task?.reason = HostTaskStatus.journalNotWritable
+        report?.task?.reason = .journalNotWritable
         report?.task?.message = "cannot write the journal: \(retry.message)"
         return report
     }
@@ -75,10 +75,10 @@ extension HostStateMachine {
             reason: reason(of: progress), message: message, since: progress.since)
     }
 
-    private func reason(of progress: TaskProgress) -> String {
-        if progress.step.isRollingBack { return HostTaskStatus.reverting }
-        if progress.step == .prepared { return HostTaskStatus.waitingForGate }
-        return retry.isBlockedByQuorum ? HostTaskStatus.waitingForDatastore : ""
+    private func reason(of progress: TaskProgress) -> HostTaskStatus.Reason? {
+        if progress.step.isRollingBack { return .reverting }
+        if progress.step == .prepared { return .waitingForGate }
+        return retry.isBlockedByQuorum ? .waitingForDatastore : nil
     }
 
     /// Returns what the current step does. Controllers prefix it, as in `host-1 is joining: installing Kubernetes`, so

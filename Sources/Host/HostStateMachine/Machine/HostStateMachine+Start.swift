@@ -102,7 +102,7 @@ extension HostStateMachine {
             .finished(
                 HostTaskStatus(
                     id: progress.task.id, type: progress.task.type, phase: .failed, cause: .host,
-                    reason: HostTaskStatus.interrupted,
+                    reason: .interrupted,
                     message: "unexpectedly booted slot \(booted.rawValue)",
                     since: moment.now)))
     }
@@ -163,7 +163,7 @@ extension HostStateMachine {
         case .applying, .configuring, .restarting, .validating:
             let agentDecided = variables.first != newSlot && !variables[newSlot].isFailed
             if agentDecided {
-                rollBack(.cluster, HostTaskStatus.clusterNotHealthy, "the cluster did not become healthy in time")
+                rollBack(.cluster, .clusterNotHealthy, "the cluster did not become healthy in time")
             }
             if !agentDecided { bootLoaderFellBack(progress) }
         }
@@ -185,7 +185,7 @@ extension HostStateMachine {
         if progress.bootID == world.bootID { return }
         if isArmed {
             return rollBack(
-                .host, HostTaskStatus.bootLoaderCannotWrite,
+                .host, .bootLoaderCannotWrite,
                 "the boot loader skipped the new slot: with this firmware, it cannot write to its partition")
         }
         // The step arms the slot in this boot, even if it started in an earlier one.
@@ -196,7 +196,7 @@ extension HostStateMachine {
 
     private mutating func bootLoaderFellBack(_ progress: TaskProgress) {
         rollBack(
-            .host, HostTaskStatus.bootFailed, "the boot loader fell back from slot \(progress.newSlot?.rawValue ?? "")")
+            .host, .bootFailed, "the boot loader fell back from slot \(progress.newSlot?.rawValue ?? "")")
     }
 
     /// Whether the new slot contains the complete image of the task.
@@ -230,7 +230,7 @@ extension HostStateMachine {
         progress.boots = configuration.validationBoots
         enter(.validating, progress)
         if world.variables[world.booted].isFailed {
-            rollBack(.host, HostTaskStatus.bootFailed, "the slot is marked as failed")
+            rollBack(.host, .bootFailed, "the slot is marked as failed")
         }
     }
 }

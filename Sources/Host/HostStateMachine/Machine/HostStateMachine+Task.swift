@@ -15,7 +15,7 @@ extension HostStateMachine {
         if isForeign(task) {
             // The hub may have been restored to a time when the host belonged to that cluster.
             refuse(
-                task, HostTaskStatus.belongsToAnotherCluster,
+                task, .belongsToAnotherCluster,
                 "runs revision \(record.running?.revision ?? "") of another cluster")
             return []
         }
@@ -39,13 +39,13 @@ extension HostStateMachine {
     /// after it was superseded.
     private func hasEnded(_ id: String) -> Bool {
         guard let last = record.finished.last, last.id == id else { return false }
-        return last.reason != HostTaskStatus.superseded
+        return last.reason != .superseded
     }
 
     private mutating func switchTo(_ task: HostTask) -> [HostAction.Operation] {
         let token = FencingToken(of: task)
         guard token >= record.fencingToken else {
-            refuse(task, HostTaskStatus.staleFencingToken, staleMessage(token))
+            refuse(task, .staleFencingToken, staleMessage(token))
             return []
         }
         if token > record.fencingToken { persist(.fencingToken(token)) }
@@ -123,17 +123,17 @@ extension HostStateMachine {
         }
         retry = Retry()
         finish(
-            .failed, current, cause: nil, reason: HostTaskStatus.superseded,
+            .failed, current, cause: nil, reason: .superseded,
             message: "the task was replaced before its gate opened")
         return []
     }
 
     mutating func accept(_ task: HostTask) {
         guard let world else { return }
-        if let problem = problem(with: task) { return refuse(task, HostTaskStatus.invalidTask, problem) }
+        if let problem = problem(with: task) { return refuse(task, .invalidTask, problem) }
         if createsSecondCluster(task) {
             return refuse(
-                task, HostTaskStatus.clusterAlreadyInitialized,
+                task, .clusterAlreadyInitialized,
                 "the cluster already exists, but this disk has none of its data; give the host a new name, and "
                     + "replace the old name in the cluster's pool")
         }
@@ -144,14 +144,14 @@ extension HostStateMachine {
         let changesSlot = changesSlot(task, in: world)
         guard !changesSlot || world.spare != nil else {
             return refuse(
-                task, HostTaskStatus.noSpareSlot,
+                task, .noSpareSlot,
                 "slot \(world.booted.rawValue) is on trial, and only the other slot is good")
         }
         if changesSlot, !task.parameters.retriesFailedImage, let digest = task.target?.osDigest,
             record.failedImages.contains(digest)
         {
             return refuse(
-                task, HostTaskStatus.imageFailedBefore,
+                task, .imageFailedBefore,
                 "image \(digest) has failed here before, and is retried only on request")
         }
         refused = nil
@@ -196,11 +196,11 @@ extension HostStateMachine {
         return task.target?.osDigest != world.slots[world.booted]?.digest
     }
 
-    private mutating func refuse(_ task: HostTask, _ reason: String, _ message: String) {
+    private mutating func refuse(_ task: HostTask, _ reason: HostTaskStatus.Reason, _ message: String) {
         refuse(task.id, reason, message)
     }
 
-    private mutating func refuse(_ id: String, _ reason: String, _ message: String) {
+    private mutating func refuse(_ id: String, _ reason: HostTaskStatus.Reason, _ message: String) {
         if refused?.id == id, refused?.reason == reason { return }
         refused = HostTaskStatus(id: id, phase: .refused, reason: reason, message: message, since: moment.now)
     }
@@ -213,7 +213,7 @@ extension HostStateMachine {
             return
         }
         refuse(
-            unknown.id, HostTaskStatus.unknownTask,
+            unknown.id, .unknownTask,
             "spec.task.type: corbel-agent \(CorbelVersion.current) does not support \(unknown.type)")
     }
 
@@ -253,10 +253,10 @@ extension TaskProgress {
     /// any image; a command that fails during a bootstrap may equally be the cluster's fault, and the bootstrap is
     /// retried automatically.
     var blamesImage: Bool {
-        if task.type == .bootstrap, reason == HostFailure.Kind.commandFailed.rawValue { return false }
-        let diskFailures = [
-            HostFailure.Kind.noSpace.rawValue, HostTaskStatus.bootLoaderCannotWrite,
-            HostTaskStatus.bootVariablesNotWritable,
+        if task.type == .bootstrap, reason == .commandFailed { return false }
+        let diskFailures: [HostTaskStatus.Reason?] = [
+            .noSpace, .bootLoaderCannotWrite,
+            .bootVariablesNotWritable,
         ]
         return cause == .host && !diskFailures.contains(reason)
     }

@@ -60,22 +60,22 @@ extension HostStateMachine {
         switch health.verdict {
         case .hostFailing(let findings):
             guard isOverLimit || clock.charged >= progress.task.validateTimeout else { return }
-            rollBack(.host, HostTaskStatus.notHealthy, "not healthy in time: \(findings.text)")
+            rollBack(.host, .notHealthy, "not healthy in time: \(findings.text)")
         case .clusterFailing(let findings):
             // The cluster that a host is leaving may no longer exist.
             if isOverLimit || isLeavingCluster {
                 rollBack(
-                    .cluster, HostTaskStatus.clusterNotHealthy,
+                    .cluster, .clusterNotHealthy,
                     "the cluster did not become healthy in time: \(findings.text)")
             }
         case .unknown(let subjects):
             if isOverLimit {
                 rollBack(
-                    .cluster, HostTaskStatus.healthUnknown, "health still unknown: \(subjects.joined(separator: ", "))")
+                    .cluster, .healthUnknown, "health still unknown: \(subjects.joined(separator: ", "))")
             }
         case .healthy: break
         case nil:
-            if isOverLimit { rollBack(.cluster, HostTaskStatus.healthUnknown, "no health check completed in time") }
+            if isOverLimit { rollBack(.cluster, .healthUnknown, "no health check completed in time") }
         }
     }
 
@@ -83,7 +83,7 @@ extension HostStateMachine {
         let isHealthy = health.verdict?.isHostHealthy ?? false
         guard clock.elapsed >= progress.task.validateLimit, !isHealthy else { return }
         let message = "\(progress.message); still unhealthy after the rollback: \(health.text)"
-        finish(.failed, progress, cause: progress.cause, reason: HostTaskStatus.unhealthyAfterRevert, message: message)
+        finish(.failed, progress, cause: progress.cause, reason: .unhealthyAfterRevert, message: message)
     }
 
     mutating func effectsOfValidation(_ progress: TaskProgress) -> Effects? {

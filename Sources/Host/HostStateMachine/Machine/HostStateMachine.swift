@@ -1,4 +1,4 @@
-import CorbelAPI
+public import CorbelAPI
 
 /// A host as a state machine: events go in, and actions for the agent come out.
 ///

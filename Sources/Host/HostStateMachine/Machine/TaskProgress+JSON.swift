@@ -4,7 +4,8 @@ extension TaskProgress {
     public var json: JSONValue {
         var json: JSONValue = [
             "task": task.json, "step": .string(step.rawValue), "bootID": .string(bootID), "boots": JSONValue(boots),
-            "reason": .string(reason), "message": .string(message), "cannotBeUndone": JSONValue(cannotBeUndone),
+            "reason": .string(reason?.rawValue ?? ""), "message": .string(message),
+            "cannotBeUndone": JSONValue(cannotBeUndone),
         ]
         json["since"] = since.map { .string($0.rfc3339) }
         json["previous"] = previous?.json
@@ -27,7 +28,7 @@ extension TaskProgress {
         boots = json["boots"]?.intValue ?? 0
         clock = json["clock"].flatMap(ValidationClock.init(json:))
         cause = json["cause"]?.stringValue.flatMap(HostTaskStatus.Cause.init)
-        reason = json["reason"]?.stringValue ?? ""
+        reason = json["reason"].flatMap(HostTaskStatus.Reason.decodeField)
         message = json["message"]?.stringValue ?? ""
         cannotBeUndone = (json["cannotBeUndone"]?.arrayValue ?? []).compactMap(\.stringValue)
         result = json["result"].flatMap(SnapshotResult.decodeField)

@@ -52,7 +52,7 @@ public struct TaskProgress: Sendable, Hashable {
     public var clock: ValidationClock?
     /// The cause of the rollback.
     public var cause: HostTaskStatus.Cause?
-    public var reason: String
+    public var reason: HostTaskStatus.Reason?
     public var message: String
     public var cannotBeUndone: [String]
     public var result: SnapshotResult?
@@ -64,7 +64,6 @@ public struct TaskProgress: Sendable, Hashable {
         self.newSlot = newSlot
         self.bootID = bootID
         boots = 0
-        reason = ""
         message = ""
         cannotBeUndone = []
     }

@@ -45,7 +45,8 @@ struct HostPage: Page {
         let (os, inventory) = (host.os, host.inventory)
         func size(_ bytes: Int64?) -> String? { bytes.map { ByteCount.text($0) } }
         let all: [(String, String?)] = [
-            ("System", os.version), ("Booted from slot", os.slot), ("Image", os.digest), ("Address", host.address),
+            ("System", os.version), ("Booted from slot", os.slot?.rawValue), ("Image", os.digest),
+            ("Address", host.address),
             ("Agent", host.agentVersion), ("Processors", inventory.processors.map { String($0) }),
             ("Memory", size(inventory.memoryBytes)), ("Size of the other slot", size(inventory.slotBytes)),
             ("Space for an image", size(inventory.imageRoomBytes)),

@@ -23,7 +23,7 @@ struct HostTable {
             HTML.link(ConsolePath.host(host), host.name),
             HTML([status.badge, HTML(text: outage)]),
             HTML(text: host.os.version ?? ""),
-            HTML(text: host.os.slot ?? ""), HTML(text: host.address ?? ""),
+            HTML(text: host.os.slot?.rawValue ?? ""), HTML(text: host.address ?? ""),
         ]
         guard showsCluster else { return cells }
         let cluster = host.consumerCluster.map { HTML.link(ConsolePath.cluster(host.namespace, $0), $0) }

@@ -12,11 +12,11 @@ enum HubAdmission {
         let client = access.reader
         return [
             access.admission, SiteAccessAdmission(authorizer: access.authorizer),
-            ProfileAdmission(),
+            ProfileAdmission(), PackRegistryAdmission(authorizer: access.authorizer),
             ClusterAdmission(), TimeZoneAdmission(files: files), PoolAdmission(), NetworkAdmission(),
             EndpointAdmission(client: client),
             HostNameAdmission(), HostDeletionAdmission(client: client, time: time), ProjectAdmission(client: client),
-            ProfileUseAdmission(client: client),
+            UnreadFieldAdmission(),
             RestoredAdmission(), ReportAdmission(),
             RevisionAdmission(signer: signer), ClusterLabelAdmission(), NewClusterAdmission(),
             ApprovalAdmission(), ClusterApprovalAdmission(authorizer: access.authorizer),

@@ -68,7 +68,7 @@ extension BackupManifest {
 
     static let store = "store.sqlite"
     /// The directories of a hub whose files are backed up.
-    static let directories = ["pki", "images"]
+    static let directories = ["pki", "registry"]
 }
 
 extension BackupManifest.File {
@@ -78,9 +78,9 @@ extension BackupManifest.File {
         else { throw StatusError(.invalid, "files: path, bytes and sha256 are required") }
         // Prevents path traversal: a restore writes to these paths.
         let parts = path.split(separator: "/", omittingEmptySubsequences: false)
-        let isInDirectory = parts.count == 2 && BackupManifest.directories.contains(String(parts[0]))
-        guard ["VERSION", BackupManifest.store].contains(path) || isInDirectory, let name = parts.last,
-            !name.isEmpty, !name.hasPrefix(".")
+        let isInDirectory = parts.count >= 2 && BackupManifest.directories.contains(String(parts[0]))
+        guard ["VERSION", BackupManifest.store].contains(path) || isInDirectory,
+            parts.allSatisfy({ !$0.isEmpty && !$0.hasPrefix(".") })
         else { throw StatusError(.invalid, "files: \"\(path)\" is not a file of a backup") }
         self.init(path: path, bytes: Int64(bytes), sha256: sha256)
     }

@@ -8,9 +8,10 @@ struct FileCopier: Sendable {
 
     let files: any FileStore
 
-    /// Copies a file durably, replacing any existing one, and returns its manifest entry under `path`. Only files
-    /// smaller than a chunk are written atomically.
+    /// Copies a file durably, replacing any existing one and creating its directory, and returns its manifest entry
+    /// under `path`. Only files smaller than a chunk are written atomically.
     func copy(_ source: String, to target: String, as path: String) async throws -> BackupManifest.File {
+        try await files.makeDirectory(String(target[..<(target.lastIndex(of: "/") ?? target.endIndex)]), mode: 0o700)
         if let size = try await files.entry(at: source)?.size, size < Self.chunkSize {
             let bytes = try await files.read(source, limit: Self.chunkSize)
             try await files.writeDurably(target, bytes, mode: 0o600)

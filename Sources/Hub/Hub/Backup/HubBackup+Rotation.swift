@@ -14,7 +14,7 @@ extension HubBackup {
     /// Incomplete and renamed backups are kept, and so are those of other hubs.
     ///
     /// - Parameters:
-    ///   - latest: A backup in this directory that ``create(of:to:withImages:version:at:)`` has just created.
+    ///   - latest: A backup in this directory that ``create(of:to:withRegistry:version:at:)`` has just created.
     ///   - count: At least 1.
     public func removeOldest(in directory: String, after latest: BackupManifest, keeping count: Int) async throws {
         precondition(count > 0, "the latest backup is always kept")

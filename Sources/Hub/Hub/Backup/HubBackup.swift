@@ -3,7 +3,7 @@ public import Effects
 import ResourceStore
 import Revisions
 
-/// Backs up the data directory of a hub while it serves: the store, the CA with its keys, and the images.
+/// Backs up the data directory of a hub while it serves: the store, the CA with its keys, and the registry.
 /// The audit log is left out, and the administrator's kubeconfig is written again at every start.
 public struct HubBackup: Sendable {
     let files: any FileStore
@@ -22,7 +22,7 @@ public struct HubBackup: Sendable {
     /// - Throws: `notFound` if no hub has served from the data directory, `conflict` if the target is not empty.
     ///   After an error, a new directory is removed again.
     public func create(
-        of dataDirectory: String, to target: String, withImages: Bool, version: String, at now: Timestamp
+        of dataDirectory: String, to target: String, withRegistry: Bool, version: String, at now: Timestamp
     ) async throws -> BackupManifest {
         guard try await files.entry(at: "\(dataDirectory)/\(BackupManifest.store)") != nil else {
             throw StatusError(.notFound, "\(dataDirectory) contains no store: no hub has served from it")
@@ -32,7 +32,7 @@ public struct HubBackup: Sendable {
             throw StatusError(.conflict, "\(target) is not empty: specify a new directory for the backup")
         }
         do {
-            try await write(target, of: dataDirectory, withImages: withImages, version: version, at: now)
+            try await write(target, of: dataDirectory, withRegistry: withRegistry, version: version, at: now)
             let manifest = try await verify(target)
             await record(now, in: dataDirectory)
             return manifest
@@ -44,14 +44,18 @@ public struct HubBackup: Sendable {
     }
 
     private func write(
-        _ target: String, of dataDirectory: String, withImages: Bool, version: String, at now: Timestamp
+        _ target: String, of dataDirectory: String, withRegistry: Bool, version: String, at now: Timestamp
     ) async throws {
         try await files.makeDirectory(target, mode: 0o700)
         let (file, archived) = try await copyStore(of: dataDirectory, to: target)
         var copied = [file]
-        // Copy the images after the store, so that every image that its revisions refer to is included.
-        for directory in BackupManifest.directories where directory != "images" || withImages {
-            copied += try await copy(directory, of: dataDirectory, to: target)
+        copied += try await copy("pki", of: dataDirectory, to: target)
+        if withRegistry {
+            // Whatever is referred to is listed later than what refers to it: the store, tags, manifests, blobs.
+            let isTag = { (path: String) in path.contains("/_tags/") }
+            copied += try await copy("registry/repositories", of: dataDirectory, to: target, where: isTag)
+            copied += try await copy("registry/repositories", of: dataDirectory, to: target, where: { !isTag($0) })
+            copied += try await copy("registry/blobs", of: dataDirectory, to: target)
         }
         copied.append(
             try await FileCopier(files: files).copy("\(dataDirectory)/VERSION", to: "\(target)/VERSION", as: "VERSION"))
@@ -88,21 +92,33 @@ public struct HubBackup: Sendable {
     }
 
     private func copy(
-        _ directory: String, of dataDirectory: String, to target: String
+        _ directory: String, of dataDirectory: String, to target: String,
+        where isIncluded: (String) -> Bool = { _ in true }
     ) async throws -> [BackupManifest.File] {
         guard try await files.exists("\(dataDirectory)/\(directory)") else { return [] }
-        // Dot files are still being written.
-        let names = try await files.list("\(dataDirectory)/\(directory)")
-            .filter { $0.kind == .file && !$0.name.hasPrefix(".") }.map(\.name)
-        try await files.makeDirectory("\(target)/\(directory)", mode: 0o700)
         var copied: [BackupManifest.File] = []
-        for name in names {
-            let path = "\(directory)/\(name)"
-            copied.append(
-                try await FileCopier(files: files).copy("\(dataDirectory)/\(path)", to: "\(target)/\(path)", as: path))
+        for path in try await paths(below: directory, of: dataDirectory) where isIncluded(path) {
+            let (source, copy) = ("\(dataDirectory)/\(path)", "\(target)/\(path)")
+            do {
+                copied.append(try await FileCopier(files: files).copy(source, to: copy, as: path))
+            } catch let error as EffectError where error.code == .notFound {
+                // It was deleted or collected meanwhile.
+                try await files.remove(copy)
+            }
         }
-        report("\(directory): \(names.count) files, \(ByteCount.text(copied.reduce(0) { $0 + $1.bytes }))")
+        report("\(directory): \(copied.count) files, \(ByteCount.text(copied.reduce(0) { $0 + $1.bytes }))")
         return copied
+    }
+
+    private func paths(below directory: String, of dataDirectory: String) async throws -> [String] {
+        var found: [String] = []
+        // Dot files are still being written.
+        for entry in try await files.list("\(dataDirectory)/\(directory)") where !entry.name.hasPrefix(".") {
+            let path = "\(directory)/\(entry.name)"
+            if entry.kind == .directory { found += try await paths(below: path, of: dataDirectory) }
+            if entry.kind == .file { found.append(path) }
+        }
+        return found
     }
 
     /// Verifies the digests of a backup's files, and the integrity of its store.

@@ -10,7 +10,7 @@ import ResourceStore
 /// Restores a backup into a data directory that has no store.
 ///
 ///     restoring/             the store, while it starts a new history and its clusters are marked
-///     pki/ images/ VERSION   as they were backed up
+///     pki/ registry/ VERSION as they were backed up
 ///     store.sqlite.restored  the finished store; `restoring` is removed then
 ///     store.sqlite           by a single rename, which completes the restore
 ///
@@ -68,9 +68,6 @@ public struct HubRestore: Sendable {
         let staged = "\(staging)/\(BackupManifest.store)"
         _ = try await copier.copy("\(backup)/\(BackupManifest.store)", to: staged, as: BackupManifest.store)
         try await store.resetHistory(storeOf: staging) { try await prepare($0, manifest.time, revoking: hosts) }
-        for directory in BackupManifest.directories {
-            try await files.makeDirectory("\(dataDirectory)/\(directory)", mode: 0o700)
-        }
         for file in manifest.files where file.path != BackupManifest.store {
             _ = try await copier.copy("\(backup)/\(file.path)", to: "\(dataDirectory)/\(file.path)", as: file.path)
         }

@@ -13,12 +13,14 @@ struct Housekeeping: Sendable {
     let hostRequests: HostRequestCleaner
     let clientCertificates: ClientCertificateSigner
     let revisions: RevisionSigner
+    /// Collects the garbage of the registry.
+    let blobs: @Sendable () async throws -> Void
 
     /// Runs until it is cancelled.
     func run() async throws {
         try await runTogether([
             { try await monitor.lead() }, collector.run, compactor.run, events.run, signingRequests.run,
-            hostRequests.run, clientCertificates.run, revisions.run,
+            hostRequests.run, clientCertificates.run, revisions.run, blobs,
         ])
     }
 }

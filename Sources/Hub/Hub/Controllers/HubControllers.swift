@@ -1,6 +1,7 @@
 import APIMachinery
 import APIServer
 import ClusterControllers
+import ContentStore
 import ControlLoop
 import ControllerRuntime
 import CorbelAPI
@@ -8,7 +9,7 @@ import EdgeClusterController
 import Effects
 import Logging
 import Planning
-import Profiles
+import Registry
 import ResourceClient
 import Revisions
 import YAML
@@ -21,7 +22,9 @@ struct HubControllers: Sendable {
     let client: any ResourceClient
     /// `nil` disables forecasts.
     let rehearser: (any UpdateRehearser)?
-    let images: ImageRegistry
+    let registry: Registry
+    let resolver: HubResolver
+    let catalogs: CatalogSync
     /// Runs under the lease if several hubs share a store; `nil` if ``HubServer`` runs it without one.
     let housekeeping: Housekeeping?
     let time: any TimeSource
@@ -35,20 +38,25 @@ struct HubControllers: Sendable {
             time: time,
             random: random, logger: logger)
         try await election.run(until: shutdown) { transitions in
+            let background = BackgroundResolver(resolver, time: time)
             let runner = ControllerRunner(
-                client: client, reconcilers: reconcilers(LeadershipTerm(transitions: transitions)), time: time,
-                random: random, name: "corbel", logger: logger)
+                client: client, reconcilers: reconcilers(LeadershipTerm(transitions: transitions), background),
+                time: time, random: random, name: "corbel", logger: logger, wakes: background.wakes)
             let forecasts = rehearser.map {
                 ForecastService(
-                    client: client, rehearser: $0, imageBytes: images.byteCount(of:), time: time, logger: logger)
+                    client: client, rehearser: $0, imageBytes: registry.size(ofImageOf:),
+                    embedded: resolver.layers.embedded, checkContent: resolver.check(_:of:), time: time, logger: logger)
             }
-            try await runTogether([runner.run, housekeeping?.run, forecasts?.run])
+            let images = ImageArrivals(client: client, checker: resolver.checker, time: time, logger: logger)
+            try await runTogether([
+                runner.run, catalogs.run, background.run, housekeeping?.run, forecasts?.run, images.run,
+            ])
         }
     }
 
-    private func reconcilers(_ term: LeadershipTerm) -> [any Reconciler] {
-        Reconcilers.hub(resolver: ProfileResolver(parse: TemplateCache().template), readYAML: Self.readYAML)
-            + Reconcilers.bootstrap(term: term)
+    private func reconcilers(_ term: LeadershipTerm, _ resolver: BackgroundResolver) -> [any Reconciler] {
+        Reconcilers.hub(resolver: resolver, readYAML: Self.readYAML)
+            + Reconcilers.bootstrap(term: term) + ProfileProtectionReconciler.all
     }
 
     private static func readYAML(_ text: String) throws(YAMLSyntaxError) -> JSONValue {

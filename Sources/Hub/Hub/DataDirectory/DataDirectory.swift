@@ -16,7 +16,7 @@ import YAML
 ///     admin.kubeconfig
 ///     store.sqlite       unless the store is shared
 ///     audit/             the audit log
-///     images/            system images, from users or from other hubs
+///     registry/          OCI content, unless it is in a bucket
 ///     last-backup        when `corbel backup` last succeeded
 ///
 /// Missing files are created, existing ones are kept. Private keys have mode 0600, in a directory of mode 0700.
@@ -32,7 +32,7 @@ struct DataDirectory: Sendable {
 
     var storePath: String { path + "/store.sqlite" }
     var auditPath: String { path + "/audit" }
-    var imagePath: String { path + "/images" }
+    var registryPath: String { path + "/registry" }
     var kubeconfigPath: String { path + "/admin.kubeconfig" }
 
     /// Creates the directory, or checks that this program can work with it.

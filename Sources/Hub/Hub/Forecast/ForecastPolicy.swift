@@ -60,7 +60,10 @@ enum ForecastPolicy {
 
     /// Returns the JSON patch (RFC 6902) that sets `spec.forecast`. It tests the UID, so that it cannot apply to a
     /// recreated update of the same name.
-    static func patch(_ outcome: RehearsalOutcome, for update: ClusterUpdate) -> JSONValue {
+    ///
+    /// - Parameter content: The check of the update's content, which is recorded even if the rehearsal was refused.
+    static func patch(_ outcome: RehearsalOutcome, for update: ClusterUpdate, content: ContentCheck? = nil) -> JSONValue
+    {
         let forecast: ForecastRecord
         switch outcome {
         case .forecast(let json): forecast = ForecastRecord(json: json)
@@ -68,6 +71,7 @@ enum ForecastPolicy {
             forecast = ForecastRecord { record in
                 record.toRevision = update.toRevision
                 record.refusal = failure.notice
+                record.contentCheck = content
             }
         }
         return [

@@ -12,8 +12,12 @@ import Revisions
 struct ForecastService: Sendable {
     let client: any ResourceClient
     let rehearser: any UpdateRehearser
-    /// Returns the size of an image in bytes; `nil` if the hub does not have it.
-    let imageBytes: @Sendable (_ digest: String) async throws -> Int64?
+    /// Returns the size of a revision's system image in bytes; `nil` if the hub does not have it.
+    let imageBytes: @Sendable (ClusterRevision) async throws -> Int64?
+    /// Returns a revision with the objects of its layers.
+    let embedded: @Sendable (ClusterRevision) async throws -> ClusterRevision
+    /// Checks the objects and container images of a cluster's next revision.
+    let checkContent: @Sendable (ClusterRevision, EdgeCluster) async throws -> ContentCheck
     let time: any TimeSource
     let logger: Logger
 
@@ -46,10 +50,24 @@ struct ForecastService: Sendable {
     /// Adds the forecast to an update, if it still needs one.
     private func forecast(_ queued: ForecastPolicy.QueuedUpdate, _ rejected: inout Set<String>) async throws {
         let history = try await client.find(ClusterUpdate.self, namespace: queued.key.namespace, names: queued.history)
-        guard let update = history.first(where: { $0.key == queued.key }), update.needsForecast,
-            let outcome = try await outcome(for: update, history)
-        else { return }
-        if try await !write(outcome, to: update) { rejected.insert(update.uid) }
+        guard let update = history.first(where: { $0.key == queued.key }), update.needsForecast else { return }
+        let content = try await contentCheck(of: update)
+        guard let outcome = try await outcome(for: update, history, content) else { return }
+        if try await !write(outcome, content, to: update) { rejected.insert(update.uid) }
+    }
+
+    /// Returns `nil` if the update's cluster, revision or layers are missing, which the rehearsal reports.
+    private func contentCheck(of update: ClusterUpdate) async throws -> ContentCheck? {
+        let namespace = update.namespace
+        guard let cluster = try await client.find(EdgeCluster.self, namespace: namespace, name: update.clusterName),
+            let target = try await client.find(ClusterRevision.self, namespace: namespace, name: update.toRevision)
+        else { return nil }
+        do {
+            return try await checkContent(target, cluster)
+        } catch let error as StatusError where !error.isTransient {
+            logger.warning("cannot check the objects of an update", metadata: metadata(update, error))
+            return nil
+        }
     }
 
     /// Returns when an update needs a forecast, or when the server ends the watch.
@@ -69,16 +87,28 @@ struct ForecastService: Sendable {
 
     /// Returns the rehearsal's outcome with the preflight findings added; `nil` if the update became obsolete.
     private func outcome(
-        for update: ClusterUpdate, _ history: [ClusterUpdate]
+        for update: ClusterUpdate, _ history: [ClusterUpdate], _ content: ContentCheck?
     ) async throws -> RehearsalOutcome? {
         let cluster = try await client.find(EdgeCluster.self, namespace: update.namespace, name: update.clusterName)
         let origins = update.plan.hosts.map(\.fromRevision) + [cluster?.currentRevision, update.fromRevision]
         let names = Set((origins + history.map(\.toRevision)).compactMap(\.self)).sorted()
         let revisions = try await client.find(ClusterRevision.self, namespace: update.namespace, names: names)
         let target = revisions.first { $0.name == update.toRevision }
-        let image = await imageSize(of: target.flatMap { ImageDigest.of(reference: $0.osImage) })
+        let image = await imageSize(of: target)
+        // The other revisions matter only for the preflight checks, which read no objects.
+        let rehearsed = Set(origins + [update.toRevision])
+        var withObjects: [ClusterRevision] = []
+        for revision in revisions where rehearsed.contains(revision.name) {
+            do {
+                withObjects.append(try await embedded(revision))
+            } catch let error as StatusError where error.isTransient {
+                throw error
+            } catch {
+                return .refused(ForecastFailure("RevisionMissing", "cannot read \(revision.name): \(error)"))
+            }
+        }
         let proposal = ForecastPolicy.change(
-            of: update, cluster: cluster, revisions: revisions, history: history, imageBytes: image.bytes)
+            of: update, cluster: cluster, revisions: withObjects, history: history, imageBytes: image.bytes)
         switch proposal {
         case .failure(let failure): return .refused(failure)
         case .success(let change):
@@ -88,7 +118,8 @@ struct ForecastService: Sendable {
                 EdgeHost.self, namespace: update.namespace, names: update.plan.hosts.map(\.name))
             let preflight = Preflight(
                 of: change.plan, to: change.to, cluster: change.cluster, hosts: hosts, updates: history,
-                revisions: revisions, imageBytes: image.bytes, lacksImage: image.isMissing, now: time.now)
+                revisions: revisions, imageBytes: image.bytes, lacksImage: image.isMissing, content: content,
+                now: time.now)
             return .forecast(preflight.completing(ForecastRecord(json: forecast)).json)
         }
     }
@@ -105,10 +136,10 @@ struct ForecastService: Sendable {
     }
 
     /// Returns the size of an image, and whether it is known to be missing. An error leaves the size unknown.
-    private func imageSize(of image: String?) async -> (bytes: Int64?, isMissing: Bool) {
-        guard let image else { return (nil, false) }
+    private func imageSize(of revision: ClusterRevision?) async -> (bytes: Int64?, isMissing: Bool) {
+        guard let revision, let image = ImageDigest.of(reference: revision.osImage) else { return (nil, false) }
         do {
-            let bytes = try await imageBytes(image)
+            let bytes = try await imageBytes(revision)
             return (bytes, bytes == nil)
         } catch {
             logger.warning(
@@ -155,8 +186,10 @@ struct ForecastService: Sendable {
     /// Writes the outcome, retrying after transient errors and conflicts.
     ///
     /// - Returns: `false` if the server rejects it permanently.
-    private func write(_ outcome: RehearsalOutcome, to update: ClusterUpdate) async throws -> Bool {
-        let patch = ForecastPolicy.patch(outcome, for: update)
+    private func write(
+        _ outcome: RehearsalOutcome, _ content: ContentCheck?, to update: ClusterUpdate
+    ) async throws -> Bool {
+        let patch = ForecastPolicy.patch(outcome, for: update, content: content)
         while true {
             do {
                 let options = WriteOptions(fieldManager: "corbel-forecast")

@@ -1,5 +1,4 @@
 import CorbelAPI
-public import Effects
 
 /// The settings of a hub. All paths are absolute.
 public struct HubConfiguration: Sendable {
@@ -14,13 +13,13 @@ public struct HubConfiguration: Sendable {
     public var heartbeatTimeout: Duration = Defaults.heartbeatTimeout
     /// The store that this hub shares with others; `nil` for SQLite in the data directory.
     public var etcd: EtcdConfiguration?
-    /// The address at which the other hubs reach this one, to copy system images.
-    public var advertisedAddress: SocketEndpoint?
+    /// The bucket of the registry; `nil` for the data directory.
+    public var bucket: BucketConfiguration?
     /// The OpenID Connect provider whose users are accepted, in addition to the hub's own.
     public var oidc: OIDCConfiguration?
-    /// The limit for sending system images to all hosts together, in megabits per second; `nil` for no limit.
+    /// The limit for sending content to all hosts together, in megabits per second; `nil` for no limit.
     public var imageRate: Double?
-    /// The limit for sending system images to the hosts of one cluster, in megabits per second.
+    /// The limit for sending content to the hosts of one cluster, in megabits per second.
     public var imageRatePerSite: Double?
 
     public init(dataDirectory: String, host: String, port: Int, alternativeNames: [String] = [], version: String) {

@@ -5,13 +5,17 @@ import CorbelAPI
 import Daemon
 public import Effects
 import HTTPServer
+import Helm
 import HostRegistration
 import KubeClient
 public import Logging
-import Networking
 import PKI
+import Packs
+import Planning
+import Registry
 import ResourceClient
 public import ResourceStore
+import Revisions
 import YAML
 
 /// The management plane in one process: API server, registration, health checks and background work.
@@ -77,7 +81,8 @@ public struct HubServer: Sendable {
         let access = try await access(
             to: store, ClientCertificates(cas: [ca.info], hostCAs: [hostCA.info]))
         let signer = try await directory.signer()
-        let server = apiServer(store, access, signer: signer)
+        let registry = try await openRegistry()
+        let server = apiServer(store, access, registry, signer: signer)
         let client = server.client(as: Self.systemUser)
         try await BootstrapObjects(client: client).create()
         try await access.bootstrap(client)
@@ -89,20 +94,20 @@ public struct HubServer: Sendable {
             budget: hostBudget, revisionKey: try signer.verifier.pem, connections: connections)
         let metrics = RequestMetrics(registry: .hub)
         let fleet = fleetMetrics(client)
-        let peers = try await peers(client, ca)
-        let images = images(client, access, peers)
         let page = MetricsPage(
             metrics: metrics, store: store, authorizer: access.authorizer, gauges: { await fleet.gauges() })
+        let packImporter = RegistryImporter(store: registry, time: time)
+        let resolver = try resolver(client, registry, packImporter, ca)
         let router = router(
-            server, access, registration, connections, images, page,
+            server, access, resolver, registration, connections, distribution(registry, client, access), page,
             HealthHandler(store: store, audit: audit, logger: logger))
         let audited = AuditHandler(
             RevocationHandler(ImpersonationHandler(router, authorizer: access.authorizer), client: client), log: audit,
             time: time,
             readOnlyPaths: ConsoleHandler.sessionPaths.union([
-                RegistrationHandler.pathPrefix + "heartbeat", SiteConnectionHandler.bytesPath,
+                RegistrationHandler.pathPrefix + "heartbeat", SiteConnectionHandler.bytesPath, DryRunVerdict.path,
             ]),
-            hostGroup: HostIdentity.group)
+            isRoutine: HubRegistryHandler.isRoutine, hostGroup: HostIdentity.group)
         let identity = identity(of: ca)
         try await identity.warnOfDroppedNames(logger)
         let serving = try await identity.serving()
@@ -114,9 +119,10 @@ public struct HubServer: Sendable {
                 clientCAs: [ca.certificate.bytes, hostCA.certificate.bytes]),
             handler: MetricsHandler(audited, metrics: metrics, time: time), authenticator: access.authenticator,
             logger: logger, onListening: { listening.yield($0) })
-        let housekeeping = housekeeping(monitor, server, store, ca, try signer.verifier)
+        let housekeeping = housekeeping(monitor, server, store, registry, ca, try signer.verifier)
         let controllers = HubControllers(
-            client: client, rehearser: rehearser, images: images,
+            client: client, rehearser: rehearser, registry: registry, resolver: resolver,
+            catalogs: CatalogSync(client: client, importer: packImporter, time: time, logger: logger),
             housekeeping: configuration.sharesStore ? housekeeping : nil, time: time, random: random, logger: logger)
         // Services stop in reverse order: the HTTP server before what handles requests, and the audit log last.
         try await run([
@@ -125,7 +131,6 @@ public struct HubServer: Sendable {
             .cancelling("watch timers", server.run),
             .cancelling("fleet metrics", fleet.run),
             .cancelling("heartbeat monitor") { try await monitor.run() },
-            peers.map { .cancelling("peer lease", $0.run) },
             configuration.sharesStore ? nil : .cancelling("housekeeping", housekeeping.run),
             .signalling("controllers") { try await controllers.run(until: $0) },
             .cancelling("HTTP server", httpServer.run),
@@ -149,36 +154,50 @@ public struct HubServer: Sendable {
         throw StatusError(.internalError, "a component of the hub stopped unexpectedly; see the log for details")
     }
 
-    /// Returns the peers from which missing images are copied; `nil` without an advertised address.
-    private func peers(_ client: any ResourceClient, _ ca: CertificateAuthority) async throws -> PeerHubs? {
-        guard let address = configuration.advertisedAddress else { return nil }
-        try await files.makeDirectory(directory.imagePath, mode: 0o700)
-        let httpClient = try TLSHTTPClient(ClientIdentity(caBundle: ca.certificate.bytes), retriesConnections: false)
-        return PeerHubs(
-            address: address, files: files, httpClient: httpClient, signer: try await directory.tokenSigner(),
-            client: client,
-            time: time, random: random, logger: logger)
+    private func openRegistry() async throws -> Registry {
+        if let bucket = configuration.bucket {
+            return Registry(storage: try await bucket.open(files: files, time: time), time: time, random: random)
+        }
+        if configuration.sharesStore {
+            logger.warning("the registry is in the data directory; pass --registry-bucket before you add another hub")
+        }
+        return Registry(directory: directory.registryPath, files: files, time: time, random: random)
     }
 
-    private func images(_ client: any ResourceClient, _ access: AccessControl, _ peers: PeerHubs?) -> ImageRegistry {
+    private func resolver(
+        _ client: any ResourceClient, _ registry: Registry, _ importer: RegistryImporter, _ ca: CertificateAuthority
+    ) throws -> HubResolver {
+        // Unlike the signing keys, the CA's key lasts as long as the hub. Its backups and its peers have it too.
+        HubResolver(
+            client: client, registry: registry, importer: importer, helm: Helm.installed,
+            secret: try ca.privateKey.bytes, time: time)
+    }
+
+    private func distribution(
+        _ registry: Registry, _ client: any ResourceClient, _ access: AccessControl
+    ) -> HubRegistryHandler {
         let bandwidth = ImageBandwidth(
             total: configuration.imageRate, perSite: configuration.imageRatePerSite, time: time)
-        return ImageRegistry(
-            directory: directory.imagePath, files: files, bandwidth: bandwidth, client: client,
-            authorizer: access.authorizer, peers: peers)
+        return HubRegistryHandler(
+            registry: registry, bandwidth: bandwidth, client: client, authorizer: access.authorizer)
     }
 
     private func router(
-        _ server: APIServer, _ access: AccessControl, _ registration: RegistrationHandler,
-        _ connections: SiteConnections, _ images: ImageRegistry, _ metrics: MetricsPage, _ health: HealthHandler
+        _ server: APIServer, _ access: AccessControl, _ resolver: HubResolver, _ registration: RegistrationHandler,
+        _ connections: SiteConnections, _ distribution: HubRegistryHandler, _ metrics: MetricsPage,
+        _ health: HealthHandler
     ) -> PathRouter {
+        let dryRuns = SiteDryRunHandler(
+            resolver.checker.dryRuns, client: resolver.client, authorizer: access.authorizer, time: time)
         let relay = SiteConnectionHandler(
             connections, client: server.client(as: Self.systemUser), authorizer: access.authorizer, time: time)
         return PathRouter([
             "/": ConsoleRedirectHandler(
                 OpenRequestLimitHandler(ConcurrencyLimitHandler(server), limit: Self.openRequestLimit)),
             ConsoleHandler.pathPrefix: OpenRequestLimitHandler(console(server, access), limit: Self.pageLimit),
-            ImageRegistry.pathPrefix: OpenRequestLimitHandler(images, limit: Self.openRequestLimit),
+            RegistryHandler.pathPrefix: OpenRequestLimitHandler(distribution, limit: Self.transferLimit),
+            PlanningClient.pathPrefix: OpenRequestLimitHandler(
+                PlanningHandler(resolver: resolver, authorizer: access.authorizer), limit: { _ in 8 }),
             // The response has all revisions of a cluster, which may take up more than a hundred megabytes.
             PivotHandler.pathPrefix: OpenRequestLimitHandler(
                 ConcurrencyLimitHandler(
@@ -188,6 +207,7 @@ public struct HubServer: Sendable {
             // Separate limits, so that opening connections cannot block sending on existing ones.
             SiteConnectionHandler.pathPrefix: OpenRequestLimitHandler(relay, limit: Self.connectionLimit),
             SiteConnectionHandler.bytesPath: OpenRequestLimitHandler(relay, limit: Self.connectionLimit),
+            DryRunVerdict.path: OpenRequestLimitHandler(dryRuns, limit: { _ in 4 }),
             "/livez": health, "/healthz": health, "/readyz": health,
             "/metrics": metrics,
         ])
@@ -196,9 +216,12 @@ public struct HubServer: Sendable {
     /// Returns a user's limit of concurrent console requests. All anonymous clients share one limit.
     private static func pageLimit(of user: UserInfo) -> Int { user.isAnonymous ? 1000 : 20 }
 
-    /// Returns a user's limit of concurrent API requests, and of concurrent image downloads. A host needs only a few; a
-    /// controller may watch thousands of objects individually.
+    /// Returns a user's limit of concurrent API requests. A host needs only a few; a controller may watch thousands of
+    /// objects individually.
     private static func openRequestLimit(of user: UserInfo) -> Int { HostIdentity(user) == nil ? 20_000 : 100 }
+
+    /// Returns a user's limit of concurrent requests to the registry. Each holds a chunk of a blob in memory.
+    private static func transferLimit(of user: UserInfo) -> Int { user.isAnonymous ? 1000 : 100 }
 
     /// Returns how many connections to sites a user or a host may have open. An agent opens 16.
     private static func connectionLimit(of user: UserInfo) -> Int { 100 }
@@ -212,8 +235,7 @@ public struct HubServer: Sendable {
     private func identity(of ca: CertificateAuthority) -> HubIdentity {
         HubIdentity(
             directory: directory, ca: ca,
-            ownNames: ["localhost", "127.0.0.1", "::1", configuration.host]
-                + [configuration.advertisedAddress?.host].compactMap(\.self),
+            ownNames: ["localhost", "127.0.0.1", "::1", configuration.host],
             alternativeNames: configuration.alternativeNames)
     }
 
@@ -224,7 +246,7 @@ public struct HubServer: Sendable {
     }
 
     private func housekeeping(
-        _ monitor: HeartbeatMonitor, _ server: APIServer, _ store: any ResourceStore,
+        _ monitor: HeartbeatMonitor, _ server: APIServer, _ store: any ResourceStore, _ registry: Registry,
         _ ca: CertificateAuthority, _ revisionKey: SignatureVerifier
     ) -> Housekeeping {
         let client = server.client(as: Self.systemUser)
@@ -236,7 +258,8 @@ public struct HubServer: Sendable {
             hostRequests: HostRequestCleaner(client: client, time: time, logger: logger),
             clientCertificates: ClientCertificateSigner(
                 ca: ca, client: client, time: time, random: random, logger: logger),
-            revisions: RevisionSigner(client: client, key: revisionKey, time: time, logger: logger))
+            revisions: RevisionSigner(client: client, key: revisionKey, time: time, logger: logger),
+            blobs: { try await BlobCollector(registry: registry, client: client).run(time: time, logger: logger) })
     }
 
     private func console(_ server: APIServer, _ access: AccessControl) -> ConsoleHandler {
@@ -266,10 +289,13 @@ public struct HubServer: Sendable {
         return heartbeats
     }
 
-    private func apiServer(_ store: any ResourceStore, _ access: AccessControl, signer: Signer) -> APIServer {
+    private func apiServer(
+        _ store: any ResourceStore, _ access: AccessControl, _ registry: Registry, signer: Signer
+    ) -> APIServer {
         let serverConfiguration = APIServer.Configuration(
             registry: .hub, authorizer: access.authorizer,
             plugins: HubAdmission.plugins(access, signer: signer, hostBudget, files: files, time: time)
+                + [NewProjectAdmission(registry: registry, client: access.reader), PackAdmission(registry: registry)]
                 + plugins,
             version: configuration.version,
             tokenReviewer: { [authenticator = access.authenticator] in try await authenticator.user(ofToken: $0) },

@@ -3,7 +3,8 @@ public import CorbelAPI
 extension ManagedFields {
     /// Returns the object with the fields that `manager` owns through updates transferred to the manager that applies
     /// `field`. The applier's next apply causes no conflict on them and removes those that it omits. The object is
-    /// unchanged if no manager applies the field, or if `manager` has updated nothing.
+    /// unchanged if no manager applies the field, or if `manager` has updated nothing. `manager` keeps its
+    /// fields in list items that a third manager has added: the next apply would leave such an item incomplete.
     ///
     /// A patch that writes only these managed fields completes the transfer. kubectl moves from client-side to
     /// server-side apply in the same way.
@@ -20,12 +21,27 @@ extension ManagedFields {
                 $0.operation == .apply && $0.subresource.isEmpty && !$0.fields[path].isEmpty
             })
         else { return object }
-        entries[applier].fields = entries[applier].fields.union(entries[updater].fields)
-        entries.remove(at: updater)
+        let kept = entries[updater].fields.inItems(notOwnedBy: entries[applier].fields)
+        entries[applier].fields = entries[applier].fields.union(entries[updater].fields.subtracting(kept))
+        entries[updater].fields = kept
+        if kept.isEmpty { entries.remove(at: updater) }
         return setting(entries, in: object)
     }
 }
 
 extension FieldSet {
     fileprivate subscript(path: [PathElement]) -> FieldSet { path.reduce(self) { $0[$1] } }
+
+    /// Returns the fields within keyed list items that belong neither to this set nor, in any part, to `other`.
+    fileprivate func inItems(notOwnedBy other: FieldSet) -> FieldSet {
+        var found = FieldSet()
+        for (element, child) in children {
+            if case .key = element, !child.isMember, other[element].isEmpty {
+                found[element] = child
+            } else {
+                found[element] = child.inItems(notOwnedBy: other[element])
+            }
+        }
+        return found
+    }
 }

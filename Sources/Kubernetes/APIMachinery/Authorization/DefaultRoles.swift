@@ -84,10 +84,12 @@ public struct DefaultRoles: Sendable {
         let secrets = PolicyRule(readVerbs, of: ["secrets"], in: [APIGroup.core])
         let adminKinds = kinds.filter { adminOnly.contains($0.groupResource) }
         let reviews = PolicyRule(["create"], of: ["localsubjectaccessreviews"], in: [APIGroup.authorization])
+        let pull = PolicyRule(["get"], of: [GroupResource.repositories.resource], in: [APIGroup.corbel])
+        let push = PolicyRule(["create", "delete"], of: [GroupResource.repositories.resource], in: [APIGroup.corbel])
         return [
-            source("view", rules(readVerbs, visible, withStatus: true) + [namespaces, access(to: .view)]),
+            source("view", rules(readVerbs, visible, withStatus: true) + [namespaces, access(to: .view), pull]),
             // A user who writes a cluster's manifests and its hosts' user data is already its administrator.
-            source("edit", [secrets, access(to: .admin)] + rules(writeVerbs, writable, withStatus: false)),
+            source("edit", [secrets, access(to: .admin), push] + rules(writeVerbs, writable, withStatus: false)),
             source("admin", rules(readVerbs + writeVerbs, adminKinds, withStatus: false) + [reviews]),
         ]
     }

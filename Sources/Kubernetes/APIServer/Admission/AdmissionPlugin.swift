@@ -36,4 +36,6 @@ public struct AdmissionRequest: Sendable {
     public var user: UserInfo
     public var now: Timestamp
     public var definition: ResourceDefinition
+    /// Whether nothing will be stored. A plugin must then have no side effects.
+    public var isDryRun = false
 }

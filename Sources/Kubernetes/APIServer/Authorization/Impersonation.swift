@@ -1,4 +1,4 @@
-import CorbelAPI
+public import CorbelAPI
 
 /// The identity to impersonate, from the headers `Impersonate-User`, `-Group`, `-Uid` and `-Extra-…`.
 public struct Impersonation: Sendable, Hashable {
@@ -86,5 +86,9 @@ public struct ImpersonationHandler: RequestHandler {
         request.user = impersonation.effectiveUser
         request.impersonation = nil
         return await next.handle(request)
+    }
+
+    public func refuse(_ request: APIRequest, because error: StatusError) async -> APIResponse {
+        await next.refuse(request, because: error)
     }
 }

@@ -30,8 +30,8 @@ public struct MetricsHandler: RequestHandler {
         case .document(let document):
             metrics.recordRequest(info, code: document.status, duration: time.uptime - start)
             return response
-        case .content:
-            metrics.recordRequest(info, code: 200, duration: nil)
+        case .content(let content):
+            metrics.recordRequest(info, code: content.status, duration: nil)
             return response
         case .stream(let contentType, let produce):
             // Any other stream of a resource is a list that is too long for a single document.

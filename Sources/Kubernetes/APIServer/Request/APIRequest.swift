@@ -2,6 +2,13 @@ public import CorbelAPI
 
 /// A request, independent of any transport.
 public struct APIRequest: Sendable {
+    /// Returns the next chunk of a body; `nil` at its end. Only the task that handles the request may call it.
+    public typealias StreamedBody = @Sendable () async throws -> [UInt8]?
+
+    /// The paths of the OCI distribution API. Their requests have ``fields`` and a ``streamedBody``, and may carry a
+    /// token as the password of Basic authentication.
+    public static let registryPrefix = "/v2/"
+
     /// The HTTP method in upper case.
     public var method: String
     /// The path without the query, percent-decoded, such as `/api/v1/namespaces/default`.
@@ -14,6 +21,10 @@ public struct APIRequest: Sendable {
     public var contentType: String
     public var userAgent: String
     public var body: [UInt8]
+    /// A body of any length, in place of ``body``. The client waits until the handler reads it.
+    public var streamedBody: StreamedBody?
+    /// The header fields `range`, `content-range` and `cache-control` of a request to the registry.
+    public var fields: [(name: String, value: String)] = []
     public var user: UserInfo
     /// The identity to impersonate, from the `Impersonate-*` headers. ``ImpersonationHandler`` applies or rejects it.
     public var impersonation: Impersonation?
@@ -58,8 +69,11 @@ public struct APIRequest: Sendable {
         return segments
     }
 
+    /// Returns the value of one of ``fields``, whose name is in lower case.
+    public func header(_ name: String) -> String? { fields.first { $0.name == name }?.value }
+
     /// Returns the first value of a query parameter; `nil` if it is absent or empty.
-    func parameter(_ name: String) -> String? {
+    public func parameter(_ name: String) -> String? {
         query.first { $0.name == name }.flatMap { $0.value.isEmpty ? nil : $0.value }
     }
 
@@ -132,10 +146,13 @@ public enum APIResponse: Sendable {
     case content(Content)
 
     public struct Content: Sendable {
+        public var status = 200
+        /// Further header fields, with their names in lower case.
+        public var fields: [(name: String, value: String)] = []
         public var contentType: String
         public var length: Int64
-        /// Returns the next bytes from an offset. An empty result, or an error, ends the response before
-        /// its full length.
+        /// Returns the next bytes; `offset` is the number of those returned before. An empty result, or an error,
+        /// ends the response before its full length.
         public var read: @Sendable (_ offset: Int64) async throws -> [UInt8]
 
         public init(

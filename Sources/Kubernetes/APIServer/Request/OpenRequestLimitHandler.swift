@@ -49,12 +49,12 @@ public struct OpenRequestLimitHandler: RequestHandler {
                 defer { withExtendedLifetime((permit, listPermit)) {} }
                 try await produce(writer)
             }
-        case .content(let content):
-            return .content(
-                .init(contentType: content.contentType, length: content.length) { offset in
-                    defer { withExtendedLifetime(permit) {} }
-                    return try await content.read(offset)
-                })
+        case .content(var content):
+            content.read = { [read = content.read] offset in
+                defer { withExtendedLifetime(permit) {} }
+                return try await read(offset)
+            }
+            return .content(content)
         }
     }
 

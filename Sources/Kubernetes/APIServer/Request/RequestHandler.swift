@@ -1,6 +1,6 @@
 public import CorbelAPI
 
-/// A type that handles requests, such as the API server, registration, the image registry or health checks.
+/// A type that handles requests, such as the API server, registration, the registry or health checks.
 public protocol RequestHandler: Sendable {
     func handle(_ request: APIRequest) async -> APIResponse
 
@@ -29,5 +29,10 @@ public struct PathRouter: RequestHandler {
             return .failure(APIServer.noSuchPath)
         }
         return await route.handler.handle(request)
+    }
+
+    public func refuse(_ request: APIRequest, because error: StatusError) async -> APIResponse {
+        let route = routes.first { request.path.hasPrefix($0.prefix) }
+        return await route?.handler.refuse(request, because: error) ?? .failure(error)
     }
 }

@@ -221,8 +221,7 @@ final class ResourceService: Sendable {
         let old = old.map { definition.applyDefaults(to: $0) }
         var request = AdmissionRequest(
             object: definition.applyDefaults(to: object), old: old, subresource: context.subresource,
-            user: context.user,
-            now: clock.now, definition: definition)
+            user: context.user, now: clock.now, definition: definition, isDryRun: context.isDryRun)
         var warnings: [String] = []
         for plugin in plugins where plugin.kinds?.contains(definition.groupKind) ?? true {
             request.object = try await plugin.admit(request)

@@ -53,7 +53,12 @@ struct HTTP1Responder: Sendable {
         let reservation = requestBudget.reservation(for: peer.client)
         // The request stays in memory until its response has been created.
         defer { withExtendedLifetime(reservation) {} }
-        var apiResponse = try await responder.respond(to: head) { try await body(of: request, head, reservation) }
+        var streamedBody: APIRequest.StreamedBody?
+        if head.isForRegistry, request.hasBody {
+            streamedBody = { [reader = HTTP1StreamedBody(request.body)] in try await reader.next() }
+        }
+        var apiResponse = try await responder.respond(
+            to: head, streamedBody: streamedBody, readBody: { try await body(of: request, head, reservation) })
         let responseReservation = responseBudget.reservation(for: peer.client)
         // A connection has one response at a time, so only long ones need a reservation.
         if request.method != .head, case .document(let document) = apiResponse, !document.isSingleChunk,

@@ -115,9 +115,9 @@ final class HTTP2Connection: Sendable {
     private func handle(_ request: HTTP2Streams.Request, _ responder: AuthenticatingResponder) async {
         let stream = request.stream
         do {
-            let response = try await responder.respond(to: request.head) {
-                Array(try request.body.get().readableBytesView)
-            }
+            let response = try await responder.respond(
+                to: request.head, streamedBody: request.isStreamed ? streamedBody(of: stream) : nil,
+                readBody: { Array(try request.body.get().readableBytesView) })
             let head = HPACKHeaders(ResponseHead(response))
             if request.head.method == "HEAD" {
                 onLoop { $0.writeHead(stream, head, hasBody: false) }
@@ -132,6 +132,15 @@ final class HTTP2Connection: Sendable {
             }
         } catch {
             onLoop { $0.reset(stream, .internalError) }
+        }
+    }
+
+    private func streamedBody(of stream: HTTP2StreamID) -> APIRequest.StreamedBody {
+        { [self] in
+            let chunk: [UInt8] = try await withCheckedThrowingContinuation { continuation in
+                onLoop { streams in streams.readBody(of: stream) { continuation.resume(with: $0) } }
+            }
+            return chunk.isEmpty ? nil : chunk
         }
     }
 

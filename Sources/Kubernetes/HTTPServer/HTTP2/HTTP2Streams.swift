@@ -1,3 +1,4 @@
+import APIServer
 import CorbelAPI
 import NIOCore
 import NIOHPACK
@@ -40,6 +41,8 @@ final class HTTP2Streams: ChannelInboundHandler {
         var body: Result<ByteBuffer, StatusError>
         /// Reserves memory for the request for as long as this value exists.
         var reservation: MemoryBudget.Reservation?
+        /// Whether the handler reads the body with ``HTTP2Streams/readBody(of:_:)``.
+        var isStreamed = false
 
         /// The number of bytes in the body; 0 if the body is not read.
         var bodyLength: Int {
@@ -63,6 +66,13 @@ final class HTTP2Streams: ChannelInboundHandler {
         /// The number of response bytes that the client has yet to accept.
         var unsent = 0
         var whenEnded: [@Sendable () -> Void] = []
+        /// Takes the place of `body` in a request to the registry.
+        var streamedBody: HTTP2StreamedBody?
+
+        func end() {
+            streamedBody?.reader?(.failure(.bodyInterrupted))
+            for body in whenEnded { body() }
+        }
     }
 
     /// How much a client may send on a stream before it needs a window update. HTTP/2's default is one byte less than
@@ -148,7 +158,7 @@ final class HTTP2Streams: ChannelInboundHandler {
         context = nil
         let remaining = streams
         streams = [:]
-        for body in remaining.values.flatMap(\.whenEnded) { body() }
+        for stream in remaining.values { stream.end() }
         onFinish()
     }
 
@@ -178,12 +188,21 @@ final class HTTP2Streams: ChannelInboundHandler {
                 reset(id, .refusedStream)
                 return
             }
+            if !headers.endStream, headers.headers.first(name: ":path")?.hasPrefix(APIRequest.registryPrefix) == true {
+                startStreamedBody(of: id)
+            }
         }
         if headers.endStream { completeRequest(id) }
     }
 
     private func receive(_ data: HTTP2Frame.FramePayload.Data, of id: HTTP2StreamID) {
-        if case .byteBuffer(let bytes) = data.data { receive(bytes, of: id, isLast: data.endStream) }
+        guard case .byteBuffer(let bytes) = data.data else { return }
+        if streams[id]?.streamedBody == nil {
+            receive(bytes, of: id, isLast: data.endStream)
+        } else {
+            streams[id]?.streamedBody?.append(bytes, padding: data.paddingBytes.map { $0 + 1 } ?? 0)
+            if !data.endStream { serveReader(of: id) }
+        }
         if data.endStream { completeRequest(id) }
     }
 
@@ -208,6 +227,7 @@ final class HTTP2Streams: ChannelInboundHandler {
 
     private func completeRequest(_ id: HTTP2StreamID) {
         streams[id]?.isRequestComplete = true
+        serveReader(of: id)
         enqueueRequest(of: id)
     }
 
@@ -258,7 +278,7 @@ final class HTTP2Streams: ChannelInboundHandler {
         dispatch(
             Request(
                 stream: id, head: request, body: stream.bodyError.map { .failure($0) } ?? .success(body),
-                reservation: reservation))
+                reservation: reservation, isStreamed: stream.streamedBody != nil))
     }
 
     /// Sends the deferred window updates that no longer have to wait.
@@ -279,6 +299,39 @@ final class HTTP2Streams: ChannelInboundHandler {
         if id == .rootStream { return bufferedBytes >= limits.bufferedBytes && !queue.isEmpty }
         guard bufferedBytes + activeBodyBytes >= limits.bufferedBytes, streams[id]?.head != nil else { return false }
         return activeBodyBytes > 0 || streams.contains { $0.key < id && $0.value.head != nil }
+    }
+
+    // MARK: Streamed bodies
+
+    /// Queues a request at once. Its client waits after the initial window until the handler reads.
+    private func startStreamedBody(of id: HTTP2StreamID) {
+        let reservation = requestBudget.reservation(for: peer.client)
+        guard reservation.reserve(Self.streamWindow) else {
+            streams[id]?.receivingSince = nil
+            return reset(id, .refusedStream)
+        }
+        streams[id]?.streamedBody = HTTP2StreamedBody(reservation: reservation)
+        enqueueRequest(of: id)
+    }
+
+    /// Calls `reader` once, when the next chunk of a streamed body has arrived or the stream has ended.
+    func readBody(of id: HTTP2StreamID, _ reader: @escaping HTTP2StreamedBody.Reader) {
+        guard streams[id]?.streamedBody != nil else { return reader(.failure(.bodyInterrupted)) }
+        streams[id]?.streamedBody?.reader = reader
+        serveReader(of: id)
+    }
+
+    /// Passes a chunk to a waiting reader, and lets the client send as much again.
+    private func serveReader(of id: HTTP2StreamID) {
+        guard streams[id]?.streamedBody?.reader != nil, let isComplete = streams[id]?.isRequestComplete else { return }
+        streams[id]?.streamedBody?.deliver(isComplete: isComplete)
+        // The client only has to make progress while the handler waits for it.
+        let waitingSince = streams[id]?.streamedBody?.reader == nil ? nil : now
+        streams[id]?.waitingSince = waitingSince
+        guard !isComplete, let credit = streams[id]?.streamedBody?.credit, credit > 0 else { return }
+        streams[id]?.streamedBody?.credit = 0
+        send(.windowUpdate(windowSizeIncrement: credit), on: id)
+        flush()
     }
 
     // MARK: Other events of the connection
@@ -305,7 +358,7 @@ final class HTTP2Streams: ChannelInboundHandler {
         unsent -= stream.unsent
         reopenWindows()
         dispatchQueued()
-        for body in stream.whenEnded { body() }
+        stream.end()
     }
 
     private func windowUpdated(_ event: NIOHTTP2WindowUpdatedEvent) {
@@ -313,7 +366,9 @@ final class HTTP2Streams: ChannelInboundHandler {
         if event.outboundWindowSize != nil, streams[event.streamID]?.waitingSince != nil {
             streams[event.streamID]?.waitingSince = now
         }
-        guard let window = event.inboundWindowSize, window <= Self.fullWindow(of: event.streamID) / 2 else { return }
+        guard let window = event.inboundWindowSize, window <= Self.fullWindow(of: event.streamID) / 2,
+            streams[event.streamID]?.streamedBody == nil
+        else { return }
         if mustWait(event.streamID) {
             deferredWindows[event.streamID] = window
         } else {

@@ -11,7 +11,8 @@ struct Apply: TerminalCommand {
         abstract: "Apply objects, and wait until the applied clusters are healthy.",
         discussion: """
             Reads YAML or JSON from files, directories or standard input (-). Nothing is applied unless all input can \
-            be parsed. If the server rejects an object, the remaining objects are still applied, except for clusters, \
+            be parsed, or if `corbel plan` would refuse it for another reason than a missing profile, pack or Secret. \
+            If the server rejects an object, the remaining objects are still applied, except for clusters, \
             which may depend on it. A change to a running cluster or to its profiles creates an update that requires \
             approval.
 
@@ -55,8 +56,20 @@ struct Apply: TerminalCommand {
             let client = applier.client
             let prepared = try applier.prepare(manifests)
             let waits = !isDryRun && !waiting.doesNotWait
-            let affected = waits ? try await ChangedClusters(before: prepared, client) : nil
+            let affected =
+                waits ? try await ChangedClusters(before: prepared, client, planning: connection.planning) : nil
             try await saved?.verify(with: client)
+            if !isDryRun {
+                try await ObjectExport.uploadBlobs(
+                    of: prepared, files: context.files, to: connection.registry, absolute: context.absolute)
+            }
+            if saved == nil {
+                let refusals = try await PlanDraft.refusals(
+                    of: manifests, applier: applier, planning: connection.planning, images: connection.images,
+                    now: context.time.now)
+                for refusal in refusals { context.terminal.writeProgress(refusal.text) }
+                guard refusals.isEmpty else { return 1 }
+            }
             var report = ApplyReport()
             // Print the partial result even if the server fails midway.
             defer { context.terminal.writeResult(options.output.render(report.json, text: report.text)) }

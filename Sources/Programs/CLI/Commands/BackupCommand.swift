@@ -21,8 +21,8 @@ struct BackupCommand: ParsableCommand {
             abstract: "Back up a hub while it is serving.",
             discussion: """
                 The backup contains a consistent snapshot of the store, the CA, all keys, and the \
-                operating system images. backup.json is written last: without it, the backup is incomplete \
-                and cannot be restored. The audit log is not included; copy DIR/audit separately.
+                registry, unless that is in a bucket. backup.json is written last: without it, the backup is \
+                incomplete and cannot be restored. The audit log is not included; copy DIR/audit separately.
 
                 Anyone who can read a backup can impersonate the hub, so only the files' owner has access.
 
@@ -30,7 +30,7 @@ struct BackupCommand: ParsableCommand {
                 been verified, this hub's oldest backups are removed. Renamed backups are kept.
 
                   corbel backup --data-dir /var/lib/corbel --to /backup/2026-03-01
-                  corbel backup --data-dir /var/lib/corbel --to /backup/new --without-images
+                  corbel backup --data-dir /var/lib/corbel --to /backup/new --without-registry
                   corbel backup --data-dir /var/lib/corbel --to /backup --keep 14
                 """)
 
@@ -47,8 +47,8 @@ struct BackupCommand: ParsableCommand {
         @Option(help: ArgumentHelp("How many backups to keep, including the new one.", valueName: "number"))
         var keep: Int?
 
-        @Flag(name: .customLong("without-images"), help: "Exclude the operating system images.")
-        var excludesImages = false
+        @Flag(name: .customLong("without-registry"), help: "Exclude DIR/registry, to copy it in another way.")
+        var excludesRegistry = false
 
         @Option(name: [.short, .long], help: "The output format.")
         var output = OutputFormat.table
@@ -61,7 +61,7 @@ struct BackupCommand: ParsableCommand {
             let (directory, now) = (context.absolute(target), context.time.now)
             let path = keep == nil ? directory : "\(directory)/\(HubBackup.name(at: now))"
             let manifest = try await context.backup.create(
-                of: context.absolute(dataDirectory), to: path, withImages: !excludesImages,
+                of: context.absolute(dataDirectory), to: path, withRegistry: !excludesRegistry,
                 version: CorbelVersion.current, at: now)
             context.terminal.writeResult(
                 output.render(manifest.json, text: "\(path) contains \(manifest.summary)\n"))

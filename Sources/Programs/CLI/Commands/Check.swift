@@ -49,7 +49,8 @@ struct Check: TerminalCommand {
             return try await context.connected(options) { connection in
                 let (now, namespace) = (context.time.now, connection.namespace)
                 let server = try await server(connection, now: now)
-                let checker = FleetChecker(client: connection.client, images: connection.images, now: now)
+                let checker = FleetChecker(
+                    client: connection.client, planning: connection.planning, images: connection.images, now: now)
                 let fleet =
                     try await pre
                     ? checker.prerequisites(ofCluster: cluster, in: namespace)

@@ -1,5 +1,6 @@
 import APIMachinery
 import ArgumentParser
+import ClusterControllers
 import CorbelAPI
 import KubeClient
 import Planning
@@ -90,7 +91,8 @@ struct Delete: TerminalCommand {
             awaited: "been deleted")
         _ = try await waiter.wait(for: key) { object -> Bool? in
             guard let object, object.uid == uid else { return true }
-            let blocker = object.waits.first?.message ?? object.finalizers.joined(separator: ", ")
+            let finalizers = object.finalizers.map { $0 == Finalizer.usedByCluster ? "a cluster still uses it" : $0 }
+            let blocker = object.waits.first?.message ?? finalizers.joined(separator: ", ")
             progress.event("\(key.name) is being deleted\(blocker.isEmpty ? "" : "; waiting: \(blocker)")")
             return nil
         }

@@ -15,8 +15,8 @@ struct Migrate: TerminalCommand {
               corbel serve --data-dir /var/lib/corbel --store etcd://127.0.0.1:2379
               corbel migrate --from etcd://127.0.0.1:2379 --to sqlite:/var/lib/corbel-2
 
-            The hub's CA and keys move with the objects. Images and the audit log stay where \
-            they are.
+            The hub's CA and keys move with the objects. The registry and the audit log stay \
+            where they are.
             """)
 
     @Option(

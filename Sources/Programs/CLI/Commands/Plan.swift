@@ -18,7 +18,8 @@ struct Plan: TerminalCommand {
             host did not come back, the new system did not boot, or the registry or the link were down.
 
             Exit codes: 0 for no changes, 1 for failure, 2 for changes. If some clusters cannot be planned or \
-            rehearsed, the command shows all other results and exits with 1.
+            rehearsed, or their API server would refuse an object, the command shows all other results and exits \
+            with 1.
 
               corbel plan
               corbel plan -f profiles/infrastructure.yaml
@@ -37,7 +38,8 @@ struct Plan: TerminalCommand {
         help: "A file or directory with the changed objects, or -. May be repeated.", completion: .file())
     var files: [String] = []
 
-    @Option(help: ArgumentHelp("Save the plan to a file.", valueName: "file"), completion: .file())
+    @Option(
+        help: ArgumentHelp("Save the plan to a file, with any Secrets of -f.", valueName: "file"), completion: .file())
     var out: String?
 
     @Flag(help: "Rehearse the change on a simulated cluster, and show a forecast.")
@@ -48,7 +50,7 @@ struct Plan: TerminalCommand {
         return try await context.connected(options) { connection in
             var draft = try await PlanDraft(
                 manifests: manifests, cluster: cluster, applier: try await connection.applier(),
-                images: connection.images, now: context.time.now)
+                planning: connection.planning, images: connection.images, now: context.time.now)
             if rehearse { try await addForecasts(to: &draft, context) }
             let report = draft.report
             if let out, report.failed.isEmpty {
@@ -56,7 +58,10 @@ struct Plan: TerminalCommand {
                 context.progress.event("saved; to apply it, run `corbel apply --plan \(out)`")
             }
             context.terminal.writeResult(options.output.render(report.json, text: report.text))
-            for failed in report.failed { context.terminal.writeProgress(failed.failure.text) }
+            for failed in report.failed {
+                let failure = options.output == .json ? failed.failure : failed.failureBelowPlan
+                context.terminal.writeProgress(failure.text)
+            }
             guard report.failed.isEmpty else {
                 if out != nil { context.progress.event("the plan was not saved") }
                 return 1

@@ -42,8 +42,9 @@ extension RolloutCommands {
         func run(in context: CommandContext) async throws -> Int32 {
             try await context.connected(target.options) { connection in
                 let client = connection.client
-                let revert = try await RevertRequest(of: target.name, in: connection.namespace, client)
-                let plan = try revert.plan()
+                let revert = try await RevertRequest(
+                    of: target.name, in: connection.namespace, client, planning: connection.planning)
+                let plan = try await revert.plan()
                 guard yes || approve else { return preview(plan, context) }
                 context.progress.event(plan.text.trimmingLineEnd)
                 // Once the spec is written, repeating the command would undo the revert.

@@ -10,7 +10,7 @@ import Reports
 /// `corbel serve`: the management plane.
 struct Serve: AsyncParsableCommand, Sendable {
     static let configuration = CommandConfiguration(
-        abstract: "Run the hub: API server, host registration and controllers, in one process on one TLS port.",
+        abstract: "Run the hub: API server, registry, host registration and controllers, on one TLS port.",
         discussion: """
             On its first start, the hub creates everything that it needs in the data directory: certificates, the \
             store, and admin.kubeconfig for kubectl. It can be killed at any moment, and continues at the next start.
@@ -19,10 +19,11 @@ struct Serve: AsyncParsableCommand, Sendable {
                 --tls-san hub.example.com
               kubectl --kubeconfig /var/lib/corbel/admin.kubeconfig get edgehosts
 
-            With --store, several hubs share the objects in an etcd cluster. Each has its own data directory:
+            With --store, several hubs share the objects in an etcd cluster, and with --registry-bucket the \
+            registry. Each has its own data directory:
 
               corbel serve --data-dir /var/lib/corbel --listen 0.0.0.0:7443 \\
-                --tls-san hub.example.com --advertise-address 10.0.0.11:7443 \\
+                --tls-san hub.example.com --registry-bucket https://s3.example.com/corbel \\
                 --store etcd://10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379 \\
                 --store-ca etcd-ca.pem --store-cert corbel.pem --store-key corbel.key
             """)
@@ -40,15 +41,7 @@ struct Serve: AsyncParsableCommand, Sendable {
 
     @OptionGroup var etcd: EtcdOptions
 
-    @Option(
-        name: .customLong("advertise-address"),
-        help: ArgumentHelp(
-            """
-            The address at which the other hubs of a shared store reach this one. Hubs that have this option \
-            copy missing system images from each other.
-            """, valueName: "host:port"),
-        transform: { try SocketEndpoint($0) })
-    var advertisedAddress: SocketEndpoint?
+    @OptionGroup var bucket: BucketOptions
 
     @Option(
         name: .customLong("tls-san"),
@@ -72,14 +65,14 @@ struct Serve: AsyncParsableCommand, Sendable {
     @Option(
         name: .customLong("image-rate"),
         help: ArgumentHelp(
-            "The bandwidth for sending system images to all hosts together, in Mbit/s. (default: no limit)",
+            "The bandwidth for sending images to all hosts together, in Mbit/s. (default: no limit)",
             valueName: "number"))
     var imageRate: Double?
 
     @Option(
         name: .customLong("image-rate-per-site"),
         help: ArgumentHelp(
-            "The bandwidth for sending system images to the hosts of each cluster, in Mbit/s. (default: no limit)",
+            "The bandwidth for sending images to the hosts of each cluster, in Mbit/s. (default: no limit)",
             valueName: "number"))
     var imageRatePerSite: Double?
 
@@ -117,13 +110,6 @@ struct Serve: AsyncParsableCommand, Sendable {
         _ = try level
         _ = try ListenAddress(listen)
         if let store { try etcd.validate(store, option: "--store") }
-        guard let advertisedAddress else { return }
-        guard store != nil else { throw ValidationError("--advertise-address: requires --store") }
-        guard advertisedAddress.port > 0, !["0.0.0.0", "::"].contains(advertisedAddress.host) else {
-            throw ValidationError(
-                "--advertise-address: \(advertisedAddress) is not reachable by other hubs; use an address such as "
-                    + "10.0.0.11:7443")
-        }
     }
 
     /// From one second, for tests, to a week, for a link that is rarely up.
@@ -151,7 +137,7 @@ struct Serve: AsyncParsableCommand, Sendable {
             alternativeNames: alternativeNames, version: CorbelVersion.current)
         configuration.heartbeatTimeout = heartbeatTimeout.duration
         configuration.etcd = store.map { etcd.configuration(of: $0, in: context) }
-        configuration.advertisedAddress = advertisedAddress
+        configuration.bucket = bucket.configuration(in: context)
         configuration.oidc = try oidc.configuration(in: context)
         configuration.imageRate = imageRate
         configuration.imageRatePerSite = imageRatePerSite
@@ -179,6 +165,6 @@ struct Serve: AsyncParsableCommand, Sendable {
 
     /// Whether the hub listens on all addresses, but its certificate is valid only for this machine.
     private func lacksPublicName(url: String) -> Bool {
-        url.hasPrefix("https://127.0.0.1:") && !listen.hasPrefix("127.0.0.1:") && advertisedAddress == nil
+        url.hasPrefix("https://127.0.0.1:") && !listen.hasPrefix("127.0.0.1:")
     }
 }

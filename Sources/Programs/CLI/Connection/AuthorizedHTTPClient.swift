@@ -9,16 +9,21 @@ final class AuthorizedHTTPClient: HTTPClient {
     private let time: any TimeSource
     private let connect: @Sendable (Credentials) throws -> any HTTPClient
     private let renew: @Sendable () async throws -> Credentials
+    private let warn: @Sendable (String) -> Void
+    /// The warnings so far. A dry run and the write that follows it have the same ones.
+    private let warnings = Mutex<Set<String>>([])
     private let credentials: Mutex<Credentials>
     /// Serializes calls of `renew`, so that the concurrent requests of `corbel connect` cause only one sign-in.
     private let renewalLock = AsyncSemaphore(width: 1)
 
     /// - Parameters:
     ///   - impersonated: The user to act as; `nil` for the user of the credentials.
+    ///   - warn: Receives the text of each `Warning` header once.
     ///   - connect: Returns the client that presents the certificate of the credentials, if they have one.
     ///   - renew: Returns new credentials.
     init(
-        _ credentials: Credentials, as impersonated: ImpersonatedUser? = nil, time: any TimeSource,
+        _ credentials: Credentials, as impersonated: ImpersonatedUser? = nil,
+        warn: @escaping @Sendable (String) -> Void = { _ in }, time: any TimeSource,
         connecting connect: @escaping @Sendable (Credentials) throws -> any HTTPClient,
         renewing renew: @escaping @Sendable () async throws -> Credentials
     ) {
@@ -26,6 +31,7 @@ final class AuthorizedHTTPClient: HTTPClient {
         self.time = time
         self.connect = connect
         self.renew = renew
+        self.warn = warn
         self.credentials = Mutex(credentials)
     }
 
@@ -33,6 +39,13 @@ final class AuthorizedHTTPClient: HTTPClient {
         let credentials = try await validCredentials()
         let response = try await connect(credentials).send(authorized(request, credentials), limit: limit)
         if response.status == 401 { expire(credentials) }
+        for header in response.headers where header.name.lowercased() == "warning" {
+            // The value is `299 - "text"` (RFC 7234, 5.5).
+            guard let text = (try? JSONValue(parsing: String(header.value.drop { $0 != "\"" })))?.stringValue,
+                warnings.withLock({ $0.count < 100 && $0.insert(text).inserted })
+            else { continue }
+            warn(text)
+        }
         return response
     }
 

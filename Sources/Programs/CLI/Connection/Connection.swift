@@ -4,6 +4,7 @@ import KubeClient
 import Networking
 import PKI
 import Planning
+import RegistryClient
 
 /// A connection to a server, and the identity that it uses.
 struct Connection: Sendable {
@@ -19,6 +20,10 @@ struct Connection: Sendable {
     let user: String
     /// The time at which the kubeconfig's client certificate expires; `nil` if it has none, or if a plugin renews it.
     let certificateExpiry: Timestamp?
+    /// The hub's registry.
+    let registry: RegistryClient
+    /// Resolves clusters at the hub.
+    let planning: PlanningClient
 
     /// Returns a client for the kinds that the server serves, and a resolver for their names.
     func discovering() async throws -> (client: KubeClient, kinds: KindResolver) {
@@ -33,13 +38,7 @@ struct Connection: Sendable {
     }
 
     /// The operating-system images at the server.
-    var images: ImageCatalog {
-        ImageCatalog { digest in
-            let response = try await httpClient.send(HTTPRequest("HEAD", "\(server)/images/v1/\(digest)"), limit: 0)
-            guard response.status == 200 else { return ImageCatalog.Status(isMissing: response.status == 404) }
-            return ImageCatalog.Status(byteCount: response.header("Content-Length").flatMap { Int64($0) })
-        }
-    }
+    var images: ImageCatalog { ImageCatalog(registry: registry) }
 }
 
 extension CommandContext {
@@ -61,17 +60,22 @@ extension CommandContext {
         let certificate = try credentials.certificateInfo()
         let httpClients = HTTPClientCache()
         let transport = try httpClients.httpClient(for: credentials.identity(from: anonymous))
-        let httpClient = AuthorizedHTTPClient(credentials, as: context.impersonated, time: time) {
+        let warn: @Sendable (String) -> Void = { [progress] in progress.event("warning: \($0)") }
+        let httpClient = AuthorizedHTTPClient(credentials, as: context.impersonated, warn: warn, time: time) {
             try httpClients.httpClient(for: $0.identity(from: anonymous))
         } renewing: {
             try await self.credentials(of: context)
         }
+        let registry = RegistryClient(url: context.server, http: httpClient, reachesOtherHosts: false, time: time)
         let connection = Connection(
             client: KubeClient(server: context.server, httpClient: httpClient, registry: .site), httpClient: httpClient,
             server: context.server, contextName: context.name,
             namespace: options.namespace ?? context.namespace ?? "default",
             user: context.impersonated?.name ?? certificate?.subject.commonName ?? context.userName,
-            certificateExpiry: context.plugin == nil ? certificate?.validity.notAfter : nil)
+            certificateExpiry: context.plugin == nil ? certificate?.validity.notAfter : nil, registry: registry,
+            planning: PlanningClient(server: context.server, http: httpClient, registry: registry, time: time) {
+                [progress] in progress.event($0)
+            })
         do {
             return try await transport.use { _ in try await body(connection) }
         } catch {
@@ -79,7 +83,8 @@ extension CommandContext {
         }
     }
 
-    private func kubeconfig(_ option: String?) async throws -> KubeconfigFile {
+    /// Reads the kubeconfig that an option or the environment selects.
+    func kubeconfig(_ option: String?) async throws -> KubeconfigFile {
         let location = KubeconfigLocation(option: option, environment: environment)
         for candidate in location.candidates {
             var found: [KubeconfigFile] = []

@@ -2,6 +2,7 @@ import CorbelAPI
 import Effects
 import Planning
 import Reports
+import YAML
 
 extension CommandContext {
     /// The files that mark a directory as a chart or a kustomization, and the command that renders it.
@@ -12,26 +13,39 @@ extension CommandContext {
 
     /// Reads all objects in the files, in the order in which they are written. A directory stands for its YAML and
     /// JSON files in the order of their names, `-` for standard input.
-    func manifests(_ paths: [String]) async throws -> [Manifest] {
+    ///
+    /// - Parameter isStrict: Whether to refuse duplicate keys.
+    func manifests(_ paths: [String], isStrict: Bool = true) async throws -> [Manifest] {
         var manifests: [Manifest] = []
-        for path in paths { manifests += try await self.manifests(at: path) }
+        for path in paths { manifests += try await self.manifests(at: path, isStrict: isStrict) }
         guard !manifests.isEmpty else {
             throw UserFacingError(
                 "\(paths.joined(separator: ", ")): there are no objects",
-                hint: "-f takes a YAML or JSON file, a directory or -")
+                hint: "pass a YAML or JSON file, a directory or -")
         }
         return manifests
     }
 
-    private func manifests(at path: String) async throws -> [Manifest] {
-        if path == "-" {
-            let text = try Self.text(try await terminal.readInput(limit: Manifest.fileLimit), of: "standard input")
-            return try Manifest.parse(text, file: "standard input")
+    /// Reads a text file, or standard input for `-`.
+    func text(ofFile path: String) async throws -> String {
+        let bytes =
+            if path == "-" {
+                try await terminal.readInput(limit: Manifest.fileLimit)
+            } else {
+                try await files.read(absolute(path), limit: Manifest.fileLimit)
+            }
+        guard let text = String(file: bytes) else {
+            throw UserFacingError("\(Self.title(of: path)) is not UTF-8 or UTF-16 text", hint: "pass YAML or JSON")
         }
+        return text
+    }
+
+    private func manifests(at path: String, isStrict: Bool) async throws -> [Manifest] {
+        if path == "-" { return try await file(path, isStrict: isStrict) }
         guard let entry = try await files.entry(at: absolute(path)) else {
-            throw UserFacingError("\(path): no such file or directory", hint: "check the path after -f")
+            throw UserFacingError("\(path): no such file or directory", hint: "check the path")
         }
-        if entry.kind != .directory { return try await file(path) }
+        if entry.kind != .directory { return try await file(path, isStrict: isStrict) }
         let entries = try await files.list(absolute(path))
         if let renderer = entries.lazy.compactMap({ Self.renderers[$0.name] }).first {
             throw UserFacingError(
@@ -40,24 +54,19 @@ extension CommandContext {
         }
         var manifests: [Manifest] = []
         for entry in entries where Self.isManifest(entry) {
-            manifests += try await file("\(path.hasSuffix("/") ? String(path.dropLast()) : path)/\(entry.name)")
+            let directory = path.hasSuffix("/") ? String(path.dropLast()) : path
+            manifests += try await file("\(directory)/\(entry.name)", isStrict: isStrict)
         }
         return manifests
     }
 
-    private func file(_ path: String) async throws -> [Manifest] {
-        let bytes = try await files.read(absolute(path), limit: Manifest.fileLimit)
-        return try Manifest.parse(try Self.text(bytes, of: path), file: path)
+    private func file(_ path: String, isStrict: Bool) async throws -> [Manifest] {
+        try Manifest.parse(try await text(ofFile: path), file: Self.title(of: path), isStrict: isStrict)
     }
 
     private static func isManifest(_ entry: FileEntry) -> Bool {
         entry.kind != .directory && [".yaml", ".yml", ".json"].contains { entry.name.hasSuffix($0) }
     }
 
-    private static func text(_ bytes: [UInt8], of file: String) throws -> String {
-        guard let text = String(validating: bytes, as: UTF8.self) else {
-            throw UserFacingError("\(file) is not UTF-8 text", hint: "-f takes YAML or JSON")
-        }
-        return text
-    }
+    private static func title(of path: String) -> String { path == "-" ? "standard input" : path }
 }

@@ -11,5 +11,8 @@ extension CommandContext {
     /// Saves a plan so that only its owner can read it, since it may contain Secrets.
     func save(_ plan: SavedPlan, at path: String) async throws {
         try await files.writeDurably(absolute(path), Array(plan.text.utf8), mode: 0o600)
+        guard !plan.secretNames.isEmpty else { return }
+        let names = plan.secretNames.joined(separator: ", ")
+        progress.event("warning: \(path) contains these Secrets unencrypted, so do not share or commit it: \(names)")
     }
 }

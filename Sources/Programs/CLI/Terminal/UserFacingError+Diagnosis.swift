@@ -28,7 +28,10 @@ extension UserFacingError {
         hint: "changes that the server has accepted continue; run `corbel explain NAME` to see their progress")
 
     /// `error: …`, followed by a line with the hint.
-    var text: String { "error: \(message)\n" + (hint.isEmpty ? "" : "hint: \(hint)\n") }
+    var text: String {
+        let body = lines.isEmpty ? message : lines.joined(separator: "\n")
+        return "error: \(body)\n" + (hint.isEmpty ? "" : "hint: \(hint)\n")
+    }
 
     private static func hint(for error: EffectError) -> String {
         switch error.code {

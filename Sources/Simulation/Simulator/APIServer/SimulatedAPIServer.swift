@@ -149,7 +149,7 @@ struct SimulatedAPIServer {
         case .delete(let key, let uid, let version): try delete(key, uid: uid, version: version, now: now)
         case .remove(let key): try remove(key, now: now)
         case .evict(let key, let uid): try evict(key, uid: uid, now: now)
-        case .applyManifest(let manifest, _): return apply(manifest, now: now)
+        case .applyManifest(let manifest, _, _): return apply(manifest, now: now)
         case .event: break
         }
         return nil

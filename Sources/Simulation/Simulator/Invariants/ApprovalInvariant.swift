@@ -9,7 +9,7 @@ struct ApprovalInvariant: Invariant {
         switch observation {
         case .write(.update(let object), .site(let site), let author) where object.groupKind == HostMachine.groupKind:
             checkTask(HostMachine(json: object.json), at: site, author, world)
-        case .write(.applyManifest(let manifest, _), .site(let site), let author):
+        case .write(.applyManifest(let manifest, _, _), .site(let site), let author):
             checkManifest(manifest, at: site, author, world)
         default: []
         }

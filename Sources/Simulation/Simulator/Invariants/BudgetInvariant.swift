@@ -1,4 +1,5 @@
 import APIMachinery
+import ClusterControllers
 import ControlLoop
 import CorbelAPI
 
@@ -16,6 +17,9 @@ struct BudgetInvariant: Invariant {
     mutating func observe(_ observation: Observation, in world: SimulatedWorld) -> [String] {
         switch observation {
         case .write(.delete(let key, _, _), .site(let site), let author) where key.kind == Pod.groupKind:
+            // A layer may delete a pod that it has applied itself.
+            let pod = world.sites[site].apiServer.snapshot[key]
+            if author == LayerReconciler().name, pod?.controllerReference == nil { return [] }
             return ["\(author) at \(world.sites[site].cluster) deletes pod \(key.name) instead of evicting it"]
         case .write(.update(let object), .site(let site), _) where object.groupKind == HostMachine.groupKind:
             guard let task = HostMachine(json: object.json).task, task.gate == .proceed, !hasSeveralHosts(site, world)

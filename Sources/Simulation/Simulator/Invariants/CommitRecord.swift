@@ -1,3 +1,4 @@
+import CorbelAPI
 import HostStateMachine
 
 /// Tracks the slot that a host's agent has committed. After a failed commit the agent cannot know whether it took

@@ -92,14 +92,14 @@ struct RetryInvariant: Invariant {
         else { return }
         if trial.upgrades { failedUpgrades[host, default: []].insert(task.id) }
         // A full disk would fail any image, as would boot variables that cannot be written.
-        let diskReasons = [
-            HostFailure.Kind.noSpace.rawValue, HostTaskStatus.bootLoaderCannotWrite,
-            HostTaskStatus.bootVariablesNotWritable,
+        let diskReasons: [HostTaskStatus.Reason?] = [
+            .noSpace, .bootLoaderCannotWrite,
+            .bootVariablesNotWritable,
         ]
         guard let image = trial.image, task.phase == .reverted, task.cause == .host, !diskReasons.contains(task.reason)
         else { return }
         // A command that fails while a host joins may be the cluster's fault, and the host tries again by itself.
-        if task.type == .bootstrap, task.reason == HostFailure.Kind.commandFailed.rawValue { return }
+        if task.type == .bootstrap, task.reason == .commandFailed { return }
         failedImages[host, default: [:]][image] = task.id
     }
 

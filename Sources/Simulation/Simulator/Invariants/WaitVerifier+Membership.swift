@@ -120,7 +120,7 @@ extension WaitVerifier {
             let other = task?.type == .removeDatastoreMember ? task?.parameters.host.flatMap(world.index) : host
             let etcd = world.sites[site].etcd
             // An agent that cannot write its journal cannot report that it has removed the member.
-            let isJournalBlocked = machine(of: host)?.taskStatus?.reason == HostTaskStatus.journalNotWritable
+            let isJournalBlocked = machine(of: host)?.taskStatus?.reason == .journalNotWritable
             if task?.type == .removeDatastoreMember, isJournalBlocked { return nil }
             return other.map((etcd.members + etcd.learners).contains) == false ? "etcd no longer has that member" : nil
         case .noEligibleMember:

@@ -28,15 +28,15 @@ struct WaitVerifier {
         .hubOutdated, .driftCorrected, .deletingCluster, .deletingMachines, .machineNameTaken, .moreWaits,
         .bootstrapSecretNameTaken, .poolNameTaken, .pivotCommit, .pivotDigest, .pivotLost, .secretMissing,
         .userDataInvalid, .userDataMissing, .userDataNameTaken, .versionSkew, .volumesAttached,
-        .invalidSpec, .profilesNotResolved, .hostUnavailable, .waitingForWorkersDeletion,
+        .invalidSpec, .profilesNotResolved, .resolving, .hostUnavailable, .waitingForWorkersDeletion,
         .waitingForControlPlaneDeletion, .waitingForInfrastructureDeletion, .siteUnreachable, .hostUnreachable,
-        .notAcknowledged,
+        .notAcknowledged, .layerContentMissing, .hookRunning, .hookFailed,
     ]
 
     /// The reasons whose subject may be missing.
     private static let allowsMissingSubject: Set<WaitReason> = [
         .applyingLayer, .writeRefused, .layerNotReady, .probeFailed, .hostNotRegistered, .userDataMissing,
-        .waitingForJoinMaterial, .waitingForInfrastructure,
+        .waitingForJoinMaterial, .waitingForInfrastructure, .hookRunning,
     ]
 
     let wait: RecordedWait

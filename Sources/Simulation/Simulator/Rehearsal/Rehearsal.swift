@@ -48,13 +48,12 @@ public struct Rehearsal: Sendable {
         configuration.updatePolicy = UpdatePolicy(json: cluster.updateLimits ?? [:])
         configuration.image = SlotContent(version: from.osVersion, digest: from.hostState.osDigest)
         configuration.pools = Self.pools(of: cluster, limitedTo: hosts)
-        var world = SimulatedWorld(seed: 0, configuration: configuration)
-        for secret in Self.secrets(of: revisions) { world.sites[0].apiServer.put(secret, now: world.now) }
-        world.run(for: .seconds(2 * 3600)) { $0.isUp }
+        var world = Self.provision(configuration, secrets: Self.secrets(of: revisions, cluster: cluster.name))
         guard world.isUp, world.violations.isEmpty else {
             throw RehearsalError(cluster: cluster.name, reasons: world.reasons)
         }
         world.run(for: .seconds(60))
+        world.spreadVolumes()
         for (number, origin) in change.origins.enumerated() {
             let hosts = change.plan.hosts.filter { $0.fromRevision == origin.name }.map(\.name)
             guard world.partiallyUpdate(hosts, to: number + 1, within: Self.timeout(for: change)) else {
@@ -66,6 +65,23 @@ public struct Rehearsal: Sendable {
         }
         self.world = world
         self.change = change
+    }
+
+    /// Returns a world in which the cluster has come up, or has had the time to.
+    ///
+    /// A control plane gets its default taint only if the cluster has workers when it is created, and the spec does not
+    /// tell whether it had. If the workloads find no place with the taint, the real cluster cannot have it.
+    private static func provision(_ configuration: SimulationConfiguration, secrets: [Secret]) -> SimulatedWorld {
+        var world = SimulatedWorld(seed: 0, configuration: configuration)
+        for secret in secrets { world.sites[0].apiServer.put(secret, now: world.now) }
+        world.run(for: .seconds(2 * 3600)) { $0.isUp }
+        guard !world.isUp, var pools = configuration.pools, pools.count > 1,
+            let index = pools.firstIndex(where: { $0.role == .controlPlane && $0.taints == nil })
+        else { return world }
+        var untainted = configuration
+        pools[index].taints = []
+        untainted.pools = pools
+        return provision(untainted, secrets: secrets)
     }
 
     /// Returns the cluster's pools with only `hosts`, and without spares or replica limits.
@@ -82,13 +98,18 @@ public struct Rehearsal: Sendable {
     }
 
     /// Returns Secrets with placeholder values: sensitive values take no part in a rehearsal.
-    private static func secrets(of revisions: [ClusterRevision]) -> [Secret] {
-        let references = revisions.flatMap(\.variables).compactMap(\.secret)
-        return Dictionary(grouping: references, by: \.name).sorted { $0.key < $1.key }.map { name, references in
+    private static func secrets(of revisions: [ClusterRevision], cluster: String) -> [Secret] {
+        var keys: [String: [String]] = [:]
+        for reference in revisions.flatMap(\.variables).compactMap(\.secret) {
+            keys[reference.name, default: []].append(reference.key)
+        }
+        for layer in revisions.flatMap(\.layers) where !layer.secretKeys.isEmpty {
+            keys[ObjectName.layerSecret(layer.name, of: cluster), default: []] += layer.secretKeys
+        }
+        return keys.sorted { $0.key < $1.key }.map { name, keys in
             var secret = Secret(namespace: SimulatedWorld.namespace, name: name)
-            for reference in references {
-                secret.json["data", reference.key] = .string(Base64.encode(Array("rehearsed".utf8)))
-            }
+            // The value is valid Base64, because it may fill the `data` of a Secret.
+            for key in keys { secret.json["data", key] = .string(Base64.encode(Array("rehearse".utf8))) }
             return secret
         }
     }
@@ -125,10 +146,9 @@ public struct Rehearsal: Sendable {
         world.timeline = Timeline()
         // Force a recount of pods, so that the timeline has the initial state.
         world.sites[0].countedAt = nil
-        world.requestRevision(change.origins.count + 1) {
+        let start = world.requestRevision(change.origins.count + 1) {
             if let scenario { $0.prepare(scenario, digest: change.to.hostState.osDigest) }
         }
-        let start = world.now
         if scenario == .linkDown { world.sites[0].linkIsCutUntil = world.now + timeout * 2 }
         if scenario == .registryDown { world.registryIsDownUntil = world.now + .seconds(600) }
         let end = runToEnd(&world)
@@ -163,13 +183,31 @@ extension SimulatedWorld {
         return cluster.phase == .running && cluster.health?.level == .green && cluster.currentRevision != nil
     }
 
-    /// Requests a revision by its number, calls `prepare`, and approves the update that follows.
-    fileprivate mutating func requestRevision(_ number: Int, prepare: (inout SimulatedWorld) -> Void = { _ in }) {
+    /// Schedules the pods that have volumes again, now that all hosts have joined. Otherwise the order in which the
+    /// simulated hosts joined would decide whether replicas share a host, and so whether their budget blocks its drain.
+    fileprivate mutating func spreadVolumes() {
+        let pods = sites[0].volumeNodes.keys.sorted()
+        guard !pods.isEmpty else { return }
+        sites[0].volumeNodes = [:]
+        for pod in pods { sites[0].apiServer.forceDelete(pod, now: now) }
+        run(for: .seconds(3600)) { world in
+            world.isUp && pods.allSatisfy { world.sites[0].apiServer.snapshot[$0].map { Pod($0).isReady } ?? false }
+        }
+    }
+
+    /// Requests a revision by its number, calls `prepare`, and approves the update that follows. Returns the time of
+    /// the approval, once the site has received it.
+    @discardableResult
+    fileprivate mutating func requestRevision(
+        _ number: Int, prepare: (inout SimulatedWorld) -> Void = { _ in }
+    ) -> Timestamp {
         perform(.setVariable(RehearsedRevisions.variable, "\(number)"), on: nil)
         run(for: .seconds(600)) { $0.openUpdate(of: 0) != nil }
         prepare(&self)
         perform(.approve(downtime: true), on: nil)
+        let approvedAt = now
         run(for: .seconds(600)) { $0.updateAtSite?.isApproved == true }
+        return approvedAt
     }
 
     /// Makes `host` etcd's leader, and waits for the agents to report it.

@@ -12,6 +12,11 @@ struct RehearsedRevisions: RevisionResolver {
         let index = input.cluster.variables[Self.variable]?.stringValue.flatMap { Int($0) } ?? 0
         var revision = revisions[min(index, revisions.count - 1)]
         revision.clusterName = input.cluster.name
-        return .resolved(ResolvedRevision(spec: revision.content))
+        var resolved = ResolvedRevision(spec: revision.content)
+        // Secret values take no part in a rehearsal.
+        for layer in revision.layers {
+            for key in layer.secretKeys { resolved.layerSecrets[layer.name, default: [:]][key] = "rehearsed" }
+        }
+        return .resolved(resolved)
     }
 }

@@ -28,6 +28,11 @@ extension SimulatedWorld {
                 ready: ready[workload.uid] ?? 0, wanted: workload.replicas, needed: needed[workload.key] ?? 0, at: now)
             timeline?.record(count, in: workload.key)
         }
+        // A pod without a controller is a workload of its own.
+        for pod in snapshot.list(Pod.self) where pod.controllerReference == nil && !pod.isHook && !pod.isDeleting {
+            let ready = pod.isReady && runs(pod, at: site) ? 1 : 0
+            timeline?.record(Timeline.Count(ready: ready, wanted: 1, needed: 0, at: now), in: pod.key)
+        }
     }
 
     /// Whether the containers of a pod have started since its host booted.

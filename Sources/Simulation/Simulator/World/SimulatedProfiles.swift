@@ -25,7 +25,7 @@ struct SimulatedProfiles: RevisionResolver {
         systemValues["stages", "boot"] = variables["boot"]
         systemValues["stages", "reconcile"] = variables["reconcile"]
         var kubernetesValues: JSONValue = [:]
-        kubernetesValues["cluster"] = variables["kubelet"]
+        kubernetesValues["cluster", "config"] = variables["kubelet"]
         let layers = [
             layer("os", .os, version: system, values: systemValues),
             layer("k8s", .k8s, version: kubernetes, values: kubernetesValues),
@@ -56,7 +56,7 @@ struct SimulatedProfiles: RevisionResolver {
             layers.first { $0.type == type }?.values[path: path]
         }
         let all = [
-            "boot": value(.os, "stages", "boot"), "kubelet": value(.k8s, "cluster"),
+            "boot": value(.os, "stages", "boot"), "kubelet": value(.k8s, "cluster", "config"),
             "reconcile": value(.os, "stages", "reconcile"),
         ]
         return all.compactMapValues { $0 }

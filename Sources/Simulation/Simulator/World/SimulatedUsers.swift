@@ -129,7 +129,7 @@ extension SimulatedWorld {
     fileprivate mutating func allowFailedImages(at site: Int) {
         for host in sites[site].apiServer.snapshot.list(HostMachine.self) {
             guard let task = host.task, task.type == .bootstrap, host.taskStatus?.id == task.id,
-                host.taskStatus?.reason == HostTaskStatus.imageFailedBefore,
+                host.taskStatus?.reason == .imageFailedBefore,
                 let number = task.id.split(separator: "-").last.flatMap({ Int($0) })
             else { continue }
             log("a user lets \(host.hostName) retry the image that failed on it")

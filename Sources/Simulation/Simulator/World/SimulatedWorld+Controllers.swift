@@ -74,6 +74,9 @@ extension SimulatedWorld {
         case .list(let kind):
             self[id]?.cursors[kind] = nil
             schedule(.request(id, incarnation: incarnation, .list(kind)), in: delay)
+        case .unwatch(let kind): self[id]?.cursors[kind] = nil
+        // Simulated revisions embed their layers.
+        case .load: break
         case .read(let key): schedule(.request(id, incarnation: incarnation, .read(key)), in: delay)
         case .perform(let work):
             schedule(.request(id, incarnation: incarnation, .perform(work, results: [])), in: delay)

@@ -175,11 +175,12 @@ extension SimulatedWorld {
         machines[host].agent.report = report
         machines[host].agent.reports += 1
         observe(.reports(host: host, report))
-        if let task = report.task, task.phase != before?.phase {
+        // The snapshot before an update disrupts no host.
+        if let task = report.task, task.phase != before?.phase, task.type != .snapshotDatastore {
             timeline?.record(.phase(task.phase), of: host, at: now)
         }
         if let task = report.task, task.phase != before?.phase || task.id != before?.id {
-            let why = [task.reason, task.message].filter { !$0.isEmpty }.joined(separator: ": ")
+            let why = [task.reason?.rawValue ?? "", task.message].filter { !$0.isEmpty }.joined(separator: ": ")
             log("\(machines[host].name) \(task.id) \(task.phase.rawValue)\(why.isEmpty ? "" : " (\(why))")")
         }
     }

@@ -33,7 +33,7 @@ extension SimulatedWorld {
 
     mutating func schedulePods(at site: Int) {
         let all = sites[site].apiServer.snapshot.list(Pod.self)
-        let waiting = all.filter { $0.nodeName == nil && !$0.isDeleting }
+        let waiting = all.filter { $0.nodeName == nil && !$0.isDeleting && !$0.isHook }
         guard !waiting.isEmpty else { return }
         let nodes = sites[site].apiServer.snapshot.list(Node.self)
         let labels = Set(nodes.flatMap { $0.labels.keys })
@@ -46,7 +46,7 @@ extension SimulatedWorld {
                     && placement.unschedulableReason(on: node, beside: placed[node.name] ?? []) == nil
             }
             let node = fitting.min { left, right in
-                (placed[left.name]?.count ?? 0, left.name) < (placed[right.name]?.count ?? 0, right.name)
+                Self.rank(of: left, for: pod, among: placed) < Self.rank(of: right, for: pod, among: placed)
             }
             guard let node else { continue }
             var bound = pod
@@ -55,5 +55,14 @@ extension SimulatedWorld {
             log("\(pod.name) is scheduled to \(node.name)")
             sites[site].apiServer.put(bound, now: now)
         }
+    }
+
+    /// A pod goes to the node of the lowest rank: that with the fewest pods of its StatefulSet, then of any kind.
+    private static func rank(of node: Node, for pod: Pod, among placed: [String: [Pod]]) -> (Int, Int, String) {
+        let pods = placed[node.name] ?? []
+        guard let owner = pod.controllerReference, owner.kind == statefulSet.kind else {
+            return (0, pods.count, node.name)
+        }
+        return (pods.count { $0.controllerReference?.uid == owner.uid }, pods.count, node.name)
     }
 }

@@ -85,7 +85,7 @@ extension SimulatedWorld {
             let revision = server.get(ClusterRevision.self, namespace: Self.namespace, name: name)
         else { return false }
         return revision.layers.filter { $0.type == .cni }.flatMap(\.manifests).allSatisfy { manifest in
-            server.snapshot.list(manifest.groupKind).contains { $0.name == manifest.name }
+            manifest.isHook || server.snapshot.list(manifest.groupKind).contains { $0.name == manifest.name }
         }
     }
 

@@ -1,13 +1,14 @@
 import APIMachinery
 import ControlLoop
 import CorbelAPI
+import Revisions
 
 /// Models of the workload controllers and of the kubelets' handling of pods.
 extension SimulatedWorld {
     static let statefulSet = GroupKind(APIGroup.apps, "StatefulSet")
     static let workloadKinds = [
         Deployment.groupKind, statefulSet, DaemonSet.groupKind,
-        GroupKind("apiextensions.k8s.io", "CustomResourceDefinition"),
+        GroupKind("apiextensions.k8s.io", "CustomResourceDefinition"), GroupKind("batch", "Job"),
     ]
 
     /// The label that tells pods of one template from those of another.
@@ -63,7 +64,15 @@ extension SimulatedWorld {
 
     /// Advances a pod by one step. Returns whether its status will change with time alone.
     private mutating func step(_ pod: Pod, at site: Int) -> Bool {
-        guard let name = pod.nodeName else { return false }
+        guard let name = pod.nodeName else {
+            // What a hook does is unknown, so it succeeds at once, as a Job does.
+            if pod.isHook, !pod.isFinished {
+                var finished = pod
+                finished.json["status", "phase"] = "Succeeded"
+                sites[site].apiServer.put(finished, now: now)
+            }
+            return false
+        }
         guard let host = index(of: name), let node = sites[site].apiServer.get(Node.self, name: name) else {
             sites[site].apiServer.forceDelete(pod.key, now: now)
             return false
@@ -207,10 +216,16 @@ extension SimulatedWorld {
                 reported.json["status", field] = JSONValue(nodes.count)
             }
             reported.json["status", "numberReady"] = JSONValue(nodes.filter(\.isReady).count)
+        case "Job": reported.json["status", "conditions"] = [["type": "Complete", "status": "True"]]
         default: reported.set(Condition(.established, .isTrue, reason: "Served"), now: now)
         }
         if reported != object { sites[site].apiServer.put(reported, now: now) }
     }
+}
+
+extension Resource {
+    /// Whether this is a Helm hook, which exists only at times.
+    var isHook: Bool { !Unstructured(self).hookEvents.isEmpty }
 }
 
 extension Unstructured {

@@ -39,7 +39,7 @@ struct HostTaskTests {
     @Test("A task status in any phase survives a round trip", arguments: HostTaskStatus.Phase.allCases)
     func taskStatusRoundTrips(phase: HostTaskStatus.Phase) {
         let full = HostTaskStatus(
-            id: "t1", phase: phase, cause: .cluster, reason: "NoQuorum", message: "a sentence",
+            id: "t1", phase: phase, cause: .cluster, reason: .unavailable, message: "a sentence",
             since: Timestamp(seconds: 1_000), progress: 40, result: SnapshotResult { $0.revision = 7 })
         let bare = HostTaskStatus(id: "t1", phase: phase)
         #expect(HostTaskStatus(json: full.json) == full)
@@ -71,7 +71,7 @@ struct HostTaskTests {
     @Test("Encoded tasks have only fields that the schema describes")
     func encodedTasksMatchSchema() {
         let status = HostTaskStatus(
-            id: "t1", phase: .failed, cause: .host, reason: "R", message: "m", since: Timestamp(seconds: 0),
+            id: "t1", phase: .failed, cause: .host, reason: .noSpace, message: "m", since: Timestamp(seconds: 0),
             progress: 1,
             result: SnapshotResult())
         let task = HostTask(

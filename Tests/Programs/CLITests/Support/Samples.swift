@@ -19,8 +19,9 @@ enum Samples {
                 pack: {name: edge-k8s, version: \(kubernetes)}
                 values: |
                   cluster:
-                    kubeletConfiguration:
-                      maxPods: \(maxPods)
+                    config:
+                      kubeletConfiguration:
+                        maxPods: \(maxPods)
               - {name: cni, type: cni, pack: {name: cni-cilium-oss, version: 1.18.4}}
 
             """

@@ -6,11 +6,13 @@ import Hub
 import KubeClient
 import Logging
 import Networking
+import RegistryClient
 import ResourceClient
 import ResourceStore
 import TestSupport
 
 @testable import CLI
+@testable import Planning
 
 /// A hub in this process with its own directory, over TLS on a port that the system chooses.
 struct TestHub: Sendable {
@@ -103,6 +105,19 @@ struct TestHub: Sendable {
             administrator, user: EdgeHost.userName(namespace: host.namespace, name: host.name),
             groups: ["corbel:hosts", "corbel:host-uid:\(host.uid)"])
         return KubeClient(server: url, httpClient: httpClient, registry: .hub)
+    }
+
+    /// Returns the live objects of the default project, from which clusters can be planned.
+    func planSnapshot() async throws -> PlanSnapshot {
+        try await PlanSnapshot(client, planning: planning(), namespaces: ["default"], applied: [])
+    }
+
+    /// Returns the planning service, for the administrator or for a user without groups.
+    func planning(as user: String? = nil) -> PlanningClient {
+        var http: any HTTPClient = administrator
+        if let user { http = ImpersonatingHTTPClient(administrator, user: user, groups: []) }
+        return PlanningClient(
+            server: url, http: http, registry: RegistryClient(url: url, http: http), time: SystemClock())
     }
 
     /// Runs `corbel` in the hub's directory, where its kubeconfig is.

@@ -8,14 +8,6 @@ public struct EdgeControlPlane: TypedResource, JSONView {
         public let version = Field<String>("spec.version", "The Kubernetes version, with a leading v.", .required)
         public let revision = Field<String>("spec.revision", "The ClusterRevision that new machines start with.")
         public let pool = Field<String>("spec.pool", "The pool of the EdgeCluster that provides the hosts.", .dnsLabel)
-        private let machineTemplate = FieldSchema(
-            "spec.machineTemplate",
-            schema: .anyObject("The metadata and infrastructure of new machines. Corbel does not read it."))
-        private let rollout = FieldSchema(
-            "spec.rollout",
-            schema: .anyObject("When machines are replaced although nothing has changed. Corbel does not read it."))
-        private let remediation = FieldSchema(
-            "spec.remediation", schema: .anyObject("How failed machines are replaced. Corbel does not read it."))
 
         public let replicaStatus = Field<ReplicaStatus>("status", "The observed state of the control plane.")
         private let initialization = FieldSchema.initialization

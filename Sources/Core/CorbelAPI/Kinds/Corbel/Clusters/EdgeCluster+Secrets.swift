@@ -19,8 +19,12 @@ extension EdgeCluster {
     /// The Secrets whose entries are the values of sensitive variables, in order.
     public var variableSecretNames: [String] { self.variablesFrom.map { $0.name } }
 
+    /// The Secrets with the secret values of the cluster's layers.
+    public var layerSecretNames: [String] { self.layersWithSecrets.map { ObjectName.layerSecret($0, of: name) } }
+
     /// The Secrets that are copied to the site, because its layers and hosts are built from them.
     public var copiedSecretNames: Set<String> {
-        Set(variableSecretNames + (userDataSecretName == nil ? [] : [Self.userDataDocumentName(name)]))
+        let userData = userDataSecretName == nil ? [] : [Self.userDataDocumentName(name)]
+        return Set(variableSecretNames + layerSecretNames + userData)
     }
 }

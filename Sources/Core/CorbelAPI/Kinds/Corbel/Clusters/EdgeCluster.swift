@@ -13,6 +13,10 @@ public struct EdgeCluster: TypedResource, JSONView {
             "spec.pools", "The groups of hosts: one for the control plane and any number for workers.", .required,
             .keyed(by: "name"), .count(1...64))
         public let isPaused = Field<Bool>("spec.paused", "Whether reconciliation is paused.", default: false)
+        public let isAirGapped = Field<Bool>(
+            "spec.airGapped",
+            "Whether the site reaches no registry but the hub's. A container image that the hub lacks then blocks an "
+                + "update.", .omitEmpty)
         public let network = Field<NetworkSpec?>(
             "spec.network", "The address ranges and the API endpoint of the cluster.")
         public let updatePolicy = Field<UpdatePolicy>("spec.update", "How updates are rolled out.", .omitEmpty)
@@ -25,8 +29,9 @@ public struct EdgeCluster: TypedResource, JSONView {
             "spec.certificates.renewAfter",
             "Requests a renewal: from this time on, every host renews its certificates once.")
         public let sshAuthorizedKeys = Field<[String]>(
-            "spec.sshAuthorizedKeys", "The SSH keys of the hosts' administrator, in the format of cloud-init.", .set,
-            .omitEmpty)
+            "spec.sshAuthorizedKeys",
+            "The SSH keys of the hosts' administrator, in the format of cloud-init. A host gets them when it joins.",
+            .set, .omitEmpty)
         public let userDataFrom = Field<SecretName?>(
             "spec.userDataFrom", "A Secret whose key `userData` contains cloud-init user data for every host.")
 
@@ -58,6 +63,9 @@ public struct EdgeCluster: TypedResource, JSONView {
         public let openUpdates = Field<[String]>(
             "status.openUpdates", "The unfinished ClusterUpdates. The site requests them by these names.", .omitEmpty,
             .hubToSite)
+        public let layersWithSecrets = Field<[String]>(
+            "status.layersWithSecrets", "The layers of retained revisions that have a Secret. The site requests these.",
+            .omitEmpty, .hubToSite)
         public let hostsInMaintenance = Field<[String: Timestamp]>(
             "status.hostsInMaintenance", "The hosts in maintenance, and when their maintenance was first observed.",
             .omitEmpty, .hubToSite)
@@ -163,6 +171,23 @@ public struct ProfileReference: NestedObject {
     public final class Fields: Sendable {
         public let name = Field<String>("name", "The ClusterProfile's name.", .dnsLabel, .required)
         public let version = Field<String>("version", "The ClusterProfile's semantic version.", .required)
+        public let overrides = Field<[LayerOverride]>(
+            "layers", "Values of the profile's layers that differ in this cluster.", .keyed(by: "name"),
+            .count(0...64), .omitEmpty)
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+}
+
+/// The values of a layer that differ in one cluster.
+public struct LayerOverride: NestedObject {
+    public final class Fields: Sendable {
+        public let name = Field<String>("name", "The layer's name.", .dnsLabel, .required)
+        public let values = Field<String>(
+            "values", "The values that override those of the layer, as YAML. Macros are resolved.",
+            .length(0...100_000), .required)
     }
 
     public static let fields = Fields()

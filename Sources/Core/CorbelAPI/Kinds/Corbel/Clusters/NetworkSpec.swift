@@ -20,6 +20,19 @@ public struct NetworkSpec: NestedObject {
     public init(json: JSONValue) { self.json = json }
 }
 
+extension NetworkSpec {
+    /// Returns the range of the pods or the services that contains an address, such as `podCIDR, 10.244.0.0/16`; `nil`
+    /// if there is none, or if `address` is a name.
+    public func range(containing address: String) -> String? {
+        guard let address = IPAddress(address) else { return nil }
+        for field in [Self.fields.podCIDR, Self.fields.serviceCIDR] {
+            let ranges = field.value(in: json).split(separator: ",").compactMap { IPAddressRange($0) }
+            if let range = ranges.first(where: { $0.contains(address) }) { return "\(field.key), \(range)" }
+        }
+        return nil
+    }
+}
+
 /// The endpoint at which clients reach a cluster's API server.
 public struct APIEndpoint: NestedObject {
     public final class Fields: Sendable {

@@ -17,7 +17,7 @@ public struct HostInventory: NestedObject {
 /// The operating system that a host has booted: `EdgeHost.status.os`.
 public struct BootedSystem: NestedObject {
     public final class Fields: Sendable {
-        public let slot = Field<String?>("slot", "The booted slot: A or B.")
+        public let slot = Field<Slot?>("slot", "The booted slot.")
         public let version = Field<String?>("version", "The booted version of the operating system.")
         public let digest = Field<String?>("digest", "The digest of the booted image.")
     }

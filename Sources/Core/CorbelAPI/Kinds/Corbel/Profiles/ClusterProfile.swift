@@ -17,10 +17,6 @@ public struct ClusterProfile: TypedResource, JSONView {
             .keyed(by: "name"), .count(1...64))
         public let variables = Field<[ProfileVariable]>(
             "spec.variables", "The variables that clusters may set.", .keyed(by: "name"), .count(0...256))
-
-        private let status = FieldSchema("status", "The observed state of the profile.")
-        private let conditions = FieldSchema.conditions
-        private let observedGeneration = FieldSchema.observedGeneration
     }
 
     public static let fields = Fields()
@@ -30,7 +26,7 @@ public struct ClusterProfile: TypedResource, JSONView {
     public static let definition = ResourceDefinition(
         group: APIGroup.corbel, version: "v1alpha1", kind: "ClusterProfile", plural: "clusterprofiles",
         shortNames: ["cp"], categories: ["corbel"],
-        schema: schema("One version of a stack of layers that clusters are built from."),
+        schema: schema("One version of a stack of layers that clusters are built from."), hasStatus: false,
         columns: [
             .init("Type", field: fields.type),
             .init("Version", field: fields.version),

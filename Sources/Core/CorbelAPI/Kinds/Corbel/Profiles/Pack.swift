@@ -16,6 +16,13 @@ public struct Pack: TypedResource, JSONView {
         public let manifests = Field<[ManifestText]>(
             "spec.manifests", "Objects that the pack applies; macros are resolved.", .keyed(by: "name"),
             .count(0...128))
+        public let charts = Field<[PackChart]>(
+            "spec.charts", "The Helm charts that the pack installs.", .count(0...128), .omitEmpty)
+        public let presets = Field<[PackPreset]>(
+            "spec.presets", "Changes to the values that a layer can select by name.", .keyed(by: "name"),
+            .count(0...128), .omitEmpty)
+        public let dependencies = Field<[PackDependency]>(
+            "spec.dependencies", "Constraints on the other packs of a cluster.", .count(0...128), .omitEmpty)
         public let kubernetesVersions = Field<[String]>(
             "spec.kubernetesVersions",
             "The versions of Kubernetes that the image of an operating system contains. Clusters can use no others; "
@@ -41,8 +48,8 @@ public struct Pack: TypedResource, JSONView {
             .init("Registry", field: fields.registry, wide: true),
         ], selectableFields: [fields.packName.path, fields.version.path])
 
-    /// Marks a pack as a sample that replaces the real pack of the same name. The value is a sentence for users.
-    public static let sampleAnnotation = "corbel.dev/sample"
+    /// The blobs of the pack's charts and manifests.
+    public var blobs: [BlobReference] { self.charts.map(\.archive) + self.manifests.compactMap(\.blob) }
 
     /// Returns the name of a pack's object: the pack's name and version, with invalid characters replaced.
     public static func objectName(_ name: String, _ version: String) -> String {

@@ -12,6 +12,8 @@ public struct ProfileLayer: NestedObject {
             .length(0...1_000_000))
         public let manifests = Field<[ManifestText]>(
             "manifests", "Objects that the layer applies after those of the pack.", .keyed(by: "name"), .count(0...128))
+        public let presets = Field<[String]>(
+            "presets", "The presets of the pack, which apply before `values`.", .count(0...128), .omitEmpty)
         public let installPriority = Field<Int>(
             "installPriority", "The priority of an add-on layer: lower values are installed first.", default: 0,
             .range(-10_000...10_000))
@@ -31,7 +33,7 @@ public struct PackReference: NestedObject {
         public let name = Field<String>("name", "The pack's name.", .dnsLabel, .required)
         public let version = Field<String>("version", "The pack's version.", .length(1...64), .required)
         public let registry = Field<String?>(
-            "registry", "The PackRegistry. Defaults to any that contains the pack.", .dnsLabel)
+            "registry", "The PackRegistry to import the pack from. Without it, the hub must have the pack.", .dnsLabel)
     }
 
     public static let fields = Fields()
@@ -44,7 +46,8 @@ public struct ManifestText: NestedObject {
     public final class Fields: Sendable {
         public let name = Field<String>("name", "The manifest's name, unique within the layer.", .dnsLabel, .required)
         public let content = Field<String>(
-            "content", "YAML documents, one object each; macros are resolved.", .length(0...1_000_000), .required)
+            "content", "YAML documents, one object each; macros are resolved.", .length(0...1_000_000))
+        public let blob = Field<BlobReference?>("blob", "A blob with the text, in place of `content`. Only for packs.")
     }
 
     public static let fields = Fields()

@@ -4,7 +4,7 @@ public struct ProfileVariable: NestedObject {
         public let name = Field<String>(
             "name", "The variable's name, which macros refer to: `{{ .corbel.var.name }}`.", .required, .length(1...63),
             .pattern("^[A-Za-z_][A-Za-z0-9_-]*$", "letters, digits, '_' and '-', starting with a letter or '_'"))
-        public let displayName = Field<String?>("displayName", "The display name.")
+        public let displayName = Field<String?>("displayName", "A name for people who read the profile.")
         public let summary = Field<String?>("description", "What the variable is for.")
         public let format = Field<Format>("format", "The format of the values.", default: .string)
         public let declaredDefault = Field<JSONValue?>("default", "The value for clusters that do not set one.")
@@ -13,10 +13,12 @@ public struct ProfileVariable: NestedObject {
             "immutable", "Whether a cluster can never change its value.", default: false)
         public let isSensitive = Field<Bool>(
             "sensitive", "Whether the value comes from a Secret and is never shown.", default: false)
-        public let isHidden = Field<Bool>("hidden", "Whether the console hides the variable.", default: false)
+        public let isHidden = Field<Bool>(
+            "hidden", "Whether forms should leave the variable out. Corbel has none yet.", default: false)
         public let regex = Field<String?>(
             "regex", "A regular expression in RE2 syntax that must match some part of the text.", .length(0...512))
-        public let inputType = Field<InputType>("inputType", "The input field that the console shows.", default: .text)
+        public let inputType = Field<InputType>(
+            "inputType", "Whether a value is one line, several lines, or one of `options`.", default: .text)
         public let choices = Field<[Choice]>(
             "options", "The choices that a dropdown offers.", .keyed(by: "value"), .count(0...128))
     }

@@ -2,8 +2,8 @@
 ///
 /// A revision is written once. Its `spec.digest` identifies its content (all of `spec` except epoch, sequence, digest
 /// and signature), so two revisions with the same digest describe the same cluster. Revisions are ordered by (epoch,
-/// sequence). A revision never contains the value of a sensitive variable: the text has
-/// `{{ .corbel.secret.<variable> }}` in its place, and `spec.variables` names the Secret that contains the value.
+/// sequence). A revision never contains a secret value: an object has `{{ .corbel.secret.<key> }}` in its place, and
+/// the layer's Secret has the value under that key.
 public struct ClusterRevision: TypedResource, JSONView {
     public final class Fields: Sendable {
         private let spec = FieldSchema("spec", "The resolved desired state of the cluster.", .required, .immutable)

@@ -8,11 +8,19 @@ public struct RevisionLayer: NestedObject {
         public let packVersion = Field<String?>("version", "The pack's version.")
         public let installPriority = Field<Int>(
             "installPriority", "The priority of an add-on layer: lower values are installed first.")
-        public let valuesText = Field<String>("values", "The values in the profile, as YAML. Kept as written.")
+        public let valuesText = Field<String>(
+            "values", "The values in the profile, as written. Empty if they may be secret.")
         public let values = Field<JSONValue>(
             "valuesTree", "The pack's values, overridden by those of the profile, with macros resolved.", ifAbsent: [:],
             .anyObject)
         public let manifests = Field<[Unstructured]>("manifests", "The objects to apply, in order.")
+        public let content = Field<BlobReference?>(
+            "content",
+            "A blob that replaces `manifests` and, except in the layers os and k8s, `values` and `valuesTree`.")
+        public let images = Field<[String]>(
+            "images", "The container images that the layer needs, with their registries.", .omitEmpty)
+        public let secretKeys = Field<[String]>(
+            "secretKeys", "The entries of the layer's Secret that its objects have placeholders for.", .omitEmpty)
         public let readyToProceed = ProfileLayer.fields.readyToProceed
     }
 

@@ -1,7 +1,7 @@
 /// A snapshot of a site's etcd, taken by an agent before a step that cannot be undone without it.
 public struct EtcdSnapshot: TypedResource, JSONView {
     public final class Fields: Sendable {
-        private let spec = FieldSchema("spec", "The snapshot to take.", .required)
+        private let spec = FieldSchema("spec", "The snapshot that an update takes.", .required)
         public let clusterName = Field<String>("spec.clusterName", "The name of the EdgeCluster.", .dnsLabel, .required)
         public let hostName = Field<String>("spec.hostName", "The host that takes the snapshot.", .dnsLabel, .required)
         public let reason = Field<String?>("spec.reason", "Why the snapshot is taken.")
@@ -10,7 +10,6 @@ public struct EtcdSnapshot: TypedResource, JSONView {
         private let conditions = FieldSchema.conditions
         public let path = Field<String?>("status.path", "The path of the file on the host.")
         public let bytes = Field<Int64?>("status.bytes", "The size of the file in bytes.")
-        public let digest = Field<String?>("status.digest", "The SHA-256 digest of the file.")
         public let revision = Field<Int64?>("status.revision", "The etcd revision of the snapshot.")
         public let completedAt = Field<Timestamp?>("status.completedAt", "When the snapshot was complete.")
     }

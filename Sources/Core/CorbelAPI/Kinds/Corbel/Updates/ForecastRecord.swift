@@ -23,6 +23,8 @@ public struct ForecastRecord: NestedObject {
         public let findings = Field<[PreflightFinding]>(
             "findings",
             "Problems that would delay the update. A rehearsal starts with a cluster that has none of them.")
+        public let contentCheck = Field<ContentCheck?>(
+            "contentCheck", "The check of the revision's objects and images. It is recorded even without a forecast.")
         public let faultScenarios = Field<[FaultScenario]>(
             "faultScenarios", "What would happen if something went wrong.")
         public let durationSource = Field<DurationSource?>("durations", "The source of the step durations.")

@@ -51,8 +51,9 @@ public struct PlanRecord: NestedObject {
         public final class Fields: Sendable {
             public let path = Field<String>(
                 "path",
-                "The path of a value, `manifests/KIND NAMESPACE/NAME`, or one of `layer`, `pack`, `version`, `values`, "
-                    + "`readyToProceed` and `installPriority`.")
+                "The path of a value, `manifests/KIND NAMESPACE/NAME`, `hooks/KIND NAMESPACE/NAME`, or one of `layer`, "
+                    + "`pack`, `version`, `values`, `content`, `readyToProceed` and `installPriority`; `…` for changes "
+                    + "that are omitted.")
             public let from = Field<JSONValue?>(
                 "from", "The value before the update; absent if it is added.", .nullable)
             public let to = Field<JSONValue?>("to", "The value after the update; absent if it is removed.", .nullable)

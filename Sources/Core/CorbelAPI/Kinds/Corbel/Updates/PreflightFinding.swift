@@ -26,6 +26,8 @@ public struct PreflightFinding: NestedObject {
         case blocks = "Blocks"
         /// The update may complete late, or not at all.
         case risks = "Risks"
+        /// The hub cannot tell whether this is a problem. It does not make a forecast unsafe.
+        case warns = "Warns"
     }
 
     public enum Reason: String, CaseIterable, FieldValue {
@@ -58,5 +60,15 @@ public struct PreflightFinding: NestedObject {
         case diskTooSmall = "DiskTooSmall"
         /// A host's disk is almost full.
         case diskFull = "DiskFull"
+        /// A host's address is within the range of the pods or the services.
+        case addressConflict = "AddressConflict"
+        /// The cluster's API server refuses an object of a layer.
+        case objectRefused = "ObjectRefused"
+        /// No layer defines the kind of an object in time.
+        case kindMissing = "KindMissing"
+        /// No layer creates the namespace of an object in time.
+        case namespaceMissing = "NamespaceMissing"
+        /// The hub's registry lacks container images that the revision adds.
+        case containerImageMissing = "ContainerImageMissing"
     }
 }

@@ -41,6 +41,8 @@ public struct HostMachine: TypedResource, JSONView {
         public let resources = Field<ResourceUsage>(
             "status.resources", "The usage of the host over the last five minutes, in steps of ten per cent.",
             .omitEmpty)
+        public let content = Field<ContentStatus?>(
+            "status.content", "What a control-plane host keeps for its site.", .extensible)
         public let epoch = Field<Int?>("status.epoch", "The highest epoch that the agent has seen.")
         public let leaseTransitions = Field<Int>(
             "status.leaseTransitions", "The highest number of lease transitions that the agent has seen in that epoch.")

@@ -5,7 +5,7 @@ public struct HostTaskStatus: JSONView, FieldValue {
         public let type = Field<HostTask.TaskType?>("type", "The type of the task.", .extensible)
         public let phase = Field<Phase>("phase", "The phase of the task.", ifAbsent: .accepted)
         public let cause = Field<Cause?>("cause", "Whether the host or the cluster caused the failure.")
-        public let reason = Field<String>("reason", "The reason in CamelCase, for programs.", .omitEmpty)
+        public let reason = Field<Reason?>("reason", "Why the task is in this phase.", .extensible)
         public let message = Field<String>("message", "A human-readable message with details.", .omitEmpty)
         public let since = Field<Timestamp?>("since", "When the phase started.")
         public let progress = Field<Int?>("progress", "The progress of a long step in per cent.", .range(0...100))
@@ -23,7 +23,7 @@ public struct HostTaskStatus: JSONView, FieldValue {
     }
 
     public init(
-        id: String, type: HostTask.TaskType? = nil, phase: Phase, cause: Cause? = nil, reason: String = "",
+        id: String, type: HostTask.TaskType? = nil, phase: Phase, cause: Cause? = nil, reason: Reason? = nil,
         message: String = "", since: Timestamp? = nil, progress: Int? = nil, result: SnapshotResult? = nil
     ) {
         json = [:]

@@ -1,9 +1,8 @@
 /// The operating-system slots of a host: `HostMachine.status.slots`.
 public struct SlotStatus: NestedObject {
     public final class Fields: Sendable {
-        public let booted = Field<String?>("booted", "The booted slot.", .format { .string($0, oneOf: ["A", "B"]) })
-        public let committed = Field<String?>(
-            "committed", "The slot that is known to be good.", .format { .string($0, oneOf: ["A", "B"]) })
+        public let booted = Field<Slot?>("booted", "The booted slot.")
+        public let committed = Field<Slot?>("committed", "The slot that is known to be good.")
         public let a = Field<Content?>("a", "The content of slot A.", .extensible)
         public let b = Field<Content?>("b", "The content of slot B.", .extensible)
     }

@@ -1,0 +1,25 @@
+public import CorbelAPI
+public import Reports
+
+extension PlanDraft {
+    /// Returns why the plan of `manifests` refuses them, so that `corbel apply` can, too.
+    ///
+    /// The result is empty if no plan can be made: the user may apply objects without being allowed to plan, and the
+    /// apply itself reports an invalid object. Clusters may be applied before the objects that they refer to.
+    public static func refusals(
+        of manifests: [Manifest], applier: ObjectApplier, planning: any PlanningService, images: ImageCatalog,
+        now: Timestamp
+    ) async throws -> [UserFacingError] {
+        let kinds = [EdgeCluster.groupKind, ClusterProfile.groupKind, Pack.groupKind, Secret.groupKind]
+        guard manifests.contains(where: { kinds.contains($0.object.groupKind) }) else { return [] }
+        do {
+            let draft = try await PlanDraft(
+                manifests: manifests, cluster: nil, applier: applier, planning: planning, images: images, now: now)
+            return draft.report.failed.filter { !$0.lacksObjects }.map(\.failure)
+        } catch is UserFacingError {
+            return []
+        } catch let error as StatusError where !error.isTransient {
+            return []
+        }
+    }
+}

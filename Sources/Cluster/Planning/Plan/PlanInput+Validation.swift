@@ -1,0 +1,53 @@
+import CorbelAPI
+import EdgeClusterController
+import Reports
+import Revisions
+import YAML
+
+extension PlanInput {
+    /// Whether the cluster refers to a profile, a pack or a Secret that does not exist.
+    var lacksObjects: Bool {
+        let lacksProfile = cluster.profiles.contains { reference in
+            !profiles.contains {
+                [$0.name, $0.profileName].contains(reference.name) && $0.version == reference.version
+            }
+        }
+        return lacksProfile || !request.input.missingPacks.isEmpty
+            || cluster.variableSecretNames.contains { projectSecrets[$0] == nil }
+    }
+
+    /// The error that the cluster's status would show about its user data.
+    var userDataFailure: FailedPlan? {
+        guard let name = cluster.userDataSecretName else { return nil }
+        let secrets = [name, EdgeCluster.userDataDocumentName(cluster.name)].compactMap { projectSecrets[$0] }
+        guard let problem = ClusterValidation.userDataProblem(of: cluster, secrets: secrets, readYAML: Self.readYAML)
+        else { return nil }
+        let failure = UserFacingError(
+            "\(cluster.name) cannot use its user data: \(problem)", hint: "correct the user data; nothing was changed")
+        return FailedPlan(cluster: cluster.key, failure: failure, lacksObjects: projectSecrets[name] == nil)
+    }
+
+    private static func readYAML(_ text: String) throws(YAMLSyntaxError) -> JSONValue {
+        do {
+            return try JSONValue(yaml: text)
+        } catch {
+            throw YAMLSyntaxError(line: error.line, column: error.column)
+        }
+    }
+}
+
+extension ClusterPlan {
+    /// The error about the objects that the cluster's API server refuses.
+    var objectFailure: FailedPlan? {
+        let refused = (preflight?.findings ?? []).filter { $0.reason == .objectRefused && $0.severity == .blocks }
+        guard let first = refused.first else { return nil }
+        let more = refused.count > 1 ? " (and \(refused.count - 1) more)" : ""
+        let failure = UserFacingError(
+            "\(plan.clusterName) cannot take this change: \(first.message)\(more)",
+            hint: "\(first.remedy); nothing was changed")
+        let summary = UserFacingError(
+            "\(plan.clusterName) cannot take this change: see the findings that block it", hint: "nothing was changed")
+        let key = EdgeCluster.key(namespace: namespace, name: plan.clusterName)
+        return FailedPlan(cluster: key, failure: failure, summary: summary)
+    }
+}

@@ -1,0 +1,81 @@
+import CorbelAPI
+import Reports
+import ResourceClient
+
+/// The profiles and packs of a project, as they are written for another hub.
+struct ProfileCatalog {
+    private let namespace: String
+    private let profiles: [ClusterProfile]
+    var packs: [Pack]
+
+    init(in namespace: String, of client: any ResourceClient) async throws {
+        self.namespace = namespace
+        profiles = try await client.list(ClusterProfile.self, namespace: namespace)
+        packs = try await client.list(Pack.self, namespace: namespace)
+    }
+
+    /// Returns the profile that `NAME` or `NAME:VERSION` stands for. The version may be omitted if there is only one.
+    func profile(_ text: String) throws -> ClusterProfile {
+        let parts = text.split(separator: ":", maxSplits: 1).map(String.init)
+        let named = profiles.filter { $0.profileName == parts.first || $0.name == parts.first }
+        let matching = named.filter { parts.count < 2 || $0.version == parts[1] }
+        if matching.count == 1 { return matching[0] }
+        guard let first = named.first else {
+            throw UserFacingError(
+                "there is no profile \"\(text)\" in the namespace \(namespace)",
+                hint: "`corbel get clusterprofiles -n \(namespace)` lists those that exist")
+        }
+        throw UserFacingError(
+            "\(text): the profile has the versions \(named.map(\.version).sorted().joined(separator: ", "))",
+            hint: "name one of them, such as \(first.profileName):\(first.version)")
+    }
+
+    func profiles(of cluster: EdgeCluster) throws -> [ClusterProfile] {
+        try cluster.profiles.map { try profile("\($0.name):\($0.version)") }
+    }
+
+    /// Returns the packs of the profiles' layers, each once, sorted by name. Throws if one does not exist.
+    func packs(of profiles: [ClusterProfile]) throws -> [Pack] {
+        let found = try profiles.flatMap(\.layers).compactMap(\.pack).map { reference in
+            guard let pack = pack(reference) else {
+                throw UserFacingError(
+                    "there is no pack \(reference.name) \(reference.version) in the namespace \(namespace)",
+                    hint: "add it with `corbel pack push`; a PackRegistry provides it only once a cluster uses it")
+            }
+            return pack
+        }
+        return Set(found).sorted { $0.name < $1.name }
+    }
+
+    func pack(_ reference: PackReference) -> Pack? {
+        packs.first {
+            $0.packName == reference.name && $0.version == reference.version
+                && (reference.registry == nil || $0.registry == reference.registry)
+        }
+    }
+}
+
+extension ResourceClient {
+    func existingCluster(_ name: String, in namespace: String) async throws -> EdgeCluster {
+        guard let cluster = try await find(EdgeCluster.self, namespace: namespace, name: name) else {
+            throw UserFacingError.noCluster(name, in: namespace)
+        }
+        return cluster
+    }
+}
+
+extension JSONValue {
+    /// An object as its author would write it for any project: without a namespace, a status, and the metadata that
+    /// servers and clients add.
+    var portable: JSONValue {
+        var json: JSONValue = [:]
+        for field in ["apiVersion", "kind", "spec"] { json[field] = self[field] }
+        json["metadata", "name"] = self["metadata", "name"]
+        for field in ["labels", "annotations"] {
+            var entries = self["metadata", field]?.stringMap ?? [:]
+            entries["kubectl.kubernetes.io/last-applied-configuration"] = nil
+            if !entries.isEmpty { json["metadata", field] = JSONValue(entries) }
+        }
+        return json
+    }
+}

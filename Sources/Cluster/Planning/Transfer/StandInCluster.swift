@@ -1,0 +1,64 @@
+import CorbelAPI
+import Reports
+
+/// A cluster that is made up to render profiles, so that their images are known before a cluster uses them.
+struct StandInCluster {
+    let cluster: EdgeCluster
+    /// The profiles, in which every required variable has a default.
+    let profiles: [ClusterProfile]
+
+    /// Returns a cluster for each infra or full profile, each with all add-on profiles.
+    static func all(for profiles: [ClusterProfile], in namespace: String) throws -> [StandInCluster] {
+        let addOns = profiles.filter { $0.type == .addOn }
+        let bases = profiles.filter { $0.type != .addOn }
+        guard addOns.isEmpty || !bases.isEmpty else {
+            throw UserFacingError(
+                "the images of an add-on profile depend on the cluster's Kubernetes and its other layers",
+                hint: "name the infra profile too; --since leaves out what an earlier bundle had")
+        }
+        return bases.map { StandInCluster([$0] + addOns, in: namespace) }
+    }
+
+    /// Returns the variables that get made-up values.
+    static func unsetVariables(of profiles: [ClusterProfile]) -> [String] {
+        Set(profiles.flatMap(\.variables).filter(\.needsValue).map(\.name)).sorted()
+    }
+
+    private init(_ profiles: [ClusterProfile], in namespace: String) {
+        var cluster = EdgeCluster(namespace: namespace, name: "bundle")
+        cluster.spec = [
+            "profiles": .array(profiles.map { ["name": .string($0.profileName), "version": .string($0.version)] }),
+            "pools": [["name": "control-plane", "role": "control-plane", "hosts": ["host-1"]]],
+            "network": ["controlPlaneEndpoint": ["host": "192.0.2.1"]],
+        ]
+        self.cluster = cluster
+        self.profiles = profiles.map { profile in
+            var profile = profile
+            profile.variables = profile.variables.map { $0.needsValue ? $0.withStandIn : $0 }
+            return profile
+        }
+    }
+}
+
+extension ProfileVariable {
+    fileprivate var needsValue: Bool { self.isRequired && defaultValue == nil }
+
+    fileprivate var withStandIn: ProfileVariable {
+        let value: JSONValue =
+            switch self.format {
+            case .string: "example"
+            case .number: 1
+            case .boolean: true
+            case .ipv4: "192.0.2.2"
+            case .ipv4cidr: "198.18.0.0/16"
+            case .ipv6: "2001:db8::2"
+            case .version: "1.0.0"
+            case .base64: "ZXhhbXBsZQ=="
+            }
+        var variable = self
+        variable.declaredDefault = options.first.map { JSONValue($0) } ?? value
+        variable.regex = nil
+        variable.isSensitive = false
+        return variable
+    }
+}

@@ -1,0 +1,176 @@
+import CorbelAPI
+import Digests
+import Revisions
+
+/// Moves the secret values of a layer's objects into the entries of its Secret, and leaves placeholders.
+struct LayerSecrets {
+    /// The maximum size of the entries in bytes. A Secret has room for 1 MiB, and for those of two revisions.
+    private static let sizeLimit = 500_000
+
+    private let layer: LayerSource
+    private let fingerprintKey: [UInt8]
+    private let cluster: EdgeCluster
+    private var stored: [String: String] = [:]
+    /// The places in the current source that cannot have a secret value.
+    private var refusedPlaces: [String] = []
+    /// The entries that the objects have placeholders for.
+    private(set) var entries: [String: String] = [:]
+    private(set) var words = SecretWords()
+    private(set) var problems = ProblemList()
+    private(set) var warnings: [Notice] = []
+
+    init(of layer: LayerSource, input: ResolutionInput) {
+        self.layer = layer
+        fingerprintKey = input.fingerprintKey
+        cluster = input.cluster
+        // A layer that is renamed keeps what its charts have generated.
+        let former = input.running?.layers.first { $0.pack != nil && $0.pack == layer.layer.pack?.name }?.name
+        for name in [former, layer.layer.name].compactMap(\.self) {
+            let secret = input.secrets.first { $0.name == ObjectName.layerSecret(name, of: input.cluster.name) }
+            let keys = ["data", "stringData"].flatMap { secret?.json[$0]?.objectValue?.keys ?? [] }
+            for key in keys { stored[key] = secret?.text(key) }
+        }
+    }
+
+    /// Returns the key of a value. It is the same in all clusters of a project, so that they share their blobs.
+    func key(for text: String) -> String {
+        "value-" + SHA256Digest.hmac(of: Array(text.utf8), key: fingerprintKey).prefix(12).hexadecimal
+    }
+
+    /// Replaces all secret values of the objects. That is incomplete if it adds a problem or requests a run.
+    mutating func conceal(_ source: inout ObjectSource, charts: inout ChartRendering) {
+        if let request = source.request {
+            source.stabilize { key(for: "\(request.archive.digest) \(request.values.encodedText)") }
+        }
+        let sensitive = source.objects.indices.map { source.sensitivePaths(at: $0) }
+        concealGenerated(in: &source, charts: &charts)
+        for index in source.objects.indices {
+            for path in Self.dataPaths(of: source.objects[index]) {
+                if let text = source.objects[index].json[at: path]?.stringValue, !text.hasPlaceholder {
+                    words.insert(text)
+                }
+                conceal(at: path, of: index, in: &source)
+            }
+            for path in sensitive[index] { conceal(at: path, of: index, in: &source) }
+        }
+        reportRefusedPlaces(in: source)
+        let size = entries.values.reduce(0) { $0 + $1.utf8.count }
+        if size > Self.sizeLimit {
+            let message = "the layer has \(size) bytes of secret values, but only \(Self.sizeLimit) are allowed"
+            problems.append(layer.problem(.revisionTooLarge, field: source.field, message))
+        }
+    }
+
+    private mutating func conceal(at path: ValuePath, of index: Int, in source: inout ObjectSource) {
+        guard let value = source.objects[index].json[at: path], !value.isNull, value != "" else { return }
+        guard let text = value.stringValue, !Self.identifyingPaths.contains(path.dotted) else {
+            let place = "\(source.objects[index].kind), \(path)"
+            if !refusedPlaces.contains(place) { refusedPlaces.append(place) }
+            return
+        }
+        if SecretPlaceholder.variables(in: value).contains(where: { entries[$0] != nil }) { return }
+        source.objects[index].json[at: path] = placeholder(key(for: text), for: text)
+    }
+
+    /// Reports one problem for all places, because one value, such as a chart's name, often reaches every object.
+    private mutating func reportRefusedPlaces(in source: ObjectSource) {
+        guard let first = refusedPlaces.first else { return }
+        let more = refusedPlaces.count > 1 ? " (and \(refusedPlaces.count - 1) more)" : ""
+        let message =
+            "\(first)\(more): a secret value must be a string, and cannot be a part of a name, a namespace or a key; "
+            + "quote it, or use a value that is not sensitive"
+        problems.append(layer.problem(.sensitiveValue, path: source.title, field: source.field, message))
+        refusedPlaces = []
+    }
+
+    private mutating func placeholder(_ key: String, for text: String) -> JSONValue {
+        entries[key] = stored[key] ?? text
+        return .string(SecretPlaceholder.text(for: key))
+    }
+
+    private static let identifyingPaths = ["apiVersion", "kind", "metadata.name", "metadata.namespace"]
+
+    private static func dataPaths(of object: Unstructured) -> [ValuePath] {
+        guard object.hasKind(Secret.groupKind) else { return [] }
+        return ["data", "stringData"].flatMap { field -> [ValuePath] in
+            let path = ValuePath().field(field)
+            return object.json[field]?.objectValue?.keys.map { path.field($0) } ?? [path]
+        }
+    }
+}
+
+// The values that charts generate.
+extension LayerSecrets {
+    private mutating func concealGenerated(in source: inout ObjectSource, charts: inout ChartRendering) {
+        guard var request = source.request, let places = generatedPlaces(in: source), !places.isEmpty else { return }
+        let generated = GeneratedValues(places: places, stored: stored)
+        // The runs so far are shared by all clusters, so their values are never used.
+        var own: [Unstructured] = []
+        if generated.originals.contains(where: { stored[$0.key] == nil }) {
+            request.run = "cluster \(cluster.namespace)/\(cluster.name) \(cluster.uid)"
+            guard let objects = charts.result(of: request, for: source, in: layer) else { return }
+            own = objects
+        }
+        var values: [String] = []
+        for (place, key) in generated.originals {
+            guard let value = stored[key] ?? own.dropFirst(place.object).first?.json[at: place.path]?.stringValue else {
+                return reportUnstable(place.name, in: source)
+            }
+            values.append(value)
+            source.objects[place.object].json[at: place.path] = placeholder(key, for: value)
+            guard place.isPartlyGenerated else { continue }
+            if source.objects[place.object].hasKind(Secret.groupKind) { words.insert(place.commonWords) }
+            let message =
+                "the chart generates \(place.name) anew in each run, so the cluster keeps its first content, even if "
+                + "values change that it is made of; to avoid that, set what the chart generates in the values"
+            warnings.append(layer.warning("GeneratedValue", message))
+        }
+        for (place, string, recipe) in generated.composed(of: values) {
+            if source.objects[place.object].hasKind(Secret.groupKind) { words.insert(recipe) }
+            source.objects[place.object].json[at: place.path] = placeholder(key(for: recipe), for: string)
+        }
+    }
+
+    /// Returns the strings that differ between the two runs; `nil` if something else differs.
+    private mutating func generatedPlaces(in source: ObjectSource) -> [GeneratedValues.Place]? {
+        guard let repeated = source.repeated, repeated.map(\.key) == source.objects.map(\.key) else {
+            reportUnstable("the list of objects", in: source)
+            return nil
+        }
+        var places: [GeneratedValues.Place] = []
+        for (index, object) in source.objects.enumerated() {
+            var key = object.key
+            if key.namespace.isEmpty { key.namespace = source.request?.namespace ?? "" }
+            for path in object.json.paths(differingFrom: repeated[index].json) {
+                let hook = object.hookEvents.isEmpty ? "" : " (hook)"
+                let name = "\(key)\(hook): \(Self.stableForm(of: path, in: object.json))"
+                let strings = [object, repeated[index]].compactMap { $0.json[at: path]?.stringValue }
+                guard strings.count == 2 else {
+                    reportUnstable(name, in: source)
+                    return nil
+                }
+                let isData = object.hasKind(Secret.groupKind) && path.components.first == .field("data")
+                places.append(.init(object: index, path: path, name: name, strings: strings, isSecretData: isData))
+            }
+        }
+        return places
+    }
+
+    /// Returns the path with the names of list elements in place of their indices, which change more often.
+    private static func stableForm(of path: ValuePath, in tree: JSONValue) -> ValuePath {
+        let components = path.components.indices.map { index -> ValuePath.Component in
+            guard case .index = path.components[index],
+                let name = tree[at: ValuePath(Array(path.components[...index]))]?["name"]?.stringValue
+            else { return path.components[index] }
+            return .field(name)
+        }
+        return ValuePath(components)
+    }
+
+    private mutating func reportUnstable(_ place: String, in source: ObjectSource) {
+        let message =
+            "\(place) differs in each run, and only generated strings can be kept: set what the chart generates in "
+            + "the values"
+        problems.append(layer.problem(.chartFailed, path: source.title, message))
+    }
+}

@@ -1,0 +1,65 @@
+import CorbelAPI
+
+/// The values below `pack` that Corbel itself reads. They have the names and notations of Palette.
+struct PackSettings {
+    static let installPriority = "spectrocloud.com/install-priority"
+    /// The settings that apply to a layer's objects.
+    static let objectKeys = ["namespace", "additionalNamespaces", "namespaceLabels", "namespaceAnnotations"]
+    /// Helm's limit.
+    private static let releaseNameLimit = 53
+
+    private let json: JSONValue
+
+    init(values: JSONValue) { json = values["pack"] ?? [:] }
+
+    /// The namespace of the charts' releases, and of objects that name none.
+    var namespace: String? { json["namespace"]?.stringValue.flatMap { $0.isEmpty ? nil : $0 } }
+
+    /// The namespaces that the layer needs.
+    var namespaces: [String] {
+        let additional = json["additionalNamespaces"]
+        return [namespace].compactMap(\.self) + (additional?.stringList ?? additional?.objectValue?.keys ?? [])
+    }
+
+    var images: [String] {
+        (json["content", "images"]?.arrayValue ?? []).compactMap { ($0["image"] ?? $0).stringValue }
+    }
+
+    /// The labels and annotations of namespaces, by name.
+    var namespaceMetadata: JSONObject {
+        var metadata: JSONValue = [:]
+        for (key, field) in [("namespaceLabels", "labels"), ("namespaceAnnotations", "annotations")] {
+            for (name, given) in json[key]?.objectValue ?? [:] {
+                if given.objectValue != nil { metadata[name, field] = given }
+                for pair in given.stringValue?.split(separator: ",") ?? [] {
+                    let label = pair.prefix { $0 != "=" }
+                    let value = String(pair.dropFirst(label.count + 1))
+                    metadata[name, field, label.filter { !$0.isWhitespace }] = .string(value)
+                }
+            }
+        }
+        return metadata.objectValue ?? [:]
+    }
+
+    /// The settings that have another type than their readers expect, or a sensitive variable.
+    var errors: [FieldError] {
+        let types = [
+            ("namespace", ["string"]), ("additionalNamespaces", ["object", "array"]), ("namespaceLabels", ["object"]),
+            ("namespaceAnnotations", ["object"]), ("releaseNameOverride", ["object"]),
+        ]
+        return types.compactMap { key, allowed -> FieldError? in
+            guard let value = json[key], !value.isNull else { return nil }
+            guard allowed.contains(value.typeName) else {
+                return .invalid("pack.\(key)", value, "must be of type \(allowed.joined(separator: " or "))")
+            }
+            let isSensitive = !value.paths(where: \.hasPlaceholder).isEmpty
+            return isSensitive ? .forbidden("pack.\(key)", "must not contain a sensitive variable") : nil
+        }
+    }
+
+    func releaseName(of chart: String, in pack: String) -> String {
+        if let name = json["releaseNameOverride", chart]?.stringValue { return name }
+        let name = (chart == pack ? pack : Pack.objectName(pack, chart)).prefix(Self.releaseNameLimit)
+        return String(name.reversed().drop { $0 == "-" || $0 == "." }.reversed())
+    }
+}

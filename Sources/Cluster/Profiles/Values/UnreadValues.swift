@@ -1,0 +1,66 @@
+import CorbelAPI
+import Distributions
+import Revisions
+
+/// Finds the values that a user has written and that nothing reads. Those that only repeat the pack's defaults do not
+/// count: Palette's profiles contain all values of their packs.
+struct UnreadValues {
+    /// The maximum number of warnings for a layer.
+    private static let limit = 10
+
+    private let source: LayerSource
+    /// The paths that are read, each with everything below it.
+    private var readers: [[String]]
+
+    /// - Parameter referenced: The paths of the layer's values that macros refer to.
+    init(of source: LayerSource, referenced: [[String]]) {
+        self.source = source
+        readers = referenced + [["pack", "content", "images"]]
+        switch source.layer.type {
+        case .os: readers += [["stages"], ["options", "system", "uri"]]
+        case .k8s:
+            let uses = KubernetesPacks.installer(ofPack: source.pack?.packName ?? "")?.valueUses ?? []
+            readers += [["stages"]] + uses.map { $0.path.split(separator: ".").map(String.init) }
+        case .addon: readers.append(["pack", PackSettings.installPriority])
+        case .cni, .csi: break
+        }
+        if !source.charts.isEmpty || !source.manifests.isEmpty {
+            readers += PackSettings.objectKeys.map { ["pack", $0] }
+        }
+        for chart in source.charts {
+            let path = [chart.section.rawValue, chart.name]
+            readers += chart.valueKeys.isEmpty ? [path] : (chart.valueKeys + ["global"]).map { path + [$0] }
+            readers.append(["pack", "releaseNameOverride", chart.name])
+        }
+    }
+
+    var warnings: [Notice] {
+        let paths = unread(in: source.values, at: [])
+        let more = paths.count > Self.limit ? ["nothing reads \(paths.count - Self.limit) more values"] : []
+        return (paths.prefix(Self.limit).map(message) + more).map { source.warning("UnreadValue", $0) }
+    }
+
+    private func unread(in tree: JSONValue, at parent: [String]) -> [[String]] {
+        (tree.objectValue ?? [:]).flatMap { name, value -> [[String]] in
+            let path = parent + [name]
+            if value == source.defaults[path: path] || value == [:] || readers.contains(path) { return [] }
+            guard readers.contains(where: { $0.starts(with: path) }) else { return [path] }
+            return unread(in: value, at: path)
+        }
+    }
+
+    private func message(for path: [String]) -> String {
+        if path == ["charts"], source.charts.isEmpty {
+            return "nothing reads the values below charts, so they have no effect: the layer has no chart"
+        }
+        let (parent, name) = (Array(path.dropLast()), path.last ?? "")
+        let text = { (path: [String]) in ValuePath(path.map { .field($0) }).description }
+        let below = readers.filter { $0.count >= path.count && $0.starts(with: parent) }
+        let nearest = Set(below.map { $0[parent.count] }).sorted().map { ($0, name.editDistance(to: $0)) }
+            .min { $0.1 < $1.1 }.map { parent + [$0.0] }
+        // A common mistake is to write a chart's value at the top, as in Helm.
+        let moved = parent.isEmpty ? readers.first { $0.count == 3 && $0.last == name } : nil
+        let hint = (moved ?? nearest).map { "; the nearest valid name is \(text($0))" } ?? ""
+        return "nothing reads the value \(text(path)), so it has no effect\(hint)"
+    }
+}

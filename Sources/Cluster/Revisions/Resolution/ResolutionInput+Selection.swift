@@ -1,0 +1,68 @@
+public import CorbelAPI
+
+extension ResolutionInput {
+    /// Creates the input with only what the cluster's resolution can depend on, so that inputs are equal unless that
+    /// changes.
+    ///
+    /// - Parameters:
+    ///   - profiles: The profiles of the namespace.
+    ///   - packs: The packs of the namespace.
+    ///   - secret: Returns a Secret of the namespace by name.
+    public init(
+        of cluster: EdgeCluster, profiles: [ClusterProfile], packs: [Pack], running: ClusterRevision?,
+        newestKubernetes: SemanticVersion?, secret: (String) -> Secret?
+    ) {
+        // Other versions are included because an error lists them.
+        let names = Set(cluster.profiles.map(\.name))
+        let named = profiles.filter { names.contains($0.profileName) || names.contains($0.name) }
+        let layers = Self.layers(of: cluster, in: named)
+        let packNames = Set(layers.compactMap { $0.pack?.name })
+        // A layer that is renamed takes over the entries of its former Secret.
+        let layerNames = Set(layers.map(\.name) + (running?.layers ?? []).map(\.name)).sorted()
+        let secretNames = cluster.variableSecretNames + layerNames.map { ObjectName.layerSecret($0, of: cluster.name) }
+        self.init(
+            cluster: EdgeCluster(json: Self.essentials(of: cluster.json)),
+            profiles: named.map { ClusterProfile(json: Self.essentials(of: $0.json)) },
+            packs: packs.filter { packNames.contains($0.packName) }.map { Pack(json: Self.essentials(of: $0.json)) },
+            secrets: secretNames.compactMap(secret),
+            running: running.map { ClusterRevision(json: Self.essentials(of: $0.json)) },
+            newestKubernetes: newestKubernetes)
+    }
+
+    /// The packs that the cluster's profiles name, and that have to be imported from a PackRegistry.
+    public var missingPacks: [PackReference] {
+        Self.layers(of: cluster, in: profiles).compactMap(\.pack).filter { reference in
+            // Without a registry's name, a mistyped pack would come from whichever registry has one of that name.
+            guard let registry = reference.registry else { return false }
+            return !packs.contains {
+                $0.packName == reference.name && $0.version == reference.version && $0.registry == registry
+            }
+        }
+    }
+
+    /// The profiles, packs and Secrets, and the running revision.
+    public var objects: [Unstructured] {
+        var all: [JSONValue] = profiles.map(\.json)
+        all += packs.map(\.json)
+        all += secrets.map(\.json)
+        if let running { all.append(running.json) }
+        return all.map { Unstructured(json: $0) }
+    }
+
+    private static func layers(of cluster: EdgeCluster, in profiles: [ClusterProfile]) -> [ProfileLayer] {
+        cluster.profiles.flatMap { reference -> [ProfileLayer] in
+            let named = profiles.filter { $0.profileName == reference.name || $0.name == reference.name }
+            return named.first { $0.version == reference.version }?.layers ?? []
+        }
+    }
+
+    /// Returns an object without its status, and without the metadata that changes with every write.
+    private static func essentials(of object: JSONValue) -> JSONValue {
+        var reduced: JSONValue = [:]
+        for key in ["apiVersion", "kind", "spec"] { reduced[key] = object[key] }
+        for key in ["name", "namespace", "uid", "labels", "annotations"] {
+            reduced["metadata", key] = object["metadata", key]
+        }
+        return reduced
+    }
+}

@@ -1,0 +1,50 @@
+public import CorbelAPI
+
+/// Something that a resolution needs and cannot compute, because it takes the registry or Helm.
+public enum ResolutionRequest: Sendable, Hashable {
+    /// Yields ``ResolutionResult/objects(_:warnings:)``.
+    case chart(ChartRequest)
+    /// The manifest of a pack that is stored as a blob. Yields ``ResolutionResult/text(_:)``.
+    case manifest(BlobReference)
+    /// The digest of a system image that is named by its tag. Yields ``ResolutionResult/text(_:)``.
+    case systemImageDigest(reference: String)
+}
+
+/// The result of a ``ResolutionRequest``.
+public enum ResolutionResult: Sendable, Hashable {
+    case objects([Unstructured], warnings: [String] = [])
+    case text(String)
+    /// The request cannot succeed as it is. The message is for users, and may quote the values of a chart.
+    case failure(String)
+}
+
+/// One run of `helm template`.
+///
+/// Its objects include hooks, except tests, and the chart's `crds/`, which are marked to be kept.
+public struct ChartRequest: Sendable, Hashable {
+    public var archive: BlobReference
+    public var releaseName: String
+    public var namespace: String
+    /// The Kubernetes version, without a leading v.
+    public var kubernetesVersion: String
+    /// What the chart finds in `.Capabilities.APIVersions` in addition to Helm's defaults, sorted.
+    public var apiVersions: [String]
+    /// The values, with macros expanded. They may contain the values of sensitive variables.
+    public var values: JSONValue
+    /// Distinguishes runs with the same input. Equal requests share one result, even across clusters, and a chart that
+    /// generates passwords or certificates has another result in every run.
+    public var run: String
+
+    public init(
+        archive: BlobReference, releaseName: String, namespace: String, kubernetesVersion: String,
+        apiVersions: [String] = [], values: JSONValue, run: String = ""
+    ) {
+        self.archive = archive
+        self.releaseName = releaseName
+        self.namespace = namespace
+        self.kubernetesVersion = kubernetesVersion
+        self.apiVersions = apiVersions
+        self.values = values
+        self.run = run
+    }
+}

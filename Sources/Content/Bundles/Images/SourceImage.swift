@@ -1,0 +1,47 @@
+import ContentStore
+import CorbelAPI
+import OCI
+
+/// An image or an artifact, and where its blobs can be read.
+public struct SourceImage: Sendable {
+    /// The blob that is the configuration of a system image.
+    static let emptyConfiguration = Array("{}".utf8)
+
+    /// The name under which clusters use the image.
+    let name: ImageReference
+    let root: ImageManifest
+    let source: any ContentSource
+    let repository: Repository
+
+    /// Returns the manifest of a system image, which depends only on the file.
+    static func systemManifest(digest: Digest, size: Int64) throws(StatusError) -> ImageManifest {
+        try ImageManifest(
+            artifactType: .systemImage, configuration: Descriptor(mediaType: .empty, of: emptyConfiguration),
+            layers: [Descriptor(mediaType: .systemImage, digest: digest, size: size)])
+    }
+
+    /// Throws `notFound` if this is a single image whose configuration names none of `platforms`.
+    func checkPlatform(among platforms: [String]) async throws {
+        guard !platforms.isEmpty, let configuration = root.configuration else { return }
+        let bytes = try await source.bytes(ofBlob: configuration.digest, in: repository, limit: ImageManifest.sizeLimit)
+        var entry = root.descriptor
+        // A configuration has the same fields as the platform of an entry of an index.
+        entry.platform = try? JSONValue(parsing: bytes)
+        guard let system = entry.platform?["os"]?.stringValue,
+            let architecture = entry.platform?["architecture"]?.stringValue, !entry.isFor(platforms)
+        else { return }
+        let wanted = platforms.joined(separator: " or ")
+        throw StatusError(.notFound, "\(name) is only for \(system)/\(architecture), but --platform is \(wanted)")
+    }
+}
+
+extension ImageReference {
+    /// Returns the name with the digest that a profile pins: that of the file for a system image, and otherwise that
+    /// of the manifest.
+    func pinned(to manifest: ImageManifest) -> ImageReference {
+        var pinned = self
+        let isSystem = manifest.descriptor.artifactType == .systemImage
+        pinned.digest = isSystem ? manifest.layers.first?.digest : manifest.digest
+        return pinned
+    }
+}

@@ -1,0 +1,34 @@
+public import OCI
+
+/// The bytes of a blob in chunks. The next chunk is only produced when it is requested.
+public typealias ByteStream = AsyncThrowingStream<[UInt8], any Error>
+
+/// Read access to OCI content: a registry, local or remote, or a bundle.
+///
+/// Failures are `StatusError`s, such as `forbidden`, or `serviceUnavailable` if the source cannot be reached.
+public protocol ContentSource: Sendable {
+    /// Returns the size of a blob in bytes; `nil` if it does not exist.
+    func size(ofBlob digest: Digest, in repository: Repository) async throws -> Int64?
+
+    /// Returns the bytes of a blob from `offset` on. They are not verified. Throws `notFound`.
+    func readBlob(_ digest: Digest, in repository: Repository, from offset: Int64) async throws -> ByteStream
+
+    /// Returns a manifest; `nil` if it does not exist. A manifest that is requested by digest has that digest.
+    func manifest(_ reference: ManifestReference, in repository: Repository) async throws -> ImageManifest?
+
+    /// Returns the tags of a repository, sorted; empty if it does not exist.
+    func tags(in repository: Repository) async throws -> [String]
+}
+
+/// OCI content that can be written. A blob or a manifest is either absent or complete and verified.
+public protocol ContentStore: ContentSource {
+    /// Stores a blob unless it exists. Throws `badRequest` if the bytes have another size or digest.
+    ///
+    /// - Parameter read: Returns the blob's bytes from an offset on, so that an interrupted write can resume.
+    func writeBlob(
+        _ blob: Descriptor, in repository: Repository, read: @Sendable (_ offset: Int64) async throws -> ByteStream
+    ) async throws
+
+    /// Stores a manifest whose blobs are stored already. An index may lack the manifests of some platforms.
+    func writeManifest(_ manifest: ImageManifest, tag: String?, in repository: Repository) async throws
+}

@@ -1,0 +1,136 @@
+public import CorbelAPI
+public import Effects
+import EffectsLinux
+import FoundationEssentials
+import YAML
+
+/// Runs the program `helm` within limits of time, memory and output, and without network access (see
+/// docs/decisions/helm.md).
+///
+/// Failures are `StatusError`s: `invalid` if the chart or its values are at fault, `timeout`, and
+/// `serviceUnavailable` if Helm is missing or was killed.
+public struct Helm: Sendable {
+    /// What a chart is rendered for.
+    public struct Release: Sendable, Hashable {
+        public var name: String
+        public var namespace: String
+        public var kubernetesVersion: String
+        /// What the chart finds in `.Capabilities.APIVersions` in addition to Helm's defaults.
+        public var apiVersions: [String]
+        public var values: JSONValue
+
+        public init(
+            name: String, namespace: String, kubernetesVersion: String, apiVersions: [String] = [],
+            values: JSONValue = [:]
+        ) {
+            self.name = name
+            self.namespace = namespace
+            self.kubernetesVersion = kubernetesVersion
+            self.apiVersions = apiVersions
+            self.values = values
+        }
+    }
+
+    /// The size of the largest chart archive, and of the largest output, in bytes.
+    public static let sizeLimit = 64 << 20
+
+    private let program: String
+    private let searchPath: [String]
+    private let sandbox: HelmSandbox
+    private let files: any FileStore
+    private let random: any RandomSource
+
+    /// - Parameters:
+    ///   - program: An absolute path, or a name that is looked up in `searchPath` for every run.
+    ///   - searchPath: Directories. Relative ones are ignored.
+    public init(
+        program: String = "helm", searchPath: [String] = [], commands: any CommandRunner, files: any FileStore,
+        random: any RandomSource
+    ) {
+        self.program = program
+        self.searchPath = searchPath.filter { $0.hasPrefix("/") }
+        sandbox = HelmSandbox(commands: commands)
+        self.files = files
+        self.random = random
+    }
+
+    /// The `helm` beside the running executable, or else in `PATH`.
+    public static let installed: Helm = {
+        let own = (try? CurrentExecutable.path()).map { $0.split(separator: "/").dropLast().joined(separator: "/") }
+        let path = (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":").map(String.init)
+        return Helm(
+            searchPath: (own.map { ["/\($0)"] } ?? []) + path, commands: SubprocessRunner(), files: LinuxFiles(),
+            random: SystemRandom())
+    }()
+
+    /// Returns the objects of a chart, in Helm's order. They include hooks, except tests, and the chart's `crds/`,
+    /// which are marked to be kept.
+    ///
+    /// - Parameter archive: The packaged chart.
+    /// - Returns: Also a warning for each schema that is skipped because it refers to a file or a URL.
+    public func render(
+        _ release: Release, archive: [UInt8]
+    ) async throws -> (objects: [Unstructured], warnings: [String]) {
+        let path = try await programPath()
+        let chart = try await ConfinedChart(package: archive, commands: sandbox.commands)
+        let options =
+            [
+                "template", "--include-crds", "--skip-tests", "--values=-", "--namespace=\(release.namespace)",
+                "--kube-version=\(release.kubernetesVersion)",
+            ] + release.apiVersions.map { "--api-versions=\($0)" }
+        // The values may be secret, so they are neither an argument nor a file.
+        let values = Array(release.values.yamlLine.utf8)
+        let output = try await withFile(try await chart.archive.compressed(by: sandbox.commands)) { file in
+            try await sandbox.output(of: path, options + ["--", release.name, file], input: values)
+        }
+        let warnings = chart.omittedSchemas.map {
+            "the values are not checked against \($0), because it refers to other schemas or is not JSON"
+        }
+        return (try HelmOutput.objects(in: output), warnings)
+    }
+
+    /// Returns the archive of the chart in a directory, whose dependencies must be in its `charts/`.
+    ///
+    /// - Parameter directory: An absolute path.
+    public func package(directory: String) async throws -> [UInt8] {
+        try await withDirectory { destination in
+            let arguments = ["package", "--destination=\(destination)", "--", directory]
+            _ = try await sandbox.output(of: try await programPath(), arguments, input: [])
+            let name = try await files.list(destination).first?.name ?? "chart.tgz"
+            return try await files.read("\(destination)/\(name)", limit: Self.sizeLimit)
+        }
+    }
+
+    private func programPath() async throws -> String {
+        let candidates = program.hasPrefix("/") ? [program] : searchPath.map { "\($0)/\(program)" }
+        for path in candidates {
+            if let entry = try? await files.entry(at: path), entry.kind != .directory { return path }
+        }
+        throw StatusError(
+            .serviceUnavailable,
+            "charts need the program \(program), which is neither beside corbel nor in PATH: install bin/helm of "
+                + "Corbel's release beside corbel")
+    }
+
+    private func withFile<Value>(_ archive: [UInt8], _ body: (String) async throws -> Value) async throws -> Value {
+        try await withDirectory { directory in
+            let path = "\(directory)/chart.tgz"
+            try await files.appendLazily(path, archive, mode: 0o600)
+            return try await body(path)
+        }
+    }
+
+    private func withDirectory<Value>(_ body: (String) async throws -> Value) async throws -> Value {
+        let directory = "\(ProcessInfo.processInfo.environment["TMPDIR"] ?? "/tmp")/corbel-helm-\(random.uuid())"
+        try await files.makeDirectory(directory, mode: 0o700)
+        let value: Value
+        do {
+            value = try await body(directory)
+        } catch {
+            try await files.remove(directory)
+            throw error
+        }
+        try await files.remove(directory)
+        return value
+    }
+}

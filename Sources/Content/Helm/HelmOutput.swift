@@ -1,0 +1,66 @@
+import CorbelAPI
+import YAML
+
+/// Reads the output of `helm template`.
+enum HelmOutput {
+    private static let marker = Array("# Source: ".utf8)
+
+    /// - Throws: `invalid`, with the name of the template, if its output is not a stream of Kubernetes objects.
+    static func objects(in output: [UInt8]) throws -> [Unstructured] {
+        let sections = sections(of: output)
+        // Helm prints `crds/` first.
+        let lastOfCRDs = sections.lastIndex { isInCRDs($0.source) } ?? -1
+        var objects: [Unstructured] = []
+        for (index, section) in sections.enumerated() {
+            for var object in try self.objects(in: section.text, from: section.source) where !isTest(object) {
+                // Helm never deletes these, because the custom resources would go with them.
+                if index <= lastOfCRDs { object.annotations["helm.sh/resource-policy"] = "keep" }
+                objects.append(object)
+            }
+        }
+        return objects
+    }
+
+    /// Splits the output at the comments with which Helm names each file.
+    private static func sections(of output: [UInt8]) -> [(source: String, text: ArraySlice<UInt8>)] {
+        var starts: [(source: String, offset: Int)] = []
+        var previous: ArraySlice<UInt8> = []
+        for line in output.split(separator: UInt8(ascii: "\n")) {
+            defer { previous = line }
+            guard previous.elementsEqual("---".utf8), line.starts(with: marker) else { continue }
+            let source = String(decoding: line.dropFirst(marker.count), as: UTF8.self)
+            // A file that was itself rendered from another chart has such comments too.
+            let chart = (starts.first?.source ?? source).prefix { $0 != "/" }
+            if source.hasPrefix("\(chart)/") { starts.append((source, previous.startIndex)) }
+        }
+        let ends = starts.dropFirst().map(\.offset) + [output.count]
+        return zip(starts, ends).map { start, end in (start.source, output[start.offset..<end]) }
+    }
+
+    /// Whether a path such as `chart/charts/subchart/crds/a.yaml` is in the `crds/` of its chart.
+    private static func isInCRDs(_ source: String) -> Bool {
+        var path = source.split(separator: "/").dropFirst()
+        while path.first == "charts" { path = path.dropFirst(2) }
+        return path.first == "crds"
+    }
+
+    private static func objects(in text: ArraySlice<UInt8>, from source: String) throws -> [Unstructured] {
+        let limits = YAMLLimits(bytes: Helm.sizeLimit, values: 2_000_000, depth: 200)
+        let documents: [YAMLDocument]
+        do {
+            documents = try YAMLDocument.stream(parsing: String(decoding: text, as: UTF8.self), limits: limits)
+        } catch {
+            throw StatusError(.invalid, "\(source) renders invalid YAML: \(error.message)")
+        }
+        let objects = documents.flatMap(\.value.listedObjects).filter { $0 != [:] }.map { Unstructured(json: $0) }
+        guard objects.allSatisfy({ !$0.apiVersion.isEmpty && !$0.kind.isEmpty }) else {
+            throw StatusError(.invalid, "\(source) renders a document without apiVersion or kind")
+        }
+        return objects
+    }
+
+    /// Whether the object is only for `helm test`. `--skip-tests` does not look into lists.
+    private static func isTest(_ object: Unstructured) -> Bool {
+        object.annotation("helm.sh/hook")?.split(separator: ",").allSatisfy { $0.contains("test") } == true
+    }
+}

@@ -1,0 +1,143 @@
+import ContentStore
+import CorbelAPI
+import Effects
+import OCI
+import RegistryClient
+import YAML
+
+/// Reads the Helm repository or the OCI registry that a PackRegistry describes.
+struct ExternalRegistry: Sendable {
+    private static let redirectLimit = 10
+
+    /// The URL without a trailing slash.
+    private let url: String
+    private let names: [String]
+    private let credentials: RegistryCredentials?
+    private let http: any HTTPClient
+    private let commands: any CommandRunner
+
+    init(_ registry: PackRegistry, credentials: RegistryCredentials?, http: any HTTPClient, commands: any CommandRunner)
+    {
+        url = registry.url.hasSuffix("/") ? String(registry.url.dropLast()) : registry.url
+        names = registry.repositories
+        self.credentials = credentials
+        self.http = RemoteHTTPClient(base: http)
+        self.commands = commands
+    }
+
+    private var isOCI: Bool { url.hasPrefix("oci://") }
+
+    func catalog() async throws -> PackCatalog {
+        guard isOCI else { return PackCatalog(try await index().filter { names.isEmpty || names.contains($0.name) }) }
+        var entries: [PackCatalog.Entry] = []
+        for name in names {
+            let (client, repository) = try self.repository(at: "\(url)/\(name)")
+            let tags = try await client.tags(in: repository)
+            guard !tags.isEmpty else { throw StatusError(.notFound, "spec.repositories: \(url) has no \(name)") }
+            // Signatures and attestations have such tags.
+            entries += tags.filter { !$0.hasPrefix("sha256-") }
+                .map { PackCatalog.Entry(name: name, version: $0.replacing("_", with: "+")) }
+        }
+        return PackCatalog(entries)
+    }
+
+    /// - Parameter known: An earlier catalogue, which saves reading the index if it has the version.
+    func draft(of reference: PackReference, known: PackCatalog?) async throws -> PackDraft {
+        if isOCI { return try await pull(reference.version, at: "\(url)/\(reference.name)") }
+        if let entry = known?.entry(for: reference) { return try await download(entry) }
+        let current = PackCatalog(try await index().filter { $0.name == reference.name })
+        if let entry = current.entry(for: reference) { return try await download(entry) }
+        let newest = current.entries.prefix(5).map(\.version).joined(separator: ", ")
+        throw StatusError(
+            .notFound,
+            "\(url) has no chart \(reference.name)"
+                + (newest.isEmpty ? "" : " of version \"\(reference.version)\"; the newest are \(newest)"))
+    }
+
+    // MARK: - OCI
+
+    private func pull(_ version: String, at address: String) async throws -> PackDraft {
+        let (client, repository) = try self.repository(at: address)
+        return try await PackDraft.pull(version, of: repository, from: client, commands: commands)
+    }
+
+    private func repository(at address: String) throws -> (RegistryClient, Repository) {
+        let server = RemoteHTTPClient.authority(of: address)
+        guard let repository = Repository(String(address.dropFirst("oci://\(server)/".count))) else {
+            throw StatusError(.invalid, "\(address) is not the name of a repository in an OCI registry")
+        }
+        let client = RegistryClient(
+            url: RegistryClient.url(ofRegistry: server), http: http, credentials: credentials(for: address))
+        return (client, repository)
+    }
+
+    private func credentials(for address: String) -> RegistryCredentials? {
+        RemoteHTTPClient.authority(of: address) == RemoteHTTPClient.authority(of: url) ? credentials : nil
+    }
+
+    // MARK: - Helm repositories
+
+    /// Source: Helm's "Chart Repository Guide".
+    private func index() async throws -> [PackCatalog.Entry] {
+        let bytes = try await get("\(url)/index.yaml", limit: PackCatalog.sizeLimit)
+        let limits = YAMLLimits(bytes: PackCatalog.sizeLimit, values: 4_000_000)
+        let index = try? JSONValue(yaml: String(decoding: bytes, as: UTF8.self), limits: limits, isStrict: false)
+        guard let charts = index?["entries"]?.objectValue else {
+            throw StatusError(.invalid, "\(url)/index.yaml is not the index of a Helm repository; check spec.url")
+        }
+        return charts.flatMap { (chart: JSONObject.Element) -> [PackCatalog.Entry] in
+            let name = chart.key.dnsLabel
+            return (chart.value.arrayValue ?? []).compactMap { (entry: JSONValue) -> PackCatalog.Entry? in
+                guard let version = entry["version"], let package = entry["urls"]?.stringList?.first else { return nil }
+                return PackCatalog.Entry(
+                    name: name, version: version.stringValue ?? version.encodedText, url: package,
+                    digest: entry["digest"]?.stringValue)
+            }
+        }
+    }
+
+    private func download(_ entry: PackCatalog.Entry) async throws -> PackDraft {
+        let address = Self.resolve(entry.url ?? "", against: "\(url)/")
+        if address.hasPrefix("oci://") {
+            return try await pull(entry.version, at: address.replacing(#/:[^/]*$/#, with: ""))
+        }
+        let bytes = try await get(address, limit: Chart.sizeLimit)
+        if let listed = entry.digest, listed.count == 64, listed != Digest(of: bytes).hexadecimal {
+            throw StatusError(.invalid, "\(entry.name) \(entry.version) differs from its digest in the index of \(url)")
+        }
+        return PackDraft(chart: try await Chart(package: bytes, commands: commands))
+    }
+
+    /// Follows redirects. Errors name no path, because the URL of a redirect may be a credential.
+    private func get(_ first: String, limit: Int) async throws -> [UInt8] {
+        var address = first
+        for _ in 0...Self.redirectLimit {
+            let server = RemoteHTTPClient.authority(of: address)
+            let headers = credentials(for: address).map { [HTTPRequest.Header("Authorization", $0.basicAuthorization)] }
+            let response: HTTPResponse
+            do {
+                response = try await http.send(HTTPRequest("GET", address, headers: headers ?? []), limit: limit)
+            } catch var error as StatusError {
+                error.message = error.message.replacing(address, with: server)
+                throw error
+            }
+            if response.status == 200 { return response.body }
+            guard (300..<400).contains(response.status), let location = response.header("Location") else {
+                var error = StatusError(json: ["code": JSONValue(response.status)])
+                let field = [401, 403].contains(response.status) ? "spec.secretName" : "spec.url"
+                error.message = "\(server) responded with \(response.status); check \(field) of the PackRegistry"
+                throw error
+            }
+            address = Self.resolve(location, against: address)
+        }
+        throw StatusError(.invalid, "\(url) redirects more than \(Self.redirectLimit) times")
+    }
+
+    private static func resolve(_ reference: String, against base: String) -> String {
+        if reference.prefixMatch(of: /[a-z]+:/) != nil { return reference }
+        if reference.hasPrefix("//") { return "https:\(reference)" }
+        if reference.hasPrefix("/") { return "https://\(RemoteHTTPClient.authority(of: base))\(reference)" }
+        let path = base.prefix { $0 != "?" }
+        return "\(path[..<(path.lastIndex(of: "/") ?? path.endIndex)])/\(reference)"
+    }
+}

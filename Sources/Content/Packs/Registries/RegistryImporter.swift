@@ -1,0 +1,106 @@
+public import ContentStore
+public import CorbelAPI
+public import Effects
+import EffectsLinux
+import Networking
+import OCI
+import RegistryClient
+
+/// Brings packs and catalogues from Helm repositories and OCI registries into the hub's registry.
+public struct RegistryImporter: PackImporter {
+    private static let timeout = Duration.seconds(180)
+
+    private let store: any ContentStore
+    private let commands: any CommandRunner
+    private let time: any TimeSource
+    private let httpClient: @Sendable (ClientIdentity) throws -> any HTTPClient
+    /// Indexes and charts are held in memory, so only a few are read at a time.
+    private let transfers = AsyncSemaphore(width: 2)
+
+    public init(store: any ContentStore, time: any TimeSource) {
+        self.init(store: store, commands: SubprocessRunner(), time: time) {
+            try TLSHTTPClient($0, retriesConnections: false)
+        }
+    }
+
+    /// - Parameter httpClient: Returns a client with the CAs and the proxy of a registry.
+    public init(
+        store: any ContentStore, commands: any CommandRunner, time: any TimeSource,
+        httpClient: @escaping @Sendable (ClientIdentity) throws -> any HTTPClient
+    ) {
+        self.store = store
+        self.commands = commands
+        self.time = time
+        self.httpClient = httpClient
+    }
+
+    public func pack(_ reference: PackReference, from registry: PackRegistry, credentials: Secret?) async throws -> Pack
+    {
+        try await reading(registry, credentials) { external in
+            let known = try? await PackCatalog(of: registry, in: store)
+            var draft = try await external.draft(of: reference, known: known)
+            draft.override(name: reference.name, version: reference.version, layer: nil)
+            try await draft.storeBlobs(in: store, project: registry.namespace)
+            var pack = draft.pack
+            pack.namespace = registry.namespace
+            // Other registries may have the same version of a pack with that name.
+            pack.name = "\(registry.name).\(pack.name)"
+            pack.registry = registry.name
+            return pack
+        }
+    }
+
+    /// Stores the current catalogue of a registry, and returns the registry with that catalogue in its status.
+    ///
+    /// - Throws: As ``pack(_:from:credentials:)`` does.
+    public func sync(_ registry: PackRegistry, credentials: Secret?) async throws -> PackRegistry {
+        try await reading(registry, credentials) { external in
+            let catalog = try await external.catalog()
+            let blob = try await store.writeBlob(catalog.encoded, as: .bytes, in: .content(of: registry.namespace))
+            var synced = registry
+            synced.catalog = BlobReference(digest: blob.digest.description, size: Int(blob.size))
+            synced.packCount = Set(catalog.entries.map(\.name)).count
+            synced.versionCount = catalog.entries.count
+            synced.lastSyncTime = time.now
+            return synced
+        }
+    }
+
+    private func reading<Value: Sendable>(
+        _ registry: PackRegistry, _ secret: Secret?,
+        _ body: @escaping @Sendable (ExternalRegistry) async throws -> Value
+    ) async throws -> Value {
+        let external = ExternalRegistry(
+            registry, credentials: try Self.credentials(of: registry, in: secret),
+            http: try httpClient(try Self.identity(of: registry)), commands: commands)
+        await transfers.enter()
+        defer { transfers.leave() }
+        let deadline: @Sendable () async throws -> Value = {
+            try await time.sleep(for: Self.timeout)
+            throw StatusError(.timeout, "reading \(registry.url) took more than \(Self.timeout.goNotation)")
+        }
+        do {
+            return try await firstResult(of: [{ try await body(external) }, deadline])
+        } catch let error as EffectError {
+            throw StatusError(.internalError, error.message)
+        }
+    }
+
+    private static func identity(of registry: PackRegistry) throws -> ClientIdentity {
+        let proxy = registry.proxy.flatMap { SocketEndpoint(proxy: $0) }
+        if let url = registry.proxy, proxy.map({ RemoteHTTPClient.isLocal($0.host) }) ?? true {
+            throw StatusError(.invalid, "spec.proxy: \(url) must be http://HOST:PORT, and not loopback or link-local")
+        }
+        return ClientIdentity(caBundle: Array((registry.caBundle ?? "").utf8), proxy: proxy)
+    }
+
+    private static func credentials(of registry: PackRegistry, in secret: Secret?) throws -> RegistryCredentials? {
+        guard let name = registry.secretName else { return nil }
+        let entries = ["username", "password"].compactMap { secret?.encodedData[$0].flatMap(Base64.decode) }
+            .map { String(decoding: $0, as: UTF8.self) }
+        guard entries.count == 2 else {
+            throw StatusError(.invalid, "spec.secretName: create the Secret \(name) with a username and a password")
+        }
+        return RegistryCredentials(username: entries[0], password: entries[1])
+    }
+}

@@ -1,0 +1,111 @@
+import APIServer
+import ContentStore
+import CorbelAPI
+import Effects
+import OCI
+
+extension RegistryHandler {
+    func blob(_ digest: Digest, in repository: Repository, _ request: APIRequest) async throws -> APIResponse {
+        guard let size = try await source.size(ofBlob: digest, in: repository) else {
+            throw RegistryError.unknownBlob(digest, in: repository)
+        }
+        let range = try Self.range(request.header("range") ?? "", size: size)
+        let chunks: ByteStream =
+            request.method == "HEAD"
+            ? .empty : try await source.readBlob(digest, in: repository, from: range?.lowerBound ?? 0)
+        var content = APIResponse.Content(
+            contentType: MediaType.bytes.description, length: range.map { Int64($0.count) } ?? size
+        ) { _ in try await chunks.nextChunk() ?? [] }
+        content.fields = [
+            ("docker-content-digest", digest.description), ("accept-ranges", "bytes"),
+            ("x-content-type-options", "nosniff"), Self.versionField,
+        ]
+        if let range {
+            content.status = 206
+            content.fields.append(("content-range", "bytes \(range.lowerBound)-\(range.upperBound - 1)/\(size)"))
+        }
+        return .content(content)
+    }
+
+    /// Returns the bytes that the header `Range` selects; `nil` if it is not a single range, in which case the whole
+    /// blob is sent (RFC 9110, section 14.2).
+    private static func range(_ header: String, size: Int64) throws -> Range<Int64>? {
+        guard let match = header.wholeMatch(of: /bytes=([0-9]{0,18})-([0-9]{0,18})/) else { return nil }
+        let (start, end): (Int64, Int64)
+        switch (Int64(match.1), Int64(match.2)) {
+        case (nil, nil): return nil
+        case (nil, let suffix?): (start, end) = (max(0, size - suffix), size)
+        case (let first?, let last): (start, end) = (first, min(size, (last ?? size) + 1))
+        }
+        guard start < end else {
+            throw RegistryError(
+                416, .sizeInvalid, "Range: \(header) selects none of the blob's \(size) bytes",
+                fields: [("content-range", "bytes */\(size)")])
+        }
+        return start..<end
+    }
+
+    func manifest(_ reference: ManifestReference, in repository: Repository) async throws -> APIResponse {
+        guard let manifest = try await source.manifest(reference, in: repository) else {
+            throw RegistryError.unknownManifest(reference, in: repository)
+        }
+        return Self.response(
+            200, [("docker-content-digest", manifest.digest.description)],
+            type: manifest.descriptor.mediaType.description, body: manifest.bytes)
+    }
+
+    func tags(in repository: Repository, _ request: APIRequest) async throws -> APIResponse {
+        let tags = try await source.tags(in: repository)
+        guard !tags.isEmpty else { throw RegistryError(404, .nameUnknown, "the repository \(repository) has no tags") }
+        return try Self.page(of: tags, as: "tags", in: ["name": .string(repository.description)], request)
+    }
+
+    func catalog(of registry: Registry, _ request: APIRequest) async throws -> APIResponse {
+        var names: Set<String> = []
+        for project in try await projects() where await allows(.list(.content(of: project)), request.user) {
+            names.formUnion(try await registry.manifests(in: project).map { $0.repository.description })
+        }
+        return try Self.page(of: names.sorted(), as: "repositories", in: [:], request)
+    }
+
+    /// Returns the part of sorted `names` that the parameters `n` and `last` select, with a link to the next part.
+    private static func page(
+        of names: [String], as field: String, in envelope: JSONValue, _ request: APIRequest
+    ) throws -> APIResponse {
+        let (count, last) = (request.parameter("n") ?? "\(names.count)", request.parameter("last") ?? "")
+        guard let limit = Int(count), limit >= 0 else {
+            throw StatusError(.badRequest, "query parameter n: \"\(count)\" is not a number of 0 or more")
+        }
+        let remaining = names.filter { $0 > last }
+        let page = remaining.prefix(limit)
+        var json = envelope
+        json[field] = JSONValue(Array(page))
+        guard page.count < remaining.count, let end = page.last else { return response(200, body: json.encoded) }
+        let next = "\(request.path)?\(FormEncoding.encode([("n", count), ("last", end)]))"
+        return response(200, [("link", "<\(next)>; rel=\"next\"")], body: json.encoded)
+    }
+
+    func referrers(
+        of subject: Digest, in repository: Repository, _ registry: Registry, _ request: APIRequest
+    ) async throws -> APIResponse {
+        let type = request.parameter("artifactType").map { MediaType($0.replacing(" ", with: "+")) }
+        let referrers = try await registry.referrers(of: subject, in: repository)
+        let index: JSONValue = [
+            "schemaVersion": 2, "mediaType": .string(MediaType.imageIndex.description),
+            "manifests": .array(referrers.filter { type == nil || $0.artifactType == type }.map(\.json)),
+        ]
+        return Self.response(
+            200, type == nil ? [] : [("oci-filters-applied", "artifactType")], type: MediaType.imageIndex.description,
+            body: index.encoded)
+    }
+}
+
+extension RegistryError {
+    static func unknownBlob(_ digest: Digest, in repository: Repository) -> RegistryError {
+        RegistryError(404, .blobUnknown, "the project \(repository.project) has no blob \(digest)")
+    }
+
+    static func unknownManifest(_ reference: ManifestReference, in repository: Repository) -> RegistryError {
+        RegistryError(404, .manifestUnknown, "the repository \(repository) has no manifest \(reference)")
+    }
+}

@@ -1,0 +1,121 @@
+import ContentStore
+import CorbelAPI
+import Effects
+import Synchronization
+
+/// Storage in a local directory. An upload is a file that is flushed and then renamed.
+struct DirectoryStorage: RegistryStorage {
+    private static let chunkSize = 256 << 10
+    /// The bytes that uploads leave free for the store and the logs; on a small disk, a twentieth of it.
+    private static let reservedBytes: Int64 = 256 << 20
+
+    let root: String
+    let disk: any FileStore
+
+    var isShared: Bool { false }
+
+    func file(_ key: String) async throws -> StoredFile? {
+        try await Self.mappingErrors { try await disk.entry(at: path(key)) }.map { StoredFile(key: key, $0) }
+    }
+
+    func files(below directory: String) async throws -> [StoredFile] {
+        var found: [StoredFile] = []
+        var pending = [directory]
+        while let parent = pending.popLast() {
+            for entry in try await entries(of: parent) {
+                let key = "\(parent)/\(entry.name)"
+                if entry.kind == .directory { pending.append(key) } else { found.append(StoredFile(key: key, entry)) }
+            }
+        }
+        return found.sorted { $0.key < $1.key }
+    }
+
+    private func entries(of directory: String) async throws -> [FileEntry] {
+        guard try await file(directory) != nil else { return [] }
+        return try await Self.mappingErrors { try await disk.list(path(directory)) }
+    }
+
+    func read(_ key: String, from offset: Int64) async throws -> ByteStream {
+        guard let size = try await file(key)?.size else { throw StatusError(.notFound, "\(key) does not exist") }
+        let position = Mutex(offset)
+        return ByteStream(unfolding: {
+            let start = position.withLock { $0 }
+            guard start < size else { return nil }
+            let chunk = try await Self.mappingErrors {
+                try await disk.read(path(key), at: start, count: min(Self.chunkSize, Int(size - start)))
+            }
+            position.withLock { $0 += Int64(chunk.count) }
+            return chunk.isEmpty ? nil : chunk
+        })
+    }
+
+    func write(_ key: String, _ bytes: [UInt8]) async throws {
+        try await Self.mappingErrors {
+            try await makeParent(of: key)
+            try await disk.writeDurably(path(key), bytes, mode: 0o600)
+        }
+    }
+
+    func remove(_ key: String) async throws { try await Self.mappingErrors { try await disk.remove(path(key)) } }
+
+    func size(ofUpload key: String) async throws -> Int64? { try await file(key)?.size }
+
+    func readUpload(_ key: String, from offset: Int64) async throws -> ByteStream { try await read(key, from: offset) }
+
+    func append(_ chunks: ByteStream, toUpload key: String) async throws {
+        let reserve = try await Self.mappingErrors {
+            try await makeParent(of: key)
+            try await disk.appendLazily(path(key), [], mode: 0o600)
+            return min(Self.reservedBytes, try await disk.totalBytes(at: root) / 20)
+        }
+        var next = try await chunks.nextChunk()
+        while let chunk = next {
+            // The next chunk is received and hashed while this one is written.
+            async let written: Void = append(chunk, to: key, leaving: reserve)
+            next = try await chunks.nextChunk()
+            try await written
+        }
+    }
+
+    private func append(_ chunk: [UInt8], to key: String, leaving reserve: Int64) async throws {
+        try await Self.mappingErrors {
+            guard try await disk.freeBytes(at: root) - Int64(chunk.count) >= reserve else {
+                throw EffectError(.noSpace, "\(reserve) bytes must remain free")
+            }
+            try await disk.appendLazily(path(key), chunk, mode: 0o600)
+        }
+    }
+
+    func commitUpload(_ key: String, as target: String) async throws {
+        try await Self.mappingErrors {
+            try await disk.synchronize(path(key))
+            try await disk.rename(path(key), to: path(target))
+        }
+    }
+
+    func removeUpload(_ key: String) async throws { try await remove(key) }
+
+    private func path(_ key: String) -> String { "\(root)/\(key)" }
+
+    private func makeParent(of key: String) async throws {
+        try await disk.makeDirectory(path(key.split(separator: "/").dropLast().joined(separator: "/")), mode: 0o700)
+    }
+
+    private static func mappingErrors<Value>(_ body: () async throws -> Value) async throws -> Value {
+        do {
+            return try await body()
+        } catch let error as EffectError where error.code == .noSpace {
+            throw StatusError(
+                .requestEntityTooLarge,
+                "the registry's disk is full (\(error)): delete unused content, or enlarge the disk")
+        } catch let error as EffectError {
+            throw StatusError(error.code == .notFound ? .notFound : .internalError, error.message)
+        }
+    }
+}
+
+extension StoredFile {
+    fileprivate init(key: String, _ entry: FileEntry) {
+        self.init(key: key, size: Int64(entry.size), modified: entry.modified ?? Timestamp(seconds: 0))
+    }
+}

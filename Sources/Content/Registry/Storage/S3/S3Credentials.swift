@@ -1,0 +1,61 @@
+import CorbelAPI
+import Digests
+import Effects
+
+/// An access key for S3-compatible storage, and the region that requests are signed for.
+public struct S3Credentials: Sendable {
+    private let accessKeyID: String
+    private let secretAccessKey: String
+    private let sessionToken: String?
+    private let region: String
+
+    /// Reads `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY`, and optionally `AWS_SESSION_TOKEN` and `AWS_REGION`.
+    ///
+    /// - Parameter file: Lines of the form `NAME=VALUE`, which take precedence over the environment.
+    /// - Throws: `invalid` if one of the first two is missing.
+    public init(environment: [String: String], file: String = "") throws {
+        var values = environment
+        for line in file.split(whereSeparator: \.isNewline) {
+            let parts = line.filter { !$0.isWhitespace }.split(separator: "=", maxSplits: 1)
+            if parts.count == 2 { values[parts[0].uppercased()] = String(parts[1]) }
+        }
+        guard let id = values["AWS_ACCESS_KEY_ID"], let secret = values["AWS_SECRET_ACCESS_KEY"] else {
+            throw StatusError(
+                .invalid,
+                "the registry's bucket needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY: set them in the environment, "
+                    + "or in a file of credentials")
+        }
+        (accessKeyID, secretAccessKey, sessionToken) = (id, secret, values["AWS_SESSION_TOKEN"])
+        region = values["AWS_REGION"] ?? "us-east-1"
+    }
+
+    /// Returns the header fields that authenticate a request (AWS Signature Version 4).
+    ///
+    /// - Parameters:
+    ///   - path: The percent-encoded path.
+    ///   - query: The percent-encoded query, sorted by name.
+    ///   - fields: The fields to sign, `host` included, with their names in lower case.
+    func sign(
+        _ method: String, path: String, query: String, fields: [String: String], body: [UInt8], at now: Timestamp
+    ) -> [HTTPRequest.Header] {
+        let time = now.rfc3339.filter { $0 != "-" && $0 != ":" }
+        let bodyHash = SHA256Digest.hexadecimal(of: body)
+        var fields = fields
+        fields["x-amz-date"] = time
+        fields["x-amz-content-sha256"] = bodyHash
+        fields["x-amz-security-token"] = sessionToken
+        let sorted = fields.sorted { $0.key < $1.key }
+        let names = sorted.map(\.key).joined(separator: ";")
+        let request = [method, path, query, sorted.map { "\($0.key):\($0.value)\n" }.joined(), names, bodyHash]
+        let scope = [String(time.prefix(8)), region, "s3", "aws4_request"]
+        let requestHash = SHA256Digest.hexadecimal(of: Array(request.joined(separator: "\n").utf8))
+        let text = "AWS4-HMAC-SHA256\n\(time)\n\(scope.joined(separator: "/"))\n\(requestHash)"
+        let signature = (scope + [text]).reduce(Array("AWS4\(secretAccessKey)".utf8)) { key, part in
+            SHA256Digest.hmac(of: Array(part.utf8), key: key)
+        }
+        let authorization =
+            "AWS4-HMAC-SHA256 Credential=\(accessKeyID)/\(scope.joined(separator: "/")), SignedHeaders=\(names), "
+            + "Signature=\(signature.hexadecimal)"
+        return sorted.map { HTTPRequest.Header($0.key, $0.value) } + [.init("authorization", authorization)]
+    }
+}

@@ -1,0 +1,30 @@
+/// What one host keeps in its cache. Only control-plane hosts keep revisions.
+struct ContentPlan: Sendable, Hashable {
+    /// Items that are fetched together.
+    struct Step: Sendable, Hashable {
+        /// The revision that the host reports once it has the items; `nil` for a system image. Each host fetches the
+        /// system of an update in its own task, so no update has to wait for that.
+        var revision: String?
+        var items: [ContentItem]
+    }
+
+    var needed: [SiteContent.Revision] = []
+    var previous: [SiteContent.Revision] = []
+    /// The system image that the host's task downloads.
+    var ownSystem: ContentItem?
+
+    /// What to fetch, the most urgent first.
+    var steps: [Step] {
+        let revisions = needed + previous
+        return revisions.map { Step(revision: $0.name, items: $0.items) }
+            + revisions.compactMap(\.system).map { Step(items: [$0]) }
+    }
+
+    /// What not to remove.
+    var items: Set<ContentItem> { Set(steps.flatMap(\.items) + [ownSystem].compactMap(\.self)) }
+
+    /// Returns the layer content and the container images of some revisions.
+    func items(of revisions: [String]) -> Set<ContentItem> {
+        Set((needed + previous).filter { revisions.contains($0.name) }.flatMap(\.items))
+    }
+}

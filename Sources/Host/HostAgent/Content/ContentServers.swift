@@ -1,0 +1,71 @@
+import APIServer
+import CorbelAPI
+import Distributions
+import Effects
+import HTTPServer
+import Logging
+import PKI
+
+/// The two servers of a host's cache: one for its containerd, and on a control-plane host, one for the site's other
+/// hosts.
+struct ContentServers: Sendable {
+    /// The port for other hosts, on the host's own address.
+    static let peerPort = 7444
+    /// The port for containerd, on loopback. The system image names it in `hosts.toml`.
+    static let mirrorPort = 7445
+
+    let address: String
+    let registration: HostRegistrationRecord
+    let cache: ContentCache
+    let site: SiteContentReader
+    let effects: HostEffects
+    let logger: Logger
+
+    /// Serves containerd until it is cancelled.
+    func serveMirror() async throws {
+        try await serve(.plaintext(host: "127.0.0.1", port: Self.mirrorPort), to: .containerRuntime)
+    }
+
+    /// Serves the site whenever this is a control-plane host, until it is cancelled.
+    func servePeers() async throws {
+        let audience = ContentHandler.Audience.peers { [site] in try await site.allows($0, toRead: $1, isCached: $2) }
+        while true {
+            guard let current = try await peerConfiguration() else {
+                try await effects.time.sleep(for: .seconds(2))
+                continue
+            }
+            try await runTogether([{ try await serve(current, to: audience) }, { try await untilReplaced(current) }])
+        }
+    }
+
+    private func serve(_ configuration: HTTPServer.Configuration, to audience: ContentHandler.Audience) async throws {
+        var configuration = configuration
+        configuration.bodyLimit = 1 << 10
+        try await HTTPServer(
+            configuration, handler: ContentHandler(cache: cache, audience: audience, time: effects.time),
+            authenticator: PeerAuthenticator(namespace: registration.namespace), logger: logger
+        ).run()
+    }
+
+    /// Returns when the certificate has been renewed, or removed by a reset.
+    private func untilReplaced(_ current: HTTPServer.Configuration) async throws {
+        while try await peerConfiguration()?.certificate == current.certificate {
+            try await effects.time.sleep(for: .seconds(10))
+        }
+    }
+
+    /// The host presents the certificate of its API server, which names its address and which all hosts of the site
+    /// trust already. It accepts the same CAs as that server.
+    private func peerConfiguration() async throws -> HTTPServer.Configuration? {
+        let (files, limit) = (effects.files, 256 << 10)
+        let layout = try await files.nodeLayout()
+        guard try await files.exists(layout.adminKubeconfig) else { return nil }
+        let cas = [try await files.read(layout.clusterCA, limit: limit), registration.caBundle.bytes]
+        let certificate = try await files.read(layout.serverCertificate, limit: limit)
+        // After a power cut the file may be empty, and a server without a certificate would have no TLS.
+        guard !certificate.isEmpty else { return nil }
+        return HTTPServer.Configuration(
+            host: address, port: Self.peerPort, certificate: certificate,
+            privateKey: try await files.read(layout.serverKey, limit: limit), clientCAs: cas.filter { !$0.isEmpty })
+    }
+}

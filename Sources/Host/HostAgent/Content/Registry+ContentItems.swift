@@ -1,0 +1,52 @@
+import ContentStore
+import CorbelAPI
+import OCI
+import Registry
+
+extension ContentSource {
+    /// Returns the manifests of an image for this host's platform, the one that `reference` names last; `nil` if the
+    /// source lacks one of them.
+    func manifests(ofImage reference: ManifestReference, in repository: Repository) async throws -> [ImageManifest]? {
+        #if arch(arm64)
+            let platform = "linux/arm64"
+        #else
+            let platform = "linux/amd64"
+        #endif
+        guard let root = try await manifest(reference, in: repository) else { return nil }
+        do {
+            return try await manifests(from: root, in: repository, platforms: [platform])
+        } catch let error as StatusError where error.reason == .notFound {
+            return nil
+        }
+    }
+}
+
+extension Registry {
+    /// Whether an item is complete. An image with a damaged manifest counts as missing, and is fetched again.
+    func contains(_ item: ContentItem) async throws -> Bool {
+        switch item {
+        case .blob(let digest, let area): try await size(ofBlob: digest, in: area.repository) != nil
+        case .image(let repository, let reference): (try? await manifests(ofImage: reference, in: repository)) != nil
+        }
+    }
+
+    /// Removes everything that is not part of `items`. Nothing may write meanwhile.
+    func removeAll(except items: Set<ContentItem>) async throws {
+        var kept: [Repository: Set<Digest>] = [:]
+        for item in items {
+            switch item {
+            case .blob(let digest, let area): kept[area.repository, default: []].insert(digest)
+            case .image(let repository, let reference):
+                let digests = try await manifests(ofImage: reference, in: repository)?.map(\.digest) ?? []
+                kept[repository, default: []].formUnion(digests)
+            }
+        }
+        for area in ContentItem.Area.allCases {
+            for (repository, digest) in try await manifests(in: area.rawValue)
+            where kept[repository]?.contains(digest) != true {
+                try await removeManifest(.digest(digest), in: repository)
+            }
+            try await collectGarbage(in: area.rawValue, keeping: kept[area.repository] ?? [], gracePeriod: .zero)
+        }
+    }
+}

@@ -1,0 +1,70 @@
+import ContentStore
+import CorbelAPI
+import HostRegistration
+import OCI
+import ObjectChecks
+import Planning
+import ResourceClient
+import Revisions
+
+/// Checks the objects and container images that a revision adds or changes, for plans and for pending updates.
+struct ContentChecker: Sendable {
+    let client: any ResourceClient
+    let layers: LayerContentCache
+    let registry: any ContentSource
+    let dryRuns: SiteDryRuns
+
+    /// - Parameters:
+    ///   - cluster: The cluster as it is stored, or with a planned spec. Its status is read from the store.
+    ///   - usesSite: Whether to request a dry run at the site.
+    func check(_ target: ClusterRevision, of cluster: EdgeCluster, usesSite: Bool = true) async throws -> ContentCheck {
+        let running = try await self.running(in: cluster)
+        let objects = ObjectCheck(from: try await embeddedUnlessLost(running), to: try await layers.embedded(target))
+        let verdicts = try await dryRuns.verdicts(on: usesSite ? objects.dryRunObjects : [], at: cluster.key)
+        var check = objects.result(after: verdicts.map { DryRunVerdict(json: $0) })
+        let missing = try await missingImages(of: target, from: running)
+        if !missing.isEmpty { check.findings.append(Self.finding(missing: missing, of: cluster)) }
+        return check
+    }
+
+    /// Returns the revision that a cluster runs; `nil` if it runs none yet.
+    func running(in cluster: EdgeCluster) async throws -> ClusterRevision? {
+        let stored = try await client.find(EdgeCluster.self, namespace: cluster.namespace, name: cluster.name)
+        guard let name = stored?.currentRevision else { return nil }
+        return try await client.find(ClusterRevision.self, namespace: cluster.namespace, name: name)
+    }
+
+    /// Returns the container images that a revision adds and the registry lacks, sorted.
+    func missingImages(of target: ClusterRevision, from running: ClusterRevision?) async throws -> [String] {
+        let added = Set(target.layers.flatMap(\.images)).subtracting(running?.layers.flatMap(\.images) ?? [])
+        var missing: [String] = []
+        for image in added.sorted() {
+            if try await lacks(image, in: target.namespace) { missing.append(image) }
+        }
+        return missing
+    }
+
+    /// A restored hub may lack the layers of the running revision. All objects then count as new.
+    private func embeddedUnlessLost(_ revision: ClusterRevision?) async throws -> ClusterRevision? {
+        guard let revision else { return nil }
+        do {
+            return try await layers.embedded(revision)
+        } catch let error as StatusError where error.reason == .notFound {
+            return nil
+        }
+    }
+
+    private func lacks(_ name: String, in project: String) async throws -> Bool {
+        guard let image = ImageReference(name), let repository = image.mirror(in: project) else { return true }
+        return try await registry.manifest(image.manifest, in: repository) == nil
+    }
+
+    private static func finding(missing images: [String], of cluster: EdgeCluster) -> PreflightFinding {
+        let names = images.prefix(3).joined(separator: ", ") + (images.count > 3 ? " and \(images.count - 3) more" : "")
+        let push = "push a bundle with the images: `corbel bundle create`, then `corbel bundle push`"
+        return PreflightFinding(
+            cluster.isAirGapped ? .blocks : .warns, .containerImageMissing,
+            message: "the hub's registry lacks container images: \(names)",
+            remedy: cluster.isAirGapped ? push : "unless the hosts have them or reach their registries, \(push)")
+    }
+}

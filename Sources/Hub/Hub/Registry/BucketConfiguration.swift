@@ -1,0 +1,35 @@
+import Effects
+import Networking
+public import Registry
+
+/// The S3-compatible bucket that holds the registry. All paths are absolute.
+public struct BucketConfiguration: Sendable {
+    let location: S3Location
+    let credentialsFile: String?
+    let caFile: String?
+    let environment: [String: String]
+
+    /// - Parameters:
+    ///   - credentialsFile: A file with the variables of `S3Credentials`; without it, they come from `environment`.
+    ///   - caFile: The CA bundle of the server; `nil` for the system's trust store.
+    public init(_ location: S3Location, credentialsFile: String?, caFile: String?, environment: [String: String]) {
+        self.location = location
+        self.credentialsFile = credentialsFile
+        self.caFile = caFile
+        self.environment = environment
+    }
+
+    /// Returns the storage. Throws if a file cannot be read, or if the bucket is unreachable or refuses the key.
+    func open(files: any FileReader, time: any TimeSource) async throws -> S3Storage {
+        func read(_ path: String?) async throws -> [UInt8] {
+            guard let path else { return [] }
+            return try await files.read(path, limit: 1 << 20)
+        }
+        let credentials = try S3Credentials(
+            environment: environment, file: String(decoding: try await read(credentialsFile), as: UTF8.self))
+        let http = try TLSHTTPClient(ClientIdentity(caBundle: try await read(caFile)), usesHTTP2: false)
+        let storage = S3Storage(location, credentials: credentials, http: http, time: time)
+        _ = try await storage.file("blobs")
+        return storage
+    }
+}

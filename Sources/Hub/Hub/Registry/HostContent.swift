@@ -1,0 +1,124 @@
+import APIServer
+import ClusterControllers
+import CorbelAPI
+import HostRegistration
+import OCI
+import Registry
+import ResourceClient
+import Revisions
+import Synchronization
+
+/// Decides what a host may pull: the system images and container images of its cluster's revisions, and for a
+/// control-plane host also the content of their layers.
+final class HostContent: Sendable {
+    /// An image in the registry.
+    private struct Image: Hashable {
+        var repository: Repository
+        var reference: ManifestReference
+    }
+
+    private static let cacheLimit = 2000
+    /// The most manifests that are read for one image.
+    private static let manifestLimit = 256
+
+    private let registry: Registry
+    private let client: any ResourceClient
+    /// The manifests and blobs of images when they were last read. Only used to allow, so it never delays a new image.
+    private let digests = Mutex<[Image: Set<Digest>]>([:])
+
+    init(registry: Registry, client: any ResourceClient) {
+        self.registry = registry
+        self.client = client
+    }
+
+    func allows(_ access: RegistryAccess, _ user: UserInfo) async throws -> Bool {
+        let requested: Image
+        switch access {
+        case .pullBlob(let digest, let repository):
+            requested = Image(repository: repository, reference: .digest(digest))
+        case .pullManifest(let reference, let repository):
+            requested = Image(repository: repository, reference: reference)
+        default: return false
+        }
+        guard let host = HostIdentity(user), host.namespace == requested.repository.project,
+            let edgeHost = try await client.find(EdgeHost.self, namespace: host.namespace, name: host.name),
+            edgeHost.isAuthorized(as: user), let consumer = edgeHost.consumerCluster,
+            let cluster = try await client.find(EdgeCluster.self, namespace: host.namespace, name: consumer)
+        else { return false }
+        let name = requested.reference.description
+        // Before the pivot, a host completes its task even if the cluster's spec has changed since.
+        let machine = try await client.find(
+            HostMachine.self, namespace: host.namespace, name: ObjectName.machine(host.name, of: cluster.name))
+        if let machine, machine.hostName == host.name, machine.task?.target?.osDigest == name { return true }
+        let isUsed = try await history(of: cluster) { revision in
+            if ImageDigest.of(reference: revision.osImage) == name { return true }
+            if revision.hasLayerContent(name) { return cluster.isOfControlPlane(host.name) }
+            return try await images(of: revision, contain: requested)
+        }
+        guard !isUsed, cluster.isRestored else { return isUsed }
+        // The site may be running an update that was created after the backup.
+        return try await !client.list(ClusterRevision.self, namespace: host.namespace).contains {
+            $0.hasLayerContent(name)
+        }
+    }
+
+    /// Whether a past, current or pending revision of the cluster matches.
+    ///
+    /// The hub cannot tell which of these a host needs: after an aborted update, a joining host starts with the
+    /// revision that the control plane runs. Listing revisions would read those of the whole namespace, so this walks
+    /// the chain of updates by name, newest first.
+    private func history(
+        of cluster: EdgeCluster, contains matches: (ClusterRevision) async throws -> Bool
+    ) async throws -> Bool {
+        var names = ([cluster.latestRevision, cluster.currentRevision].compactMap(\.self) + cluster.openUpdates)[...]
+        var seen: Set<String> = []
+        while let name = names.popFirst() {
+            guard !name.isEmpty, seen.insert(name).inserted,
+                let revision = try await client.find(ClusterRevision.self, namespace: cluster.namespace, name: name),
+                // A compromised host could report another cluster's revision as `currentRevision`.
+                revision.clusterName == cluster.name
+            else { continue }
+            if try await matches(revision) { return true }
+            // An update has the name of the revision that it leads to.
+            let update = try await client.find(ClusterUpdate.self, namespace: cluster.namespace, name: name)
+            if let update { names += [update.fromRevision] + update.plan.hosts.compactMap(\.fromRevision) }
+        }
+        return false
+    }
+
+    private func images(of revision: ClusterRevision, contain requested: Image) async throws -> Bool {
+        let servesAll = requested.repository == .content(of: revision.namespace)
+        let images = revision.layers.flatMap(\.images).compactMap { name -> Image? in
+            guard let image = ImageReference(name), let repository = image.mirror(in: revision.namespace),
+                servesAll || repository == requested.repository
+            else { return nil }
+            return Image(repository: repository, reference: image.manifest)
+        }
+        if images.contains(requested) { return true }
+        guard case .digest(let digest) = requested.reference else { return false }
+        if digests.withLock({ known in images.contains { known[$0]?.contains(digest) == true } }) { return true }
+        for image in images where try await read(image).contains(digest) { return true }
+        return false
+    }
+
+    /// Returns the digests of an image's manifests and blobs, and remembers them.
+    private func read(_ image: Image) async throws -> Set<Digest> {
+        var found: Set<Digest> = []
+        var pending = [image.reference][...]
+        for _ in 0..<Self.manifestLimit {
+            guard let reference = pending.popFirst() else { break }
+            guard let manifest = try await registry.manifest(reference, in: image.repository) else { continue }
+            found.formUnion([manifest.digest] + (manifest.blobs + manifest.manifests).map(\.digest))
+            pending += manifest.manifests.map { ManifestReference.digest($0.digest) }
+        }
+        digests.withLock { known in
+            if known.count >= Self.cacheLimit { known = [:] }
+            known[image] = found
+        }
+        return found
+    }
+}
+
+extension ClusterRevision {
+    fileprivate func hasLayerContent(_ digest: String) -> Bool { layerContents.contains { $0.digest == digest } }
+}

@@ -1,0 +1,178 @@
+import CorbelAPI
+import Effects
+import Planning
+import Revisions
+import Synchronization
+
+/// Lets the pure `EdgeClusterReconciler` use ``HubResolver``. A reconcile gets the remembered result if the input is
+/// unchanged. Otherwise the work is queued, and the cluster is woken when it is done.
+final class BackgroundResolver: RevisionResolver {
+    /// How often failed work is repeated, and outcomes that depend on a registry are checked.
+    private static let retryInterval = Duration.seconds(15)
+    private static let width = 8
+
+    private struct Job: Hashable {
+        enum Kind: Hashable {
+            /// A cluster with invalid profiles is also resolved as if it were new.
+            case resolve(hasRunningRevision: Bool)
+            case embed(revision: String)
+        }
+
+        var cluster: ObjectKey
+        var kind: Kind
+    }
+
+    /// The work for one cluster.
+    private struct Work {
+        var inputs: [Job.Kind: ResolutionInput] = [:]
+        /// The outcomes of `inputs`.
+        var outcomes: [Job.Kind: HubResolver.Outcome] = [:]
+        /// The revisions to embed.
+        var revisions: [Job.Kind: ClusterRevision] = [:]
+        /// The revisions of which the registry lacks a blob.
+        var incomplete: Set<Job.Kind> = []
+        var errors: [Job.Kind: String] = [:]
+        /// The jobs that are queued or running.
+        var active: Set<Job.Kind> = []
+        var hasResolved = false
+    }
+
+    private let resolver: HubResolver
+    private let time: any TimeSource
+    private let clusters = Mutex<[ObjectKey: Work]>([:])
+    private let jobs = AsyncStream.makeStream(of: Job.self)
+    private let finished = AsyncStream.makeStream(of: ObjectKey.self)
+
+    init(_ resolver: HubResolver, time: any TimeSource) {
+        self.resolver = resolver
+        self.time = time
+    }
+
+    /// The clusters to reconcile again.
+    var wakes: AsyncStream<ObjectKey> { finished.stream }
+
+    // MARK: Reconciles
+
+    func resolve(_ input: ResolutionInput) -> Resolution {
+        let job = Job(cluster: input.cluster.key, kind: .resolve(hasRunningRevision: input.running != nil))
+        return withWork(of: job.cluster) { work in
+            guard work.inputs[job.kind] != input else { return work.outcomes[job.kind]?.resolution ?? .pending([]) }
+            // The resolution as a new cluster was of an earlier spec.
+            work.inputs[.resolve(hasRunningRevision: false)] = nil
+            work.outcomes[.resolve(hasRunningRevision: false)] = nil
+            work.inputs[job.kind] = input
+            work.outcomes[job.kind] = nil
+            work.errors = [:]
+            enqueue(job, &work)
+            return .pending([])
+        }
+    }
+
+    func embedded(_ revision: ClusterRevision) -> ClusterRevision? {
+        if let embedded = resolver.layers.embeddedIfCached(revision) { return embedded }
+        let cluster = EdgeCluster.key(namespace: revision.namespace, name: revision.clusterName)
+        let job = Job(cluster: cluster, kind: .embed(revision: revision.name))
+        return withWork(of: cluster) { work in
+            if work.incomplete.contains(job.kind) { return revision }
+            if work.revisions.updateValue(revision, forKey: job.kind) == nil { enqueue(job, &work) }
+            return nil
+        }
+    }
+
+    func progress(of cluster: ObjectKey) -> String? {
+        withWork(of: cluster) { work in
+            if let error = work.errors.values.min() { return "the hub keeps trying to resolve the profiles: \(error)" }
+            return work.hasResolved ? "the hub is resolving the changed profiles" : nil
+        }
+    }
+
+    func forget(_ cluster: ObjectKey) { clusters.withLock { $0[cluster] = nil } }
+
+    private func withWork<Value: Sendable>(of cluster: ObjectKey, _ body: (inout Work) -> Value) -> Value {
+        clusters.withLock { body(&$0[cluster, default: Work()]) }
+    }
+
+    private func enqueue(_ job: Job, _ work: inout Work) {
+        if work.active.insert(job.kind).inserted { jobs.continuation.yield(job) }
+    }
+
+    // MARK: Working
+
+    /// Works until it is cancelled.
+    func run() async throws {
+        try await runTogether([{ await self.performJobs() }, { try await self.retry() }])
+    }
+
+    private func performJobs() async {
+        await withTaskGroup(of: Void.self) { group in
+            var running = 0
+            for await job in jobs.stream {
+                if running == Self.width { _ = await group.next() } else { running += 1 }
+                group.addTask { await self.perform(job) }
+            }
+        }
+    }
+
+    private func retry() async throws {
+        while true {
+            try await time.sleep(for: Self.retryInterval)
+            for cluster in clusters.withLock({ Array($0.keys) }) {
+                update(cluster) { work in
+                    let open = work.inputs.keys.filter { work.outcomes[$0]?.isVolatile ?? true }
+                    for kind in open + Array(work.revisions.keys) { enqueue(Job(cluster: cluster, kind: kind), &work) }
+                    return false
+                }
+            }
+        }
+    }
+
+    private func perform(_ job: Job) async {
+        let work = clusters.withLock { $0[job.cluster] }
+        let input = work?.inputs[job.kind]
+        var outcome: HubResolver.Outcome?
+        var failure: (any Error)?
+        do {
+            if let input { outcome = try await resolver.outcome(ofStored: input) }
+            if let revision = work?.revisions[job.kind] { _ = try await resolver.embedded(revision) }
+        } catch {
+            failure = error
+        }
+        update(job.cluster) { work in
+            work.active.remove(job.kind)
+            guard work.inputs[job.kind] == input else {
+                enqueue(job, &work)
+                return false
+            }
+            return Self.record(outcome, failure, of: job.kind, in: &work)
+        }
+    }
+
+    /// Records the end of a job, and returns whether a reconcile would see a difference.
+    private static func record(
+        _ outcome: HubResolver.Outcome?, _ failure: (any Error)?, of kind: Job.Kind, in work: inout Work
+    ) -> Bool {
+        let before = work.errors.removeValue(forKey: kind)
+        if let outcome {
+            work.hasResolved = true
+            return work.outcomes.updateValue(outcome, forKey: kind) != outcome
+        }
+        let isIncomplete = work.revisions[kind] != nil && (failure as? StatusError)?.reason == .notFound
+        if let failure, !isIncomplete {
+            work.errors[kind] = "\(failure)"
+            return work.errors[kind] != before
+        }
+        if isIncomplete { work.incomplete.insert(kind) }
+        work.revisions[kind] = nil
+        return true
+    }
+
+    /// Changes the work of a cluster unless it has been forgotten, and wakes the cluster if `body` returns `true`.
+    private func update(_ cluster: ObjectKey, _ body: (inout Work) -> Bool) {
+        let wakes = clusters.withLock { clusters in
+            guard var work = clusters.removeValue(forKey: cluster) else { return false }
+            defer { clusters[cluster] = work }
+            return body(&work)
+        }
+        if wakes { finished.continuation.yield(cluster) }
+    }
+}

@@ -1,0 +1,216 @@
+import ContentStore
+import CorbelAPI
+import Digests
+import Effects
+import Helm
+import HostRegistration
+import OCI
+import Packs
+import Planning
+import Profiles
+import ResourceClient
+import Revisions
+import YAML
+
+/// Resolves clusters, for controllers and plans alike: imports missing packs, repeats the pure resolver until it
+/// requests nothing more, and moves the objects of the layers into the registry.
+struct HubResolver: PlanningService {
+    /// A resolution that is not pending.
+    struct Outcome: Sendable, Equatable {
+        var resolution: Resolution
+        /// What the tags of system images referred to.
+        var tags: [ResolutionRequest: ResolutionResult] = [:]
+        /// Whether the same input may have another outcome later, because the registries change.
+        var isVolatile = false
+    }
+
+    let client: any ResourceClient
+    let layers: LayerContentCache
+    let checker: ContentChecker
+    private let registry: any ContentStore
+    private let importer: any PackImporter
+    private let fulfiller: RequestFulfiller
+    private let secret: [UInt8]
+    private let resolver = ProfileResolver(parse: TemplateCache().template)
+    /// Keeps threads free for requests while large clusters are resolved.
+    private let computations = AsyncSemaphore(width: 1)
+    /// Valid outcomes, by the digest of their input.
+    private let outcomes = SharedCache<String, Outcome>(limit: 64 << 20)
+    private let imports = SharedCache<JSONValue, Pack>(limit: 16 << 20)
+
+    /// - Parameter secret: What the keys of fingerprints are derived from. If it changes, every cluster with secret
+    ///   values gets a new revision.
+    init(
+        client: any ResourceClient, registry: any ContentStore, importer: any PackImporter, helm: Helm,
+        secret: [UInt8], time: any TimeSource
+    ) {
+        self.client = client
+        self.registry = registry
+        self.importer = importer
+        self.secret = secret
+        layers = LayerContentCache(source: registry)
+        checker = ContentChecker(client: client, layers: layers, registry: registry, dryRuns: SiteDryRuns(time: time))
+        fulfiller = RequestFulfiller(registry: registry, helm: helm, time: time)
+    }
+
+    // MARK: Plans
+
+    func resolve(_ request: PlanRequest) async throws -> PlanResolution {
+        let registries = Self.registries(of: request)
+        switch try await outcome(of: request.input, importingFrom: registries, onImport: { _ in }).resolution {
+        case .resolved(let resolved):
+            return .resolved(ResolvedRevision(spec: resolved.spec, warnings: resolved.warnings))
+        case .invalid(let problems): return .invalid(problems.map(\.description))
+        case .pending: preconditionFailure("an outcome is never pending")
+        }
+    }
+
+    /// Returns the packs that ``resolve(_:)`` imports for a request.
+    func importedPacks(_ request: PlanRequest) async throws -> [Pack] {
+        var packs: [Pack] = []
+        _ = try await outcome(of: request.input, importingFrom: Self.registries(of: request)) { packs.append($0) }
+        return packs
+    }
+
+    private static func registries(of request: PlanRequest) -> [(PackRegistry, Secret?)] {
+        request.list(PackRegistry.self).map { registry in
+            (registry, request.list(Secret.self).first { $0.name == registry.secretName })
+        }
+    }
+
+    func check(_ revision: ClusterRevision, of cluster: EdgeCluster) async throws -> ContentCheck {
+        try await checker.check(revision, of: cluster)
+    }
+
+    func embedded(_ revision: ClusterRevision) async throws -> ClusterRevision { try await layers.embedded(revision) }
+
+    // MARK: Controllers
+
+    /// Resolves a stored cluster, and creates the Packs that are imported for it.
+    func outcome(ofStored input: ResolutionInput) async throws -> Outcome {
+        let namespace = input.cluster.namespace
+        var registries: [(PackRegistry, Secret?)] = []
+        if !input.missingPacks.isEmpty {
+            for registry in try await client.list(PackRegistry.self, namespace: namespace) {
+                let names = [registry.secretName].compactMap(\.self)
+                let secrets = try await client.find(Secret.self, namespace: namespace, names: names)
+                registries.append((registry, secrets.first))
+            }
+        }
+        return try await outcome(of: input, importingFrom: registries) { pack in
+            do {
+                _ = try await client.create(pack, by: "corbel")
+            } catch let error as StatusError where error.reason == .alreadyExists {
+                return
+            }
+        }
+    }
+
+    // MARK: Importing
+
+    private func outcome(
+        of input: ResolutionInput, importingFrom registries: [(PackRegistry, Secret?)],
+        onImport: (Pack) async throws -> Void
+    ) async throws -> Outcome {
+        var input = input
+        for reference in input.missingPacks {
+            do {
+                guard let pack = try await pack(reference, from: registries) else { continue }
+                try await onImport(pack)
+                input.packs.append(pack)
+            } catch var error as StatusError {
+                error.message = "cannot import the pack \(reference.name) \(reference.version): \(error.message)"
+                if error.isTransient { throw StatusError(.serviceUnavailable, error.message) }
+                let problem = ProfileProblem(.packNotFound, field: "spec.profiles", error.message)
+                return Outcome(resolution: .invalid([problem]), isVolatile: true)
+            }
+        }
+        return try await outcome(of: input)
+    }
+
+    /// Returns the pack from the registry that the reference names; `nil` if it is not there.
+    private func pack(_ reference: PackReference, from registries: [(PackRegistry, Secret?)]) async throws -> Pack? {
+        for (source, credentials) in registries where reference.registry == source.name {
+            let data: JSONValue = credentials?.json["data"] ?? .null
+            let key: JSONValue = [.string(source.namespace), .string(source.name), source.spec, data, reference.json]
+            if let known = imports[key], try await !hasAll(known.blobs, in: source.namespace) { imports.remove(key) }
+            do {
+                return try await imports.value(for: key) {
+                    let pack = try await importer.pack(reference, from: source, credentials: credentials)
+                    return (pack, pack.json.encoded.count)
+                }
+            } catch let error as StatusError where error.reason == .notFound {
+                continue
+            }
+        }
+        return nil
+    }
+
+    // MARK: Resolving
+
+    private func outcome(of input: ResolutionInput) async throws -> Outcome {
+        let project = input.cluster.namespace
+        var digest = SHA256Digest()
+        for json in [input.cluster.json] + input.objects.map(\.json) { digest.update(json.encoded) }
+        let key = digest.hexadecimal + (input.newestKubernetes.map { "\($0)" } ?? "")
+        if let known = outcomes[key], try await isCurrent(known, in: project) { return known }
+        let outcome = try await compute(input)
+        if case .resolved(let resolved) = outcome.resolution {
+            let secretBytes = resolved.layerSecrets.values.flatMap(\.values).reduce(0) { $0 + $1.utf8.count }
+            outcomes.insert(outcome, bytes: resolved.spec.encoded.count + secretBytes, for: key)
+        }
+        return outcome
+    }
+
+    private func compute(_ input: ResolutionInput) async throws -> Outcome {
+        let project = input.cluster.namespace
+        var input = input
+        // With a key for each project, plans in one project reveal nothing about the fingerprints in another.
+        input.fingerprintKey = Array(SHA256Digest.hexadecimal(of: Array("fingerprints/\(project)/".utf8) + secret).utf8)
+        while true {
+            try Task.checkCancellation()
+            await computations.enter()
+            let (resolution, blobs) = Self.detachingLayers(of: resolver.resolve(input))
+            computations.leave()
+            guard case .pending(let requests) = resolution else {
+                for blob in blobs { try await registry.writeBlob(blob, as: .layerContent, in: .content(of: project)) }
+                return Self.outcome(resolution, of: input)
+            }
+            let new = Set(requests).filter { input.results[$0] == nil }
+            guard !new.isEmpty else { throw StatusError(.internalError, "the resolution makes no progress") }
+            input.results.merge(try await fulfiller.results(of: new, in: project)) { $1 }
+        }
+    }
+
+    private static func outcome(_ resolution: Resolution, of input: ResolutionInput) -> Outcome {
+        let tags = input.results.filter { if case .systemImageDigest = $0.key { true } else { false } }
+        let hasFailure = input.results.values.contains { if case .failure = $0 { true } else { false } }
+        return Outcome(
+            resolution: resolution, tags: tags, isVolatile: !tags.isEmpty || hasFailure || !input.missingPacks.isEmpty)
+    }
+
+    /// Returns the resolution with layers that refer to blobs, and these blobs.
+    private static func detachingLayers(of resolution: Resolution) -> (Resolution, blobs: [[UInt8]]) {
+        guard case .resolved(var resolved) = resolution else { return (resolution, []) }
+        var revision = ClusterRevision(json: ["spec": resolved.spec])
+        let detached = revision.layers.map(\.detachingContent)
+        revision.layers = detached.map { $0.layer }
+        resolved.spec = revision.spec
+        return (.resolved(resolved), detached.compactMap { $0.blob })
+    }
+
+    /// Returns whether no tag has moved since, and no blob has been collected.
+    private func isCurrent(_ outcome: Outcome, in project: String) async throws -> Bool {
+        guard case .resolved(let resolved) = outcome.resolution,
+            try await fulfiller.results(of: Set(outcome.tags.keys), in: project) == outcome.tags
+        else { return false }
+        return try await hasAll(ClusterRevision(json: ["spec": resolved.spec]).layerContents, in: project)
+    }
+
+    private func hasAll(_ blobs: [BlobReference], in project: String) async throws -> Bool {
+        for digest in blobs.compactMap({ Digest($0.digest) }) {
+            guard try await registry.size(ofBlob: digest, in: .content(of: project)) != nil else { return false }
+        }
+        return true
+    }
+}

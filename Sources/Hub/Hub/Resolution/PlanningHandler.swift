@@ -1,0 +1,126 @@
+import APIServer
+import CorbelAPI
+import Digests
+import Planning
+import ResourceClient
+import Revisions
+
+/// The hub's side of `PlanningClient`.
+///
+///     POST /plan/v1/namespaces/<namespace>/objects   an object, which is kept in memory for this user
+///     POST /plan/v1/namespaces/<namespace>/resolve   {"cluster", "objects": [digest], "newestKubernetes"}
+///     POST /plan/v1/namespaces/<namespace>/check     {"cluster", "revision"}, and a `ContentCheck` in response
+///     POST /plan/v1/namespaces/<namespace>/packs     the same; responds with the {"packs"} that `resolve` imports
+///
+/// The response to `resolve` is a `PlanResolution`, or `{"missing": [digest]}` if objects have to be sent first. The
+/// client sends everything that is resolved, so the hub reads no Secret on its behalf.
+struct PlanningHandler: RequestHandler {
+    private static let objectLimit = 2000
+
+    let resolver: HubResolver
+    let authorizer: any Authorizer
+    /// The objects that clients have sent, by user, namespace and digest.
+    let objects = SharedCache<[String], Unstructured>(limit: 64 << 20)
+
+    func handle(_ request: APIRequest) async -> APIResponse {
+        do {
+            let path = request.path.dropFirst(PlanningClient.pathPrefix.count).split(separator: "/").map(String.init)
+            guard path.count == 2 else { throw StatusError(.notFound, "there is no \(request.path)") }
+            guard request.method == "POST" else { throw StatusError(.methodNotAllowed, "plans accept only POST") }
+            // The response shows the content of packs. It also identifies secret values by fingerprints, with which a
+            // user could test guesses against the revisions of the project.
+            for definition in [Pack.definition, ClusterProfile.definition, Secret.definition] {
+                try await require("list", definition, of: request.user, in: path[0])
+            }
+            guard let body = try? JSONValue(parsing: request.body) else {
+                throw StatusError(.badRequest, "the body is not a JSON document")
+            }
+            return .document(.init(body: try await perform(path[1], body, by: request.user, in: path[0]).encoded))
+        } catch let error as StatusError {
+            return .failure(error)
+        } catch {
+            return .failure(StatusError(.internalError, "unexpected error: \(error)"))
+        }
+    }
+
+    private func perform(
+        _ operation: String, _ body: JSONValue, by user: UserInfo, in namespace: String
+    ) async throws -> JSONValue {
+        switch operation {
+        case "objects":
+            let bytes = body.encoded
+            let key = [user.name, namespace, SHA256Digest.prefixed(of: bytes)]
+            objects.insert(Unstructured(json: body), bytes: bytes.count, for: key)
+            return [:]
+        case "resolve":
+            return try await withRequest(body, by: user, in: namespace) { try await resolve($0, by: user).json }
+        case "packs":
+            return try await withRequest(body, by: user, in: namespace) { request in
+                try await authorizeImports(of: request, by: user)
+                return ["packs": .array(try await resolver.importedPacks(request).map(\.json))]
+            }
+        case "check": return try await check(body, by: user, in: namespace).json
+        default: throw StatusError(.notFound, "plans have no operation \(operation)")
+        }
+    }
+
+    private func check(_ body: JSONValue, by user: UserInfo, in namespace: String) async throws -> ContentCheck {
+        let cluster = EdgeCluster(json: body["cluster"] ?? [:])
+        let revision = ClusterRevision(json: body["revision"] ?? [:])
+        guard cluster.namespace == namespace, revision.namespace == namespace else {
+            throw StatusError(.badRequest, "the cluster and the revision must be in the namespace \(namespace)")
+        }
+        // The findings tell what the cluster runs, and a dry run also what else is at its site.
+        try await require("get", ClusterRevision.definition, of: user, in: namespace)
+        let change = RequestAttributes(
+            user: user, verb: "patch", resource: EdgeCluster.definition.groupResource, namespace: namespace,
+            name: cluster.name)
+        return try await resolver.checker.check(revision, of: cluster, usesSite: await authorizer.allows(change))
+    }
+
+    /// Calls `respond` with the request in `body`, unless some of its objects are missing.
+    private func withRequest(
+        _ body: JSONValue, by user: UserInfo, in namespace: String, respond: (PlanRequest) async throws -> JSONValue
+    ) async throws -> JSONValue {
+        let digests = (body["objects"]?.arrayValue ?? []).compactMap(\.stringValue)
+        guard digests.count <= Self.objectLimit else {
+            throw StatusError(.badRequest, "objects: \(digests.count) are more than \(Self.objectLimit)")
+        }
+        let found = digests.map { objects[[user.name, namespace, $0]] }
+        let missing = zip(digests, found).filter { $0.1 == nil }.map { $0.0 }
+        guard missing.isEmpty else { return ["missing": JSONValue(missing)] }
+        let request = PlanRequest(
+            cluster: EdgeCluster(json: body["cluster"] ?? [:]), objects: found.compactMap(\.self),
+            newestKubernetes: body["newestKubernetes"]?.stringValue.flatMap { SemanticVersion($0) })
+        guard request.cluster.namespace == namespace, request.objects.allSatisfy({ $0.namespace == namespace }) else {
+            throw StatusError(.badRequest, "the cluster and all objects must be in the namespace \(namespace)")
+        }
+        return try await respond(request)
+    }
+
+    /// Resolves a request, if the user could have made the hub import the packs that it lacks.
+    private func resolve(_ request: PlanRequest, by user: UserInfo) async throws -> PlanResolution {
+        try await authorizeImports(of: request, by: user)
+        return try await resolver.resolve(request)
+    }
+
+    private func authorizeImports(of request: PlanRequest, by user: UserInfo) async throws {
+        let namespace = request.cluster.namespace
+        for registry in request.input.missingPacks.isEmpty ? [] : request.list(PackRegistry.self) {
+            try await require("create", ClusterProfile.definition, of: user, in: namespace)
+            guard try await resolver.client.find(registry.key)?.spec != registry.spec else { continue }
+            try await require("create", PackRegistry.definition, of: user, in: namespace)
+            try await PackRegistryAdmission(authorizer: authorizer).authorize(registry, user)
+        }
+    }
+
+    private func require(
+        _ verb: String, _ definition: ResourceDefinition, of user: UserInfo, in namespace: String
+    ) async throws {
+        let resource = definition.groupResource
+        let attributes = RequestAttributes(user: user, verb: verb, resource: resource, namespace: namespace)
+        if await authorizer.allows(attributes) { return }
+        throw StatusError.forbidden(
+            resource, "", "the plan requires that \(user.name) may \(verb) them in the namespace \(namespace)")
+    }
+}

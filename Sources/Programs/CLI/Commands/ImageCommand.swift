@@ -1,0 +1,88 @@
+import ArgumentParser
+import Bundles
+import CorbelAPI
+import Effects
+import OCI
+import Reports
+
+/// `corbel image`: the system images and container images of a project.
+struct ImageCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "image", abstract: "Add system images and container images to the hub's registry.",
+        subcommands: [Push.self])
+
+    /// The platform of the images that are taken from other registries, unless others are named.
+    static let defaultPlatform = "linux/amd64"
+
+    struct Push: TerminalCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Add an image to the project's mirror, and print its name with its digest.",
+            discussion: """
+                A system image, under the name that the profile has in options.system.uri:
+
+                  corbel image push system-1.0.0.img corbel/system:1.0.0
+
+                An OCI layout, as a directory or a tar archive:
+
+                  corbel image push web.tar registry.example.com/shop/web:1.4.0
+
+                An image from its own registry, with the credentials of `docker login` or `skopeo login`:
+
+                  corbel image push quay.io/cilium/cilium:v1.18.4
+
+                Blobs that the hub has are skipped, so an interrupted command can be repeated.
+                """)
+
+        @OptionGroup var options: GlobalOptions
+
+        @Argument(help: "A system image, an OCI layout, or an image with its tag or digest.", completion: .file())
+        var source: String
+
+        @Argument(help: "The name by which clusters use the image. (default: its name in the layout or the registry)")
+        var reference: String?
+
+        @Option(
+            name: .customLong("platform"),
+            help: """
+                A platform to take from a multi-platform image. May be repeated. (default: all of a layout, \
+                linux/amd64 of a registry)
+                """)
+        var platforms: [String] = []
+
+        func run(in context: CommandContext) async throws -> Int32 {
+            let name = try reference.map { try Self.name($0) }
+            let path = context.absolute(source)
+            let isLocal = try await context.files.exists(path)
+            guard isLocal || source.contains(":") else {
+                throw UserFacingError(
+                    "\(source): no such file or directory", hint: "for an image in a registry, add its tag or digest")
+            }
+            let remote = isLocal ? nil : try Self.name(String(source.trimmingPrefix("docker://")))
+            let pushed = try await context.connected(options) { connection in
+                try await context.withMirror(of: connection) { mirror -> [ImageReference] in
+                    guard let remote else {
+                        return try await mirror.push(path, files: context.files, as: name, platforms: platforms)
+                    }
+                    let upstream = try await context.upstreamRegistries(hub: connection)(remote)
+                    let copied = try await mirror.copy(
+                        remote, from: upstream, as: name ?? remote,
+                        platforms: platforms.isEmpty ? [ImageCommand.defaultPlatform] : platforms)
+                    return [copied]
+                }
+            }
+            let names = pushed.map(\.description)
+            context.terminal.writeResult(
+                options.output.render(["images": JSONValue(names)], text: names.map { $0 + "\n" }.joined()))
+            return 0
+        }
+
+        private static func name(_ text: String) throws -> ImageReference {
+            guard let name = ImageReference(text) else {
+                throw UserFacingError(
+                    "\"\(text)\" is not the name of an image",
+                    hint: "write [REGISTRY/]REPOSITORY[:TAG][@sha256:…], with the repository in lower case")
+            }
+            return name
+        }
+    }
+}

@@ -1,0 +1,116 @@
+import CorbelAPI
+import Profiles
+import Revisions
+import Testing
+
+@Suite("Secret values")
+struct SecretValueTests {
+    private static func encoded(_ text: String) -> String { Base64.encode(Array(text.utf8)) }
+
+    /// Returns the objects of the last layer as a site applies them.
+    private func filled(_ resolved: ResolvedRevision) -> [JSONValue] {
+        let layer = ClusterRevision(json: ["spec": resolved.spec]).layers.last
+        #expect(layer?.secretKeys == resolved.layerSecrets["web"]?.keys.sorted())
+        return (layer?.manifests ?? []).map {
+            SecretPlaceholder.filling($0.json, with: resolved.layerSecrets["web"] ?? [:]).tree
+        }
+    }
+
+    /// Returns a stack in which the entries of an earlier resolution are stored.
+    private func storing(_ resolved: ResolvedRevision, in fixture: StackFixture) -> StackFixture {
+        var secret = Secret(namespace: "site", name: ObjectName.layerSecret("web", of: "berlin"))
+        secret.encodedData = (resolved.layerSecrets["web"] ?? [:]).mapValues(Self.encoded)
+        return fixture.with { $0.secrets.append(secret) }
+    }
+
+    private func sensitive(_ objects: @escaping @Sendable (String) -> String) -> StackFixture {
+        StackFixture.chart(values: "charts: {till: {password: '{{ .corbel.var.pw }}'}}") {
+            objects($0.values["password"]?.stringValue ?? "")
+        }.with {
+            $0.addOnVariables = "[{name: pw, sensitive: true}]"
+            $0.cluster["spec", "variablesFrom"] = [["name": "s"]]
+            var secret = Secret(name: "s")
+            secret.json["stringData"] = ["pw": "hunter2"]
+            $0.secrets = [secret]
+        }
+    }
+
+    @Test("The data of a Secret is in no revision and no plan, which names the key that changes")
+    func concealsSecrets() throws {
+        func fixture(_ password: String) -> StackFixture {
+            .chart(values: "charts: {till: {password: \(password)}}") {
+                let data = Self.encoded("password = \($0.values["password"]?.encodedText ?? "")")
+                return StackFixture.object("v1", "Secret", "s", "data: {config: '\(data)'}")
+            }
+        }
+        let (old, new) = try (#require(fixture("hunter2").revision), #require(fixture("hunter3").revision))
+        let plan = UpdatePlan(from: old, to: new, hosts: [], pools: [])
+        #expect(plan.text.contains("data.config: (sensitive) -> (sensitive)"))
+        #expect(plan.text.contains("charts.till.password: (sensitive) -> (sensitive)"))
+        let data = Self.encoded(#"password = "hunter3""#)
+        for text in [plan.text, plan.record.json.encodedText, new.json.encodedText] {
+            #expect(!text.contains("hunter") && !text.contains(data))
+        }
+        #expect(filled(try #require(fixture("hunter3").resolved)).first?["data", "config"] == .string(data))
+    }
+
+    @Test("What is derived from a sensitive variable is concealed", arguments: [true, false])
+    func concealsDerivedValues(acceptsOthers: Bool) throws {
+        let fixture = sensitive { password in
+            guard acceptsOthers || password == "hunter2" else { return "Error: not the password" }
+            let derived = acceptsOthers ? String(password.reversed()) : "u:\(password)"
+            return StackFixture.object("v1", "ConfigMap", "c", "data: {a: '\(derived)', b: plain}")
+        }.with {
+            $0.manifest = StackFixture.object("v1", "ConfigMap", "m", "data: {a: '{{ .corbel.var.pw | upper }}'}")
+        }
+        let resolved = try #require(fixture.resolved, "\(fixture.problems)")
+        let text = resolved.spec.encodedText.lowercased()
+        #expect(!text.contains("hunter2") && !text.contains("2retnuh") && text.contains("plain"))
+        let expected: [JSONValue?] = [acceptsOthers ? "2retnuh" : "u:hunter2", "HUNTER2"]
+        #expect(filled(resolved).prefix(2).map { $0["data", "a"] } == expected)
+    }
+
+    @Test(
+        "No problem shows a sensitive value",
+        arguments: [
+            "Error: PW is too short", StackFixture.object("v1", "X", "PW"),
+            StackFixture.object("v1", "X", "x", "a: {PW: 1}"),
+        ])
+    func masksProblems(objects: String) {
+        let problems = sensitive { objects.replacing("PW", with: $0) }.problems
+        #expect(!problems.isEmpty && !problems.contains { $0.contains("hunter2") }, "\(problems)")
+    }
+
+    /// Returns a chart that generates a password and certificates, which name their run.
+    private func generating(_ seed: String, host: String = "db", certificates: [String] = ["ca"]) -> StackFixture {
+        .chart { request in
+            let run = "\(seed)-\(request.run.prefix(7))-run"
+            let entries = [("password", "pw-\(run)")] + certificates.map { ($0, "-----BEGIN \($0) \(run)") }
+            let data = entries.map { "\($0.0): '\(Self.encoded($0.1))'" }.joined(separator: ", ")
+            let copies = "url: 'u:pw-\(run)@\(host)', ca: '\(Self.encoded("-----BEGIN ca \(run)"))'"
+            return StackFixture.object("v1", "Secret", "s", "data: {\(data)}") + ", "
+                + StackFixture.object("v1", "ConfigMap", "c", "data: {\(copies)}")
+        }
+    }
+
+    @Test("Generated values come from the cluster's own run, and stay while the rest changes")
+    func keepsGeneratedValues() throws {
+        let first = try #require(generating("a").resolved, "\(generating("a").problems)")
+        #expect(filled(first)[1]["data", "url"] == "u:pw-a-cluster-run@db")
+        #expect(!first.spec.encodedText.contains("-run"))
+        #expect(generating("b").resolved?.spec == first.spec, "a plan has the digest of the revision")
+        #expect(storing(first, in: generating("b")).resolved == first)
+        let moved = filled(try #require(storing(first, in: generating("b", host: "other")).resolved))
+        #expect(moved[1]["data", "url"] == "u:pw-a-cluster-run@other")
+        #expect(moved[1]["data", "ca"] == filled(first)[0]["data", "ca"])
+    }
+
+    @Test("A certificate that a chart adds replaces the others, since it needs their CA, but no password")
+    func replacesCertificatesTogether() throws {
+        let first = try #require(generating("a").resolved)
+        let next = filled(try #require(storing(first, in: generating("b", certificates: ["ca", "tls"])).resolved))
+        #expect(next[0]["data", "ca"] == .string(Self.encoded("-----BEGIN ca b-cluster-run")))
+        #expect(next[0]["data", "tls"] == .string(Self.encoded("-----BEGIN tls b-cluster-run")))
+        #expect(next[0]["data", "password"] == filled(first)[0]["data", "password"])
+    }
+}

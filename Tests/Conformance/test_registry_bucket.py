@@ -1,0 +1,106 @@
+"""The registry in a bucket of SeaweedFS, which checks signatures, shared by two hubs."""
+
+import hashlib
+import http.client
+import json
+import os
+import socket
+import ssl
+import subprocess
+import time
+
+import pytest
+
+import hub as serving
+
+KEY, SECRET = "corbel", "a/secret+key"
+
+
+def free_ports(count: int) -> list[int]:
+    sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(count)]
+    ports = [each.getsockname()[1] for each in sockets]
+    for each in sockets:
+        each.close()
+    return ports
+
+
+@pytest.fixture(scope="module")
+def bucket(tmp_path_factory):
+    """The URL of a bucket that accepts objects."""
+    directory = tmp_path_factory.mktemp("s3")
+    identity = {"name": KEY, "credentials": [{"accessKey": KEY, "secretKey": SECRET}], "actions": ["Admin"]}
+    (directory / "s3.json").write_text(json.dumps({"identities": [identity]}))
+    names = [f"{part}.port{kind}" for part in ["s3", "master", "volume", "filer"] for kind in ["", ".grpc"]]
+    ports = dict(zip(names, free_ports(len(names))))
+    url = f"http://127.0.0.1:{ports['s3.port']}/registry"
+    put = ["curl", "--fail", "-s", "--max-time", "20", "--aws-sigv4", "aws:amz:us-east-1:s3", "-u", f"{KEY}:{SECRET}",
+           "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", "-X", "PUT"]
+    with open(directory / "log", "w") as log, subprocess.Popen(
+            [os.environ["WEED"], "server", f"-dir={directory}", "-ip=127.0.0.1", "-s3", "-s3.config=s3.json",
+             "-s3.port.iceberg=0", "-master.volumeSizeLimitMB=128", "-volume.max=32", "-volume.minFreeSpace=0",
+             *(f"-{name}={port}" for name, port in ports.items())], cwd=directory, stderr=log) as server:
+        try:
+            deadline = time.monotonic() + 120
+            for request in [[url], ["--data", "ready", f"{url}/ready"]]:
+                while subprocess.run(put + request, capture_output=True).returncode:
+                    assert time.monotonic() < deadline, (directory / "log").read_text()[-3000:]
+                    time.sleep(0.5)
+            yield url
+        finally:
+            server.kill()
+
+
+def hub_with(bucket: str, directory, secret: str = SECRET) -> serving.Hub:
+    directory.mkdir()
+    (directory / "key").write_text(f"AWS_ACCESS_KEY_ID={KEY}\nAWS_SECRET_ACCESS_KEY={secret}\n")
+    options = ["--registry-bucket", f"{bucket}/a/prefix", "--registry-credentials", str(directory / "key")]
+    return serving.Hub(serving.program(), directory, options)
+
+
+@pytest.fixture
+def hubs(bucket, tmp_path):
+    both = [hub_with(bucket, tmp_path / name).start() for name in ["one", "two"]]
+    yield both
+    for hub in both:
+        hub.kill()
+
+
+def send(hub, method: str, path: str, body: bytes = b"", status: int = 200, headers: dict = {}):
+    connection = http.client.HTTPSConnection("127.0.0.1", hub.port, context=ssl.create_default_context(cafile=hub.ca))
+    connection.request(method, path, body, {"Authorization": f"Bearer {hub.token()}"} | headers)
+    response = connection.getresponse()
+    response.body = response.read()
+    assert response.status == status, response.body[:1000]
+    return response
+
+
+@pytest.mark.parametrize("size", [0, 1000, 8 << 20, (20 << 20) + 1])
+def test_any_hub_continues_an_upload(hubs, size):
+    one, two = hubs
+    blob = os.urandom(size)
+    digest = "sha256:" + hashlib.sha256(blob).hexdigest()
+    path = f"/v2/default/app/blobs/{digest}"
+    upload = send(one, "POST", "/v2/default/app/blobs/uploads/", status=202).headers["Location"]
+    send(one, "PATCH", upload, blob[:size // 2], 202)
+    send(two, "PATCH", upload, blob[size // 2:size - 10], 202)
+    send(two, "GET", path, status=404)
+    send(one, "PUT", f"{upload}?digest={digest}", blob[size - 10:], 201)
+    assert send(two, "GET", path).body == blob
+    send(two, "GET", upload, status=404)
+    if size:
+        assert send(two, "GET", path, status=206, headers={"Range": "bytes=500-"}).body == blob[500:]
+
+    manifest = json.dumps({"schemaVersion": 2, "config": {"digest": digest, "size": size}}).encode()
+    location = send(one, "PUT", "/v2/default/app/manifests/v1", manifest, 201).headers["Location"]
+    assert json.loads(send(two, "GET", "/v2/default/app/tags/list").body)["tags"] == ["v1"]
+    for status in [200, 404]:
+        send(two, "POST", "/v2/_corbel/gc?gracePeriodSeconds=0")
+        send(one, "HEAD", path, status=status)
+        send(one, "DELETE", location, status=202 if status == 200 else 404)
+
+
+def test_wrong_key_stops_the_start(bucket, tmp_path):
+    hub = hub_with(bucket, tmp_path / "hub", secret="wrong")
+    result = subprocess.run([hub.program, "serve", "--data-dir", hub.data, "--listen", "127.0.0.1:0", *hub.options],
+                            capture_output=True, text=True, timeout=60)
+    assert result.returncode == 1 and "SignatureDoesNotMatch" in result.stderr

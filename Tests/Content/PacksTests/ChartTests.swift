@@ -1,0 +1,61 @@
+import CorbelAPI
+import Effects
+import EffectsLinux
+import Helm
+import TestSupport
+import Testing
+
+@testable import Packs
+
+@Suite("Charts")
+struct ChartTests {
+    @Test(
+        "The keys are those that a chart may read, and none if that cannot be known",
+        arguments: [
+            (["values.yaml": "a: 1\na: 2", "values.schema.json": #"{"properties": {"b": {}}}"#], "a b global"),
+            (["templates/a.yaml": #"{{ $.Values.a.x }}{{ index .Values "b-c" }}{{ (.Values).d }}"#], "a b-c d global"),
+            (["requirements.yaml": "dependencies: [{name: a, alias: b, condition: 'c.on, d'}]"], "a b c d global"),
+            (["charts/x/Chart.yaml": "name: a", "charts/x/templates/_b.tpl": "{{ .Values.b }}"], "a b global"),
+            (["values.yaml": "a: 1", "templates/a.yaml": "{{ toYaml .Values }}"], ""),
+        ])
+    func findsValueKeys(files: [String: String], keys: String) async throws {
+        let chart = try await Chart(package: await SampleChart.package("web", files), commands: SubprocessRunner())
+        #expect(chart.valueKeys.joined(separator: " ") == keys)
+    }
+
+    @Test("Long paths survive Helm's packaging and the removal of timestamps")
+    func keepsLongPaths() async throws {
+        let long = String(repeating: "a", count: 120)
+        let paths = ["templates/\(long).yaml", "templates/\(long)/b.yaml"]
+        try await ScratchDirectory.with { directory in
+            let files = LinuxFiles()
+            try await files.makeDirectory("\(directory)/templates/\(long)", mode: 0o700)
+            let map = "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}"
+            for (path, text) in paths.map({ ($0, map) }) + [("Chart.yaml", "{apiVersion: v2, name: a, version: 1.0.0}")]
+            {
+                try await files.writeDurably("\(directory)/\(path)", Array(text.utf8), mode: 0o600)
+            }
+            let package = try await Helm.installed.package(directory: directory)
+            let chart = try await Chart(normalizing: package, commands: SubprocessRunner())
+            #expect(chart.files.keys.sorted() == ["Chart.yaml"] + paths)
+            let release = Helm.Release(name: "a", namespace: "a", kubernetesVersion: "1.33.0")
+            #expect(try await Helm.installed.render(release, archive: chart.bytes).objects.count == 2)
+        }
+    }
+
+    @Test("The top directory of an archive may be `.`")
+    func readsArchiveOfCurrentDirectory() async throws {
+        let archive = TarArchive(files: ["./Chart.yaml": Array("{name: a, version: 1.0.0}".utf8), "./templates/b": []])
+        let bytes = try await archive.compressed(by: SubprocessRunner())
+        let chart = try await Chart(package: bytes, commands: SubprocessRunner())
+        #expect(chart.files.keys.sorted() == ["Chart.yaml", "templates/b"])
+    }
+
+    @Test("Anything but a chart that can be installed is refused")
+    func refusesOtherFiles() async throws {
+        let library = try await SampleChart.package("a", ["Chart.yaml": "{name: a, version: 1.0.0, type: library}"])
+        for bytes in [library, Array(library.dropLast(12)), try await SampleChart.package("a", ["Chart.yaml": ""])] {
+            await #expect(throws: StatusError.self) { try await Chart(package: bytes, commands: SubprocessRunner()) }
+        }
+    }
+}

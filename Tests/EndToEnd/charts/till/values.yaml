@@ -1,0 +1,3 @@
+image: registry.shop.example/till
+# Nodes on which no pod runs.
+excludedNodes: []

@@ -1,0 +1,209 @@
+import APIMachinery
+import APIServer
+import ContentStore
+import CorbelAPI
+import EffectsLinux
+import HostRegistration
+import OCI
+import Registry
+import ResourceClient
+import TestSupport
+import Testing
+
+@testable import Hub
+
+@Suite("Access to the registry, and its garbage")
+struct RegistryAccessTests {
+    private let client = APIServer.inMemory().client(as: HubServer.systemUser)
+
+    private let registry = Registry(directory: "/r", files: MemoryFiles(), time: ManualClock(), random: CountedRandom())
+
+    /// Returns the digest of one of nine images.
+    private static func digest(_ image: Int) -> String { Digest(of: [UInt8(image)]).description }
+
+    /// Returns the status code of the response to a request below `/v2/`.
+    private func status(_ method: String, _ path: String, _ user: UserInfo) async -> Int {
+        let handler = HubRegistryHandler(
+            registry: registry, bandwidth: ImageBandwidth(total: nil, perSite: nil, time: SystemClock()),
+            client: client,
+            authorizer: MastersAuthorizer())
+        switch await handler.handle(APIRequest(method: method, path: "/v2/" + path, user: user)) {
+        case .document(let document): return document.status
+        case .content, .stream: return 200
+        }
+    }
+
+    private func status(ofImage image: Int, _ user: UserInfo, _ method: String = "GET") async -> Int {
+        await status(method, "default/content/blobs/\(Self.digest(image))", user)
+    }
+
+    @Test("A user needs a permission in a project that exists")
+    func userNeedsPermission() async throws {
+        _ = try await createShop()
+        let ada = UserInfo(name: "ada", groups: [UserInfo.authenticatedGroup])
+        #expect(await status(ofImage: 1, HubServer.systemUser) == 200)
+        #expect(await [status(ofImage: 1, ada), status(ofImage: 1, ada, "HEAD")] == [403, 403])
+        #expect(await [status("GET", "", ada), status("GET", "", .anonymous)] == [200, 401])
+        #expect(await status("POST", "_corbel/gc", ada) == 403)
+        #expect(await status("POST", "nowhere/app/blobs/uploads/", HubServer.systemUser) == 404)
+    }
+
+    /// Creates the revision `r<number>`, which has the image of the same number. `r2` also has a layer with content
+    /// and a container image.
+    private func createRevision(_ number: Int, of cluster: String) async throws {
+        var revision = ClusterRevision(namespace: "default", name: "r\(number)")
+        revision.spec = [
+            "clusterName": .string(cluster), "epoch": 1, "sequence": JSONValue(number), "distribution": "kubeadm",
+            "kubernetesVersion": "1.34.0",
+            "os": ["pack": "os", "version": "1.0.0", "image": .string("os@" + Self.digest(number))], "layers": [],
+        ]
+        var layer = RevisionLayer(profile: "apps", name: "web", type: .addon)
+        (layer.content, layer.images) = (BlobReference(digest: Self.digest(10), size: 1), ["quay.io/web:1"])
+        if number == 2 { revision.layers = [layer] }
+        _ = try await client.create(revision, by: "test")
+    }
+
+    /// Pushes `quay.io/web:TAG` as an index of one manifest, and returns the paths of all its parts.
+    private func pushImage(tag: String, layer number: UInt8) async throws -> [String] {
+        let repository = try #require(Repository("default/quay.io/web"))
+        let layer = try await registry.writeBlob([number], as: .bytes, in: repository)
+        let manifest = try ImageManifest(artifactType: .bytes, configuration: layer, layers: [layer])
+        let json: JSONValue = ["schemaVersion": 2, "manifests": [manifest.descriptor.json]]
+        let index = try ImageManifest(bytes: json.encoded)
+        try await registry.writeManifest(manifest, tag: nil, in: repository)
+        try await registry.writeManifest(index, tag: tag, in: repository)
+        return [
+            "manifests/\(tag)", "manifests/\(index.digest)", "manifests/\(manifest.digest)", "blobs/\(layer.digest)",
+        ]
+        .map { "\(repository)/\($0)" }
+    }
+
+    @Test("A host pulls its cluster's container images and changes nothing; only the control plane gets layers")
+    func hostPullsContentOfItsCluster() async throws {
+        let till = try await createShop()
+        for (tag, layer, expected) in [("1", 21, 200), ("2", 22, 403), ("1", 23, 200)] as [(String, UInt8, Int)] {
+            for path in try await pushImage(tag: tag, layer: layer) {
+                #expect(await status("GET", path, till) == expected, "\(path)")
+            }
+        }
+        for (method, path) in [("DELETE", "manifests/1"), ("POST", "blobs/uploads/"), ("GET", "tags/list")] {
+            #expect(await status(method, "default/quay.io/web/\(path)", till) == 403)
+        }
+        #expect(await status("GET", "other/content/blobs/\(Self.digest(1))", till) == 403)
+        var host = EdgeHost(namespace: "default", name: "worker")
+        (host.isApproved, host.consumerCluster) = (true, "shop")
+        host = try await client.create(host, by: "test")
+        let worker = HostIdentity(namespace: "default", name: "worker").user(uid: host.uid)
+        #expect(await [status(ofImage: 10, till), status(ofImage: 10, worker)] == [200, 403])
+    }
+
+    @Test("Collection keeps what revisions and manifests refer to, and nothing of a deleted project")
+    func collectsUnusedBlobs() async throws {
+        _ = try await createShop()
+        _ = try await pushImage(tag: "1", layer: 9)
+        try await registry.writeBlob([1], as: .bytes, in: .content(of: "gone"))
+        let garbage = try await BlobCollector(registry: registry, client: client)
+            .collect(in: nil, gracePeriod: .zero, isDryRun: false)
+        #expect(
+            garbage.map { "\($0.project) \($0.digest)" } == ["default \(Self.digest(8))", "gone \(Self.digest(1))"])
+    }
+
+    @Test("A new project does not inherit content; a dry run, or creating an existing one, removes nothing")
+    func newProjectIsEmpty() async throws {
+        _ = try await createShop()
+        try await registry.writeBlob([1], as: .bytes, in: .content(of: "gone"))
+        let server = APIServer.inMemory(plugins: [NewProjectAdmission(registry: registry, client: client)])
+        let admin = server.client(as: UserInfo(name: "ada", groups: [UserInfo.mastersGroup]))
+        var dryRun = WriteOptions(fieldManager: "test")
+        dryRun.isDryRun = true
+        _ = try await admin.create(Unstructured(Namespace(name: "gone")), dryRun)
+        #expect(try await registry.projects() == ["default", "gone"])
+        for name in ["default", "gone"] { _ = try await admin.create(Namespace(name: name), by: "test") }
+        #expect(try await registry.projects() == ["default"])
+    }
+
+    /// Creates an update of the cluster `shop`, whose host `till` runs another revision than the rest.
+    private func createUpdate(to target: String, from start: String, till own: String) async throws {
+        var update = ClusterUpdate(namespace: "default", name: target)
+        (update.clusterName, update.fromRevision, update.toRevision) = ("shop", start, target)
+        update.plan.json = [
+            "hosts": [["name": "till", "role": "control-plane", "impact": "Reboot", "from": .string(own)]]
+        ]
+        _ = try await client.create(update, by: "test")
+    }
+
+    /// Creates the cluster `shop` with an open update, and returns the user of its host `till`.
+    private func createShop() async throws -> UserInfo {
+        _ = try await client.create(Namespace(name: "default"), by: "test")
+        for image: UInt8 in 1...10 {
+            try await registry.writeBlob([image], as: .systemImage, in: .content(of: "default"))
+        }
+        for number in 1...6 { try await createRevision(number, of: "shop") }
+        try await createRevision(7, of: "kiosk")
+        try await createUpdate(to: "r4", from: "r3", till: "r5")
+        var cluster = EdgeCluster.sample(hosts: ["till"])
+        cluster = try await client.create(cluster, by: "test")
+        (cluster.currentRevision, cluster.latestRevision, cluster.openUpdates) = ("r1", "r2", ["r4"])
+        _ = try await client.updateStatus(cluster, by: "test")
+        var host = EdgeHost(namespace: "default", name: "till")
+        host.isApproved = true
+        host.consumerCluster = "shop"
+        host = try await client.create(host, by: "test")
+        return HostIdentity(namespace: "default", name: "till").user(uid: host.uid)
+    }
+
+    /// Returns the images that a user may download.
+    private func images(of user: UserInfo) async -> [Int] {
+        var images: [Int] = []
+        for image in 1...9 where await status(ofImage: image, user) == 200 { images.append(image) }
+        return images
+    }
+
+    @Test("A host gets the images that its cluster runs and may be updated to, and not those of other clusters")
+    func hostGetsOnlyOwnClustersImages() async throws {
+        let till = try await createShop()
+        #expect(await images(of: till) == [1, 2, 3, 4, 5])
+        let key = EdgeCluster.key(namespace: "default", name: "shop")
+        let options = WriteOptions(fieldManager: "test")
+        let report: JSONValue = ["status": ["currentRevision": "r7"]]
+        _ = try await client.patch(key, .merge, report, subresource: .status, options)
+        #expect(await images(of: till) == [2, 3, 4, 5], "a site cannot claim the revision of another cluster")
+        let mark: JSONValue = ["metadata": ["annotations": ["corbel.dev/restored": "2026-01-01T00:00:00Z"]]]
+        _ = try await client.patch(key, .merge, mark, subresource: nil, options)
+        #expect(await images(of: till) == Array(1...9), "the site may be ahead of the backup")
+    }
+
+    @Test("A host gets the images that its cluster has run, and those that aborted updates have left on other hosts")
+    func hostGetsImagesOfPastRevisions() async throws {
+        let till = try await createShop()
+        // The cluster no longer lists the update to its latest revision, because it was aborted.
+        try await createUpdate(to: "r2", from: "r1", till: "r6")
+        #expect(await images(of: till) == [1, 2, 3, 4, 5, 6])
+        try await createUpdate(to: "r6", from: "r8", till: "r7")
+        try await createRevision(8, of: "shop")
+        #expect(await images(of: till) == [1, 2, 3, 4, 5, 6, 8])
+    }
+
+    @Test("A host that is joining gets the image of its task, even if the spec has changed")
+    func joiningHostGetsImageOfTask() async throws {
+        let till = try await createShop()
+        var machine = HostMachine(namespace: "default", name: "shop-till")
+        (machine.clusterName, machine.hostName, machine.role) = ("shop", "till", .controlPlane)
+        let target = HostState(
+            revision: "r6", osVersion: "1.0.0", osImage: "os@" + Self.digest(6), osDigest: Self.digest(6),
+            kubernetesVersion: "1.34.0")
+        machine.task = HostTask(id: "bootstrap", type: .bootstrap, target: target, epoch: 1, leaseTransitions: 0)
+        _ = try await client.create(machine, by: "test")
+        #expect(await images(of: till) == [1, 2, 3, 4, 5, 6])
+    }
+
+    @Test("A host without a cluster, or with the certificate of a predecessor, gets no image")
+    func unclaimedOrStaleHostGetsNoImage() async throws {
+        _ = try await createShop()
+        #expect(await images(of: HostIdentity(namespace: "default", name: "till").user(uid: "another")).isEmpty)
+        var spare = EdgeHost(namespace: "default", name: "spare")
+        spare.isApproved = true
+        spare = try await client.create(spare, by: "test")
+        #expect(await images(of: HostIdentity(namespace: "default", name: "spare").user(uid: spare.uid)).isEmpty)
+    }
+}

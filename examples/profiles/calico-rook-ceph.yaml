@@ -1,0 +1,44 @@
+# An alternative to the profile `infrastructure`. Ceph needs three hosts with an unused disk each, takes all unused
+# disks, and needs the package lvm2 in the system image.
+apiVersion: corbel.dev/v1alpha1
+kind: ClusterProfile
+metadata:
+  name: calico-rook-ceph
+spec:
+  description: Your system image, Kubernetes by kubeadm, Calico and Rook Ceph.
+  type: full
+  version: 1.0.0
+  layers:
+    - {name: os, type: os, pack: {name: edge-native-byoi, version: 2.1.0}}
+    - {name: k8s, type: k8s, pack: {name: edge-k8s, version: 1.33.6}}
+    # The operator reads the cluster's `podCIDR` from kubeadm's configuration.
+    - name: cni
+      type: cni
+      pack: {name: tigera-operator, version: v3.31.2, registry: calico}
+      values: |
+        charts:
+          tigera-operator:
+            # Flow logs and their user interface.
+            goldmane: {enabled: false}
+            whisker: {enabled: false}
+    - name: csi
+      type: csi
+      pack: {name: rook-ceph, version: v1.18.8, registry: rook}
+    - name: ceph
+      type: addon
+      installPriority: -10
+      pack: {name: rook-ceph-cluster, version: v1.18.8, registry: rook}
+      values: |
+        pack:
+          namespace: rook-ceph
+        charts:
+          rook-ceph-cluster:
+            # Only block storage, in the default StorageClass ceph-block.
+            cephFileSystems: []
+            cephObjectStores: []
+      # The next host is updated only when Ceph has all replicas again.
+      readyToProceed:
+        - name: ceph-is-healthy
+          object: {apiVersion: ceph.rook.io/v1, kind: CephCluster, namespace: rook-ceph, name: rook-ceph}
+          path: status.ceph.health
+          equals: HEALTH_OK

@@ -1,0 +1,33 @@
+# An alternative to the profile `infrastructure`. Longhorn keeps its volumes in /var/lib/longhorn, and needs the
+# packages open-iscsi and nfs-common in the system image.
+apiVersion: corbel.dev/v1alpha1
+kind: ClusterProfile
+metadata:
+  name: flannel-longhorn
+spec:
+  description: Your system image, Kubernetes by kubeadm, Flannel and Longhorn.
+  type: infra
+  version: 1.0.0
+  variables:
+    - name: podCIDR
+      displayName: Addresses of pods
+      description: Must equal the cluster's spec.network.podCIDR, whose default this is.
+      default: 100.64.0.0/18
+  layers:
+    - {name: os, type: os, pack: {name: edge-native-byoi, version: 2.1.0}}
+    - {name: k8s, type: k8s, pack: {name: edge-k8s, version: 1.33.6}}
+    - name: cni
+      type: cni
+      pack: {name: flannel, version: v0.27.4, registry: flannel}
+      values: |
+        pack:
+          namespace: kube-flannel
+        charts:
+          flannel:
+            podCidr: '{{ .corbel.var.podCIDR }}'
+    - name: csi
+      type: csi
+      pack: {name: longhorn, version: 1.10.1, registry: longhorn}
+      values: |
+        pack:
+          namespace: longhorn-system
