@@ -1,0 +1,89 @@
+"""Plans the examples with local copies of their packs, and lets a kube-apiserver check them. `make stack` runs it.
+
+The directory has NAME-VERSION.tgz for each chart that the profiles name, as `helm pull` saves it, and
+NAME-VERSION.yaml with the manifests of each pack in examples/push-packs."""
+
+import argparse
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+import yaml
+
+import control_plane
+from api_server import APIServer
+from project import Failure, Project, manifest, scratch_project
+
+EXAMPLES = Path(__file__).resolve().parents[2] / "examples"
+ALTERNATIVES = [["calico-rook-ceph", "metrics-server"], ["flannel-longhorn"]]
+
+
+def read(pattern: str) -> list[dict]:
+    return [item for path in sorted(EXAMPLES.glob(pattern)) for item in yaml.safe_load_all(path.read_text())]
+
+
+def push(reference: dict, directory: Path, project: Project):
+    """Stores a pack as the hub would import it, or as examples/push-packs would push it."""
+    name, version, registry = reference["name"], reference["version"], reference.get("registry")
+    source = directory / f"{name}-{version}.{'tgz' if registry else 'yaml'}"
+    pack = project.corbel("pack", "push", source, "--name", name, "--pack-version", version, "--print")
+    if registry:
+        pack["metadata"]["name"] = f"{registry}.{pack['metadata']['name']}"
+        pack["spec"]["registry"] = registry
+    project.apply([pack])
+
+
+def prepare(cluster: dict, directory: Path, project: Project):
+    """Stores all that the cluster needs, with a small file in place of the system image."""
+    names = [profile["name"] for profile in cluster["spec"]["profiles"]]
+    profiles = [profile for profile in read("profiles/*.yaml") if profile["metadata"]["name"] in names]
+    packs = [item for item in read("packs/*.yaml") if item["kind"] == "Pack"]
+    hosts = [manifest("EdgeHost", name, {}) for name in cluster["spec"]["pools"][0]["hosts"]]
+    for layer in (layer for profile in profiles for layer in profile["spec"]["layers"]):
+        if layer["type"] not in ("os", "k8s"):
+            push(layer["pack"], directory, project)
+    project.apply(packs + profiles + hosts)
+    with tempfile.NamedTemporaryFile(suffix=".img") as image:
+        Path(image.name).write_text("hsqs, the magic number of a system image")
+        project.corbel("image", "push", image.name, "corbel/system:1.0.0")
+
+
+def check(cluster: dict, directory: Path, server: APIServer):
+    with scratch_project() as project:
+        prepare(cluster, directory, project)
+        for title in ("first", "second"):
+            start = time.monotonic()
+            plan = project.plan([cluster])
+            print(f"  {title} plan: {time.monotonic() - start:.1f} s", flush=True)
+        for warning in plan.get("warnings", []):
+            print(f"  warning: {warning['message']}")
+        project.apply([cluster])
+        objects = project.rendered(cluster["metadata"]["name"])
+    server.check(objects)
+    print(f"  kube-apiserver accepts all {len(objects)} objects", flush=True)
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("packs", type=Path, help="the directory with the charts and manifests")
+    options = parser.parse_args()
+    [site] = read("site.yaml")
+    clusters = [site]
+    for names in ALTERNATIVES:
+        spec = {**site["spec"], "variables": {}, "profiles": [{"name": name, "version": "1.0.0"} for name in names]}
+        clusters.append({**site, "spec": spec})
+    failures = 0
+    with control_plane.running(controllers=[]) as plane:
+        for cluster in clusters:
+            print(", ".join(profile["name"] for profile in cluster["spec"]["profiles"]), flush=True)
+            try:
+                check(cluster, options.packs.resolve(), APIServer(plane))
+            except Failure as failure:
+                print(f"  {failure}", flush=True)
+                failures += 1
+    sys.exit(1 if failures else 0)
+
+
+if __name__ == "__main__":
+    main()
