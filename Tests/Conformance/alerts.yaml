@@ -60,7 +60,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, namespace: n, cluster: "on", host: h1}
             exp_annotations:
-              summary: The host n/h1 has been unreachable for 1h 5m 0s.
+              summary: Host n/h1 has been unreachable for 1h 5m 0s.
               command: corbel explain edgecluster on -n n
       - alertname: CorbelUpdateHalted
         eval_time: 5m
