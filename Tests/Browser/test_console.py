@@ -54,7 +54,8 @@ def test_a_change_is_reviewed_approved_and_followed(browser, wait, demo):
     assert overflowing_on_a_phone(browser) == []
     browser.find_element(By.CSS_SELECTOR, "button.primary").click()
 
-    wait(TIMEOUT, lambda: browser.find_elements(By.CSS_SELECTOR, "rect.actual"),
+    # A host's bar starts only after it has downloaded the system and written its slot.
+    wait(ROLLOUT_TIMEOUT, lambda: browser.find_elements(By.CSS_SELECTOR, "rect.actual"),
          "the actual progress is drawn beside it")
     demo.screenshot(browser, "in-progress")
     wait(ROLLOUT_TIMEOUT, lambda: "Completed" in texts(browser, "h1 .badge"), "the rollout completes")

@@ -4,7 +4,7 @@ import Revisions
 /// Checks the objects of a revision against what is known without its cluster: the built-in kinds, the revision's own
 /// definitions, and the objects of the running revision.
 struct OfflineCheck {
-    /// What stands in the way of an object.
+    /// Why an object may not be accepted.
     enum Problem: Hashable {
         /// The API server refuses it with this message.
         case refused(String)

@@ -35,11 +35,11 @@ struct ExampleTests {
         var cluster = EdgeCluster(json: site)
         cluster.namespace = "default"
         let packs = sources.filter { $0.hasKind(Pack.groupKind) }.map { Pack($0) }
-        input = ResolutionInput(cluster: cluster, profiles: profiles, packs: packs + external.map(Self.standIn))
+        input = ResolutionInput(cluster: cluster, profiles: profiles, packs: packs + external.map(Self.samplePack))
     }
 
     /// Returns a pack in place of one that is imported or pushed.
-    private static func standIn(for reference: PackReference) -> Pack {
+    private static func samplePack(for reference: PackReference) -> Pack {
         var pack = Pack(name: Pack.objectName(reference.name, reference.version))
         pack.spec = reference.json
         pack.layer = .addon

@@ -172,7 +172,7 @@ struct HostStateMachineTests {
         // The host waits some hours for free space.
         let status = run(&world, rounds: 4000)
         #expect(
-            status?.phase == .failed && status?.cause == cause && status?.reason?.rawValue == kind.rawValue,
+            status?.phase == .failed && status?.cause == cause && status?.reason == kind.reason,
             "\(world.performed)")
         #expect(world.stateMachine.record.failedImages == [] && world.slots.b == nil)
     }

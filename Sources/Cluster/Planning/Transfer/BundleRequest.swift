@@ -31,12 +31,12 @@ public struct BundleRequest: Sendable {
     ) async throws -> (contents: BundleContents, revisions: [ClusterRevision]) {
         var catalog = try await ProfileCatalog(in: namespace, of: client)
         var profiles = Set(try profileNames.map(catalog.profile)).sorted { $0.name < $1.name }
-        let standIns = try StandInCluster.all(for: profiles, in: namespace)
-        let unset = StandInCluster.unsetVariables(of: profiles).joined(separator: ", ")
+        let samples = try SampleCluster.all(for: profiles, in: namespace)
+        let unset = SampleCluster.unsetVariables(of: profiles).joined(separator: ", ")
         if !unset.isEmpty {
             warn("these variables got made-up values: \(unset); if they select images, use --cluster instead")
         }
-        var targets = standIns.map { (cluster: $0.cluster, profiles: $0.profiles) }
+        var targets = samples.map { (cluster: $0.cluster, profiles: $0.profiles) }
         for name in clusterNames {
             let cluster = try await client.existingCluster(name, in: namespace)
             let own = try catalog.profiles(of: cluster)

@@ -115,6 +115,6 @@ public struct OCILayout: ContentSource {
 }
 
 extension Repository {
-    /// Stands in for the repository where a source has none.
+    /// The repository to pass to a source that has no repositories.
     static let unnamed = Repository.content(of: "layout")
 }

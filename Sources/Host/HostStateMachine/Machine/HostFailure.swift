@@ -2,20 +2,20 @@ import CorbelAPI
 
 /// Why an action failed.
 public struct HostFailure: Error, Sendable, Hashable {
-    public enum Kind: String, Sendable, Hashable, CaseIterable {
-        case noSpace = "NoSpace"
-        case digestMismatch = "DigestMismatch"
-        case network = "Network"
-        case timeout = "Timeout"
+    public enum Kind: Sendable, Hashable, CaseIterable {
+        case noSpace
+        case digestMismatch
+        case network
+        case timeout
         /// The cluster is unavailable: its API server is unreachable, or the datastore has no quorum.
-        case unavailable = "Unavailable"
-        case commandFailed = "CommandFailed"
-        case io = "InputOutput"
+        case unavailable
+        case commandFailed
+        case io
         /// The request is invalid. Retrying would not help.
-        case invalid = "Invalid"
-        case notFound = "NotFound"
+        case invalid
+        case notFound
         /// The action was cancelled.
-        case cancelled = "Cancelled"
+        case cancelled
 
         /// The reason to report for the failure.
         var reason: HostTaskStatus.Reason {

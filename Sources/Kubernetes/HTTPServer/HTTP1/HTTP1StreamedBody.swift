@@ -3,7 +3,7 @@ import HummingbirdCore
 import NIOCore
 
 /// The body of an HTTP/1.1 request that its handler reads. The connection is not read in between.
-// Safe because one task at a time reads the body of a request.
+// Safe because only the request's handler calls `next()`, and awaits each chunk before it requests the next.
 final class HTTP1StreamedBody: @unchecked Sendable {
     private var iterator: RequestBody.AsyncIterator
 

@@ -2,13 +2,13 @@ import CorbelAPI
 import Reports
 
 /// A cluster that is made up to render profiles, so that their images are known before a cluster uses them.
-struct StandInCluster {
+struct SampleCluster {
     let cluster: EdgeCluster
     /// The profiles, in which every required variable has a default.
     let profiles: [ClusterProfile]
 
     /// Returns a cluster for each infra or full profile, each with all add-on profiles.
-    static func all(for profiles: [ClusterProfile], in namespace: String) throws -> [StandInCluster] {
+    static func all(for profiles: [ClusterProfile], in namespace: String) throws -> [SampleCluster] {
         let addOns = profiles.filter { $0.type == .addOn }
         let bases = profiles.filter { $0.type != .addOn }
         guard addOns.isEmpty || !bases.isEmpty else {
@@ -16,7 +16,7 @@ struct StandInCluster {
                 "the images of an add-on profile depend on the cluster's Kubernetes and its other layers",
                 hint: "name the infra profile too; --since leaves out what an earlier bundle had")
         }
-        return bases.map { StandInCluster([$0] + addOns, in: namespace) }
+        return bases.map { SampleCluster([$0] + addOns, in: namespace) }
     }
 
     /// Returns the variables that get made-up values.
@@ -34,7 +34,7 @@ struct StandInCluster {
         self.cluster = cluster
         self.profiles = profiles.map { profile in
             var profile = profile
-            profile.variables = profile.variables.map { $0.needsValue ? $0.withStandIn : $0 }
+            profile.variables = profile.variables.map { $0.needsValue ? $0.withSampleValue : $0 }
             return profile
         }
     }
@@ -43,7 +43,7 @@ struct StandInCluster {
 extension ProfileVariable {
     fileprivate var needsValue: Bool { self.isRequired && defaultValue == nil }
 
-    fileprivate var withStandIn: ProfileVariable {
+    fileprivate var withSampleValue: ProfileVariable {
         let value: JSONValue =
             switch self.format {
             case .string: "example"
