@@ -27,8 +27,10 @@ help:
 	@echo 'make conformance  stock clients against `corbel serve`, and a comparison with kube-apiserver'
 	@echo 'make corpus       tries the Palette packs in PACKS=DIR on a hub and kube-apiserver; ONLY=word selects some'
 	@echo 'make stack        the same for examples/, with copies of their charts in PACKS=DIR'
+	@echo 'make cloud-configs  loads the cloud-configs of checkouts in CANVOS=DIR and KAIROS_DOCS=DIR'
 	@echo 'make browser-test the console in a real browser, over the demo'
-	@echo 'make vm-test      hosts as virtual machines: real boot loader, kernel and disk'
+	@echo 'make vm-test      hosts as virtual machines: installs, upgrades, faults and power cuts; ONLY=word selects some'
+	@echo 'make root         prints a root tree of the Debian recipe RECIPE=debian-12, made without a container engine'
 	@echo 'make format       formats the Swift sources in place'
 	@echo 'make reference    regenerates the API and CLI reference in docs/reference'
 	@echo 'make tools        installs what building and testing need, where it is missing'
@@ -39,6 +41,7 @@ help:
 	@echo 'make sim          builds, then simulates: FOR=10m, from the seed FIRST=1 on'
 	@echo 'make bench        builds, then measures the hub beside an etcd on the same disk'
 	@echo 'make bench-registry   builds, then pushes and pulls 1 GB at the hub and at docker-registry'
+	@echo 'make bench-delta      measures the download of a Debian security update, beside casync and the whole image'
 	@echo 'make bench-rehearsal  builds, then times plans and rehearsals in a fleet of a thousand clusters'
 
 # `check` and `test` build the same products with the same flags, so the second one finds them built.
@@ -49,7 +52,7 @@ check: packages
 	swift test --filter ArchitectureTests
 
 # The pure modules come first: they only need the processor, and would delay tests that wait for external events.
-PURE_TESTS := ^(CorbelAPI|YAML|ControlLoop|APIMachinery|Revisions|Profiles|HostStateMachine|Distributions|ClusterControllers|Disruption|HubSync|EdgeClusterController|Reports|HTML|Digests|Architecture)Tests\.
+PURE_TESTS := ^(CorbelAPI|YAML|ControlLoop|APIMachinery|Revisions|Profiles|CloudConfig|HostStateMachine|Distributions|ClusterControllers|Disruption|HubSync|EdgeClusterController|Reports|HTML|Digests|Architecture)Tests\.
 # Stores, the API server and its transport load this process heavily; programs started next to them would time out.
 SERVER_TESTS := ^(ResourceStore|StoreSQLite|StoreEtcd|APIServer|HTTPServer|ControllerRuntime|HostRegistration)Tests\.
 # Simulated worlds are pure, too, but take longer.
@@ -88,6 +91,7 @@ PYTHONS := $(CURDIR)/.build/pythons
 OLD_KUBECTL := $(CONFORMANCE)/kubernetes-client/usr/bin/kubectl
 PROMTOOL := $(CONFORMANCE)/prometheus/usr/bin/promtool
 DOCKER_REGISTRY := $(CONFORMANCE)/docker-registry/usr/bin/docker-registry
+NAMED := $(CONFORMANCE)/bind9/usr/sbin/named
 WEED := $(CONFORMANCE)/seaweedfs/bin/weed
 # `make conformance ONLY=apply` runs the tests whose names contain the word.
 ONLY ?=
@@ -108,6 +112,12 @@ corpus stack: tools $(PYTHONS)/Corpus/installed
 	[ -n '$(CORBEL)' ] || swift build --product corbel
 	$(CORPUS_PYTHON) Tests/Corpus/$@.py '$(PACKS)' $(ARGUMENTS)
 
+.PHONY: cloud-configs
+cloud-configs: $(PYTHONS)/Corpus/installed
+	@[ -d '$(CANVOS)' ] && [ -d '$(KAIROS_DOCS)' ] || { echo 'Name two checkouts: make $@ CANVOS=DIR KAIROS_DOCS=DIR' >&2; exit 1; }
+	[ -n '$(CORBEL)' ] || swift build --product corbel
+	$(CORPUS_PYTHON) Tests/Corpus/cloud_configs.py '$(CANVOS)' '$(KAIROS_DOCS)'
+
 # An S3 server, which Debian does not have.
 $(WEED):
 	@command -v micromamba > /dev/null || { echo 'Install micromamba, or name a SeaweedFS binary with WEED=PATH' >&2; exit 1; }
@@ -126,40 +136,29 @@ browser-test: lab tools $(PYTHONS)/Browser/installed
 	@$(MAKE) install-packages PACKAGES='chromium chromium-driver'
 	$(AS_ROOT) $(PYTHONS)/Browser/bin/python -B -m pytest Tests/Browser -k '$(ONLY)'
 
-# Hosts as real as possible here: GRUB, a kernel and a disk in qemu, without KVM. A new agent gets a new image.
-MACHINES := $(CURDIR)/.build/machines
-
+# Hosts in QEMU, without KVM: docs/development/virtual-machines.md.
 .PHONY: vm-test
-vm-test: tools $(PYTHONS)/Machines/installed
-	@missing=(); \
-	command -v qemu-system-x86_64 > /dev/null || missing+=(qemu-system-x86 seabios); \
-	[ -e /usr/share/ovmf/OVMF.fd ] || missing+=(ovmf); \
-	command -v mmdebstrap > /dev/null || missing+=(mmdebstrap); \
-	command -v mksquashfs > /dev/null || missing+=(squashfs-tools); \
-	command -v grub-mkimage > /dev/null || missing+=(grub-common); \
-	[ -e /usr/lib/grub/i386-pc ] || missing+=(grub-pc-bin); \
-	[ -e /usr/lib/grub/x86_64-efi ] || missing+=(grub-efi-amd64-bin); \
-	[ -e /usr/sbin/mkfs.vfat ] || missing+=(dosfstools); \
-	[ $${#missing[@]} = 0 ] || $(SUDO) apt-get install -q -y --no-install-recommends "$${missing[@]}"
-	for program in corbel corbel-agent; do swift build --product "$$program"; done
-	$(MAKE) $(MACHINES)/system.img
-	SYSTEM_IMAGE=$(MACHINES)/system.img $(PYTHONS)/Machines/bin/python -B -m pytest Tests/Machines -k '$(ONLY)'
+vm-test: packages $(PYTHONS)/Machines/installed
+	@$(MAKE) install-packages PACKAGES='binutils debian-archive-keyring mmdebstrap ovmf qemu-system-x86 qemu-utils seabios'
+	for program in $(PROGRAMS); do swift build --product "$$program"; done
+	$(AS_ROOT) $(PYTHONS)/Machines/bin/python -B -m pytest Tests/Machines -k '$(ONLY)'
 
-# A debug build is large, and its symbols are of no use in the image. The initrd of this kernel is small.
-MACHINE_FILES := Tests/Machines/system
-$(MACHINES)/system.img: .build/debug/corbel-agent packaging/make-slot-image packaging/corbel-agent.service \
-    $(shell find packaging/image $(MACHINE_FILES) -type f)
-	mkdir -p $(MACHINES)
-	strip -o $(MACHINES)/corbel-agent $<
-	$(SUDO) packaging/make-slot-image $@ --version 1.0.0 --agent $(MACHINES)/corbel-agent --kernel linux-image-cloud-amd64 \
-	    --kernel-arguments 'console=ttyS0 quiet mitigations=off random.trust_cpu=on' --files $(MACHINE_FILES) \
-	    $(addprefix --without ,containerd containernetworking-plugins openssh-server conntrack socat ethtool)
+# Prints only the directory, for `corbel image build --from`.
+RECIPE ?= debian-12
 
-# Debian's kubectl 1.20, promtool and docker-registry are unpacked, not installed: the machine's own packages stay.
+.PHONY: root
+root:
+	@$(MAKE) install-packages PACKAGES='python3 mmdebstrap debian-archive-keyring'
+	@mkdir -p .build/lab
+	@$(AS_ROOT) python3 -m lab.roots '$(RECIPE)'
+
+# Debian's kubectl 1.20, promtool, docker-registry and named are unpacked, not installed: the machine's own packages
+# stay, and no service starts.
 $(OLD_KUBECTL): PACKAGE := kubernetes-client
 $(PROMTOOL): PACKAGE := prometheus
 $(DOCKER_REGISTRY): PACKAGE := docker-registry
-$(OLD_KUBECTL) $(PROMTOOL) $(DOCKER_REGISTRY):
+$(NAMED): PACKAGE := bind9
+$(OLD_KUBECTL) $(PROMTOOL) $(DOCKER_REGISTRY) $(NAMED):
 	rm -rf $(CONFORMANCE)/$(PACKAGE)
 	mkdir -p $(CONFORMANCE)/$(PACKAGE)
 	$(SUDO) apt-get update -q
@@ -183,7 +182,7 @@ kubernetes-schemas: kubernetes
 clean:
 	swift package clean
 	rm -rf bin dist
-	[ ! -e .build/lab ] || $(SUDO) rm -rf .build/lab .build/e2e corbel-demo
+	[ ! -e .build/lab ] || $(SUDO) rm -rf .build/lab .build/e2e .build/machines corbel-demo
 
 # No program loads these as libraries. Without the table of exported symbols they are a tenth smaller, also in memory.
 # Debug information would be a large part of each, and of every system that hosts download.
@@ -237,6 +236,13 @@ bench: build
 bench-registry: build $(DOCKER_REGISTRY)
 	python3 Tests/Bench/registry.py bin/corbel $(DOCKER_REGISTRY)
 
+# Sizes do not depend on optimisation, so the debug build will do.
+.PHONY: bench-delta
+bench-delta: packages
+	@$(MAKE) install-packages PACKAGES='binutils casync mmdebstrap'
+	for program in $(PROGRAMS); do swift build --product "$$program"; done
+	$(AS_ROOT) python3 Tests/Bench/delta.py .build/debug/corbel .build/debug/corbel-agent
+
 .PHONY: bench-rehearsal
 bench-rehearsal: build
 	python3 Tests/Bench/rehearsal.py bin/corbel
@@ -267,6 +273,7 @@ endif
 # The lab's own tests, and those of the scripts that need root and containerd.
 .PHONY: lab-test
 lab-test: lab
+	@$(MAKE) install-packages PACKAGES='skopeo umoci'
 	$(AS_ROOT) python3 -m unittest discover --start-directory Tools/tests
 
 # Checks the machine, then installs and builds what the lab needs. The debug build is the one that the tests use too.
@@ -295,7 +302,7 @@ install-packages:
 	    apt-get install -q -y --no-install-recommends "$${missing[@]}" 2>&1) || { echo "$$output" >&2; exit 1; }
 
 .PHONY: tools
-tools: packages kubernetes helm
+tools: packages kubernetes helm $(NAMED)
 
 .PHONY: helm
 helm: packages
@@ -320,6 +327,16 @@ packages:
 	command -v grub-emu > /dev/null || missing+=(grub-emu); \
 	[ -e /usr/sbin/sfdisk ] || missing+=(fdisk); \
 	command -v mcopy > /dev/null || missing+=(mtools); \
+	command -v xorriso > /dev/null || missing+=(xorriso); \
+	command -v nsupdate > /dev/null || missing+=(bind9-dnsutils); \
+	command -v qrencode > /dev/null || missing+=(qrencode); \
+	command -v zbarimg > /dev/null || missing+=(zbar-tools); \
+	command -v cpio > /dev/null || missing+=(cpio); \
+	[ -e /usr/sbin/mkfs.vfat ] || missing+=(dosfstools); \
+	[ -e /usr/sbin/debugfs ] || missing+=(e2fsprogs); \
+	[ -e /usr/lib/grub/i386-pc ] || missing+=(grub-pc-bin); \
+	[ -e /usr/lib/grub/x86_64-efi ] || missing+=(grub-efi-amd64-bin); \
+	command -v mksquashfs > /dev/null || missing+=(squashfs-tools); \
 	[ $${#missing[@]} -gt 0 ] || exit 0; \
 	policy=/usr/sbin/policy-rc.d; \
 	if [ ! -e $$policy ]; then \

@@ -122,9 +122,12 @@ let package = Package(
         module("Kubernetes/StoreEtcd", ["CorbelAPI", "Effects", "ResourceStore", logging]),
         module("Kubernetes/StoreSQLite", ["CorbelAPI", "Effects", "EffectsLinux", "ResourceStore", grdb]),
 
-        module("Content/Bundles", ["CorbelAPI", "Digests", "Effects", "PKI", "ContentStore", "OCI"]),
+        module("Content/Bundles", ["CorbelAPI", "Digests", "Effects", "PKI", "ContentStore", "ImageFormat", "OCI"]),
         module("Content/ContentStore", ["CorbelAPI", "OCI"]),
         module("Content/Helm", ["CorbelAPI", "Effects", "EffectsLinux", "YAML", "OCI"]),
+        module(
+            "Content/ImageFormat", ["CorbelAPI", "Digests", "Effects", "PKI", "ContentStore", "OCI"],
+            settings: optimised),
         module("Content/OCI", ["CorbelAPI", "Digests"]),
         module(
             "Content/Packs",
@@ -142,7 +145,7 @@ let package = Package(
         module("Cluster/Disruption", ["CorbelAPI", "ControlLoop"], settings: optimised),
         module(
             "Cluster/EdgeClusterController",
-            ["CorbelAPI", "ControlLoop", "ClusterControllers", "HubSync", "Revisions", "HostStateMachine"],
+            ["CorbelAPI", "ControlLoop", "ClusterControllers", "HubSync", "Revisions", "CloudConfig"],
             settings: optimised),
         module(
             "Cluster/HubSync", ["CorbelAPI", "Digests", "ControlLoop", "ClusterControllers", "Revisions"],
@@ -157,22 +160,45 @@ let package = Package(
             ]),
         module(
             "Cluster/Profiles",
-            ["CorbelAPI", "Digests", "YAML", "APIMachinery", "OCI", "Revisions", "Distributions", "HostStateMachine"]),
+            ["CorbelAPI", "Digests", "YAML", "APIMachinery", "OCI", "Revisions", "CloudConfig", "Distributions"]),
         module("Cluster/Reports", ["CorbelAPI", "APIMachinery", "ClusterControllers", "Revisions"]),
         module("Cluster/Revisions", ["CorbelAPI", "Digests", "Disruption", "Distributions"], settings: optimised),
 
+        module("Host/CloudConfig", ["CorbelAPI", "APIMachinery"]),
         module("Host/Datastores", ["CorbelAPI", "Effects", "Distributions", "HostStateMachine"]),
         module("Host/Distributions", ["CorbelAPI", "HostStateMachine"]),
         module(
             "Host/HostAgent",
             [
                 "CorbelAPI", "Digests", "Effects", "PKI", "APIMachinery", "APIServer", "ControlLoop",
-                "ControllerRuntime", "HTTPServer", "KubeClient", "ResourceClient", "ContentStore", "OCI", "Registry",
-                "RegistryClient", "ClusterControllers", "HubSync", "Revisions", "Datastores", "Distributions",
-                "HostStateMachine", logging,
+                "ControllerRuntime", "HTTPServer", "KubeClient", "ResourceClient", "Bundles", "ContentStore",
+                "ImageFormat", "OCI", "Registry", "RegistryClient", "ClusterControllers", "HubSync", "Revisions",
+                "CloudConfig", "Datastores", "Distributions", "HostDisk", "HostStateMachine", logging,
             ]),
-        module("Host/HostLinux", ["CorbelAPI", "Digests", "Effects", "HostStateMachine"]),
+        module("Host/HostDisk", ["CorbelAPI", "Digests", "Effects", "HostStateMachine"]),
+        module("Host/HostLinux", ["CorbelAPI", "Digests", "Effects", "HostDisk", "HostStateMachine"]),
         module("Host/HostStateMachine", ["CorbelAPI", "Disruption"], settings: optimised),
+        module(
+            "Host/ImageBuilder",
+            ["CorbelAPI", "Digests", "Effects", "PKI", "ImageFormat", "OCI", "CloudConfig", "HostDisk"],
+            resources: [
+                .embedInCode("Assets/container-scope.conf"), .embedInCode("Assets/containerd-config.toml"),
+                .embedInCode("Assets/containerd-hosts.toml"), .embedInCode("Assets/corbel-agent.service"),
+                .embedInCode("Assets/corbel-images.service"), .embedInCode("Assets/corbel-stage-boot.service"),
+                .embedInCode("Assets/corbel-stage-fs.service"), .embedInCode("Assets/corbel-stage-network.service"),
+                .embedInCode("Assets/dhcp.network"), .embedInCode("Assets/emergency.conf"),
+                .embedInCode("Assets/fstab"), .embedInCode("Assets/grub.cfg"), .embedInCode("Assets/hostname"),
+                .embedInCode("Assets/import-images"), .embedInCode("Assets/init.sh"),
+                .embedInCode("Assets/installer-grub.cfg"), .embedInCode("Assets/kubelet-kubeadm.conf"),
+                .embedInCode("Assets/kubelet.service"), .embedInCode("Assets/kubernetes-image"),
+                .embedInCode("Assets/modules-load.conf"), .embedInCode("Assets/networkd.conf"),
+                .embedInCode("Assets/proxy.conf"), .embedInCode("Assets/restart-if-stuck"),
+                .embedInCode("Assets/sleep.conf"), .embedInCode("Assets/stages"),
+                .embedInCode("Assets/start-installer"), .embedInCode("Assets/start-system"),
+                .embedInCode("Assets/sysctl.conf"), .embedInCode("Assets/tmpfiles-cni.conf"),
+                .embedInCode("Assets/tmpfiles-kubelet.conf"), .embedInCode("Assets/wait-online.conf"),
+                .embedInCode("Assets/watchdog.conf"),
+            ]),
 
         module("Hub/Audit", ["CorbelAPI", "Digests", "Effects", "PKI", "APIServer", logging]),
         module(
@@ -183,7 +209,7 @@ let package = Package(
             ], resources: [.embedInCode("Assets/console.css"), .embedInCode("Assets/console.js")]),
         module(
             "Hub/HostRegistration",
-            ["CorbelAPI", "Effects", "PKI", "APIServer", "ControlLoop", "ResourceClient", logging]),
+            ["CorbelAPI", "Effects", "PKI", "APIMachinery", "APIServer", "ControlLoop", "ResourceClient", logging]),
         module(
             "Hub/Hub",
             [
@@ -194,6 +220,7 @@ let package = Package(
                 "Profiles", "Revisions", "Distributions", "Audit", "Console", "HostRegistration", logging,
             ]),
 
+        module("Simulation/SimulationRunner", ["CorbelAPI", "Effects", "Reports", "Revisions", "Simulator"]),
         module(
             "Simulation/Simulator",
             [
@@ -205,14 +232,21 @@ let package = Package(
             "Programs/CLI",
             [
                 "CorbelAPI", "Daemon", "Effects", "EffectsLinux", "Networking", "PKI", "YAML", "APIMachinery",
-                "KubeClient", "ResourceClient", "Bundles", "ContentStore", "Helm", "OCI", "Packs", "Registry",
-                "RegistryClient", "ClusterControllers", "Planning", "Profiles", "Reports", "Revisions", "Audit",
-                "HostRegistration", "Hub", "Simulator", argumentParser, logging,
+                "KubeClient", "ResourceClient", "Bundles", "ContentStore", "Helm", "ImageFormat", "OCI", "Packs",
+                "Registry", "RegistryClient", "ClusterControllers", "Planning", "Profiles", "Reports", "Revisions",
+                "CloudConfig", "HostDisk", "ImageBuilder", "Audit", "HostRegistration", "Hub", "SimulationRunner",
+                "Simulator", "Kubeconfig", argumentParser, logging,
             ]),
-        program("Programs/corbel", ["CorbelAPI", "CLI", argumentParser]),
+        module(
+            "Programs/Kubeconfig",
+            ["CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "YAML", "APIMachinery", "Reports"]),
+        program("Programs/corbel", ["CLI", argumentParser]),
         program(
             "Programs/corbel-agent",
-            ["CorbelAPI", "Daemon", "Effects", "EffectsLinux", "Networking", "HostAgent", "HostLinux", logging]),
+            [
+                "CorbelAPI", "Daemon", "Effects", "EffectsLinux", "Networking", "CloudConfig", "HostAgent", "HostLinux",
+                logging,
+            ]),
 
         support("Support/ClientConformance", ["CorbelAPI", "APIMachinery", "ResourceClient"]),
         support(
@@ -278,6 +312,9 @@ let package = Package(
             ]),
         tests("Content/HelmTests", ["CorbelAPI", "Effects", "EffectsLinux", "Helm", "TestSupport"]),
         tests(
+            "Content/ImageFormatTests",
+            ["CorbelAPI", "Effects", "EffectsLinux", "PKI", "ContentStore", "ImageFormat", "OCI", "TestSupport"]),
+        tests(
             "Content/PacksTests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "YAML", "ContentStore", "Helm", "OCI", "Packs", "Registry",
@@ -313,9 +350,12 @@ let package = Package(
             ]),
         tests(
             "Cluster/PlanningTests", ["CorbelAPI", "Effects", "YAML", "Planning", "Profiles", "Reports", "Revisions"]),
-        tests("Cluster/ProfilesTests", ["CorbelAPI", "YAML", "Profiles", "Revisions", "TestSupport"]),
+        tests(
+            "Cluster/ProfilesTests",
+            ["CorbelAPI", "YAML", "ClusterControllers", "Profiles", "Revisions", "HostStateMachine", "TestSupport"]),
         tests("Cluster/ReportsTests", ["CorbelAPI", "Reports"]),
         tests("Cluster/RevisionsTests", ["CorbelAPI", "Revisions"]),
+        tests("Host/CloudConfigTests", ["CorbelAPI", "YAML", "CloudConfig"]),
         tests(
             "Host/DatastoresTests",
             ["CorbelAPI", "Effects", "Datastores", "Distributions", "HostStateMachine", "TestSupport"]),
@@ -325,14 +365,24 @@ let package = Package(
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "APIMachinery", "APIServer", "ControlLoop",
                 "ControllerRuntime", "HTTPServer", "KubeClient", "ResourceClient", "ResourceStore", "ContentStore",
-                "OCI", "Registry", "RegistryClient", "ClusterControllers", "HubSync", "Revisions", "Distributions",
-                "HostAgent", "HostStateMachine", "HostRegistration", "Simulator", "TestKubernetes", "TestSupport",
-                logging,
+                "ImageFormat", "OCI", "Registry", "RegistryClient", "ClusterControllers", "HubSync", "Revisions",
+                "CloudConfig", "Distributions", "HostAgent", "HostDisk", "HostLinux", "HostStateMachine",
+                "HostRegistration", "Simulator", "TestKubernetes", "TestSupport", logging,
             ]),
+        tests("Host/HostDiskTests", ["CorbelAPI", "Digests", "Effects", "EffectsLinux", "HostDisk", "TestSupport"]),
         tests(
             "Host/HostLinuxTests",
-            ["CorbelAPI", "Digests", "Effects", "EffectsLinux", "HostLinux", "HostStateMachine", "TestSupport"]),
+            [
+                "CorbelAPI", "Digests", "Effects", "EffectsLinux", "HostDisk", "HostLinux", "HostStateMachine",
+                "TestSupport",
+            ]),
         tests("Host/HostStateMachineTests", ["CorbelAPI", "HostStateMachine"]),
+        tests(
+            "Host/ImageBuilderTests",
+            [
+                "CorbelAPI", "Effects", "EffectsLinux", "PKI", "ImageFormat", "OCI", "HostDisk", "ImageBuilder",
+                "TestSupport",
+            ]),
         tests("Hub/AuditTests", ["CorbelAPI", "Effects", "APIServer", "Audit", "TestSupport", logging]),
         tests(
             "Hub/ConsoleTests",
@@ -363,13 +413,14 @@ let package = Package(
             ]),
         tests(
             "Programs/AgentProgramTests",
-            ["CorbelAPI", "Daemon", "EffectsLinux", "HostAgent", "corbel-agent", "TestSupport"]),
+            ["CorbelAPI", "Daemon", "EffectsLinux", "CloudConfig", "HostAgent", "corbel-agent", "TestSupport"]),
         tests(
             "Programs/CLITests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "YAML", "APIMachinery", "APIServer",
-                "KubeClient", "ResourceClient", "ResourceStore", "OCI", "RegistryClient", "ClusterControllers",
-                "HubSync", "Planning", "Reports", "Revisions", "Hub", "CLI", "TestSupport", argumentParser, logging,
+                "KubeClient", "ResourceClient", "ResourceStore", "ContentStore", "OCI", "RegistryClient",
+                "ClusterControllers", "HubSync", "Planning", "Reports", "Revisions", "Hub", "CLI", "Kubeconfig",
+                "TestSupport", argumentParser, logging,
             ]),
         tests(
             "Programs/ServeTests",

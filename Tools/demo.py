@@ -50,6 +50,7 @@ class Demo:
             programs.helm()
         with self.checklist.step():
             self.checklist.show("this takes a few minutes the first time")
+            systems.kubernetes()
             systems.system(FIRST_VERSION)
             systems.system(NEXT_VERSION)
 

@@ -73,21 +73,23 @@ extension Layering {
 
             pure("OCI"),
             shell("Bundles"), shell("ContentStore"), shell("Packs"), shell("Helm"), shell("Registry"),
-            shell("RegistryClient"),
+            shell("ImageFormat"), shell("RegistryClient"),
 
             pure("ClusterControllers"), pure("Disruption"), pure("EdgeClusterController"), pure("HubSync"),
             pure("Profiles"),
             pure("ObjectChecks"), pure("Reports"), pure("Revisions"),
             shell("Planning"),
 
-            pure("Distributions"), pure("HostStateMachine"),
-            shell("Datastores"), shell("HostAgent"), shell("HostLinux"),
+            pure("CloudConfig"), pure("Distributions"), pure("HostStateMachine"),
+            shell("Datastores"), shell("HostAgent"), shell("HostDisk"), shell("HostLinux"), shell("ImageBuilder"),
 
             shell("Audit"), shell("Console"), shell("HostRegistration"), shell("Hub"),
 
             pure("Simulator"),
+            shell("SimulationRunner"),
 
-            shell("CLI", and: ["Glibc"]), shell("corbel", and: ["Glibc"]), shell("corbel-agent", and: ["Glibc"]),
+            shell("CLI", and: ["Glibc"]), shell("Kubeconfig"),
+            shell("corbel", and: ["Glibc"]), shell("corbel-agent", and: ["Glibc"]),
         ],
         owners: [
             "Yams": "YAML", "CYaml": "YAML",

@@ -91,6 +91,15 @@ def test_a_plan_that_changed_in_the_meantime_cannot_be_approved(browser, wait, h
     wait(TIMEOUT, lambda: "Approved" in texts(browser, "h1 .badge"), "the plan that was shown is approved")
 
 
+def test_the_address_in_a_qr_code_leads_to_the_approval_of_a_host(browser, wait, hub):
+    browser.get(f"{hub.url}/console/hosts/default/host-5cg1234xyz/3f5a91c207be44d1a8e0")
+    browser.find_element(By.ID, "token").send_keys(hub.token() + "\n")
+    wait(TIMEOUT, lambda: texts(browser, "main code") == ["3f5a-91c2-07be-44d1-a8e0"], "the page shows the code")
+    assert overflowing_on_a_phone(browser) == []
+    browser.find_element(By.CSS_SELECTOR, "main button").click()
+    wait(TIMEOUT, lambda: "The host is approved" in " ".join(texts(browser, ".notice")), "the host is approved")
+
+
 def sign_in_url(hub):
     """Returns a URL that signs the administrator in."""
     command = [hub.program, "console", "--data-dir", hub.data]

@@ -44,10 +44,12 @@ def passes(name: str) -> bool:
     module, directory = SCENARIOS[name], RUNS / name
     print(f"{name}: {module.__doc__.splitlines()[0]}")
     # The lab has no route to the package archives.
-    print("         building system images", flush=True)
+    print("         building images", flush=True)
     programs.helm()
     for arguments in [{"version": FIRST_VERSION}, *getattr(module, "SYSTEMS", [])]:
         systems.system(**arguments)
+    for version in [programs.KUBERNETES, *getattr(module, "KUBERNETES_IMAGES", [])]:
+        systems.kubernetes(version)
 
     def in_lab(groups: list[Path]) -> int:
         with Lab(directory, groups) as lab:

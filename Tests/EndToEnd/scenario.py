@@ -24,7 +24,8 @@ API_GAP = int(os.environ.get("API_GAP", 5))
 # How often a long wait says what it sees.
 PROGRESS_INTERVAL = 30
 
-# The systems besides the first, as arguments of `systems.system`. A scenario lists those that it uses in SYSTEMS.
+# The systems besides the first, as arguments of `systems.system`. A scenario lists those that it uses in SYSTEMS,
+# and the versions of Kubernetes besides the first in KUBERNETES_IMAGES.
 NEXT_SYSTEM = {"version": "1.1.0"}
 BROKEN_SYSTEM = {"version": "1.2.0", "broken": True}
 

@@ -126,7 +126,7 @@ def _common_images(root: Path, scratch: Path, etcd: Path) -> list[Image]:
     version = run(etcd / "etcd", "--version").split()[2]
     if version != ETCD_VERSION:
         raise LabError(f"Debian 13 has etcd {version}, not {ETCD_VERSION}: change ETCD_VERSION in {__file__}, "
-                       "and etcd.local.imageTag in the Kubernetes packs")
+                       "and etcd.local.imageTag in kubernetes-values.yaml")
     base = _base_layer(root)
     prometheus = _program_layer(root, base, root / "usr/bin/prometheus") | _prometheus_pages(root)
     return [

@@ -3,12 +3,9 @@
 import os
 import re
 import shutil
-from argparse import Namespace
-from importlib.machinery import SourceFileLoader
-from importlib.util import module_from_spec, spec_from_loader
 from pathlib import Path
 
-from .shell import PROJECT, LabError, run
+from .shell import CORBEL, PROJECT, LabError, run
 from .systems import System
 
 MIB = 1 << 20
@@ -25,17 +22,6 @@ source $prefix/corbel.cfg
 """
 
 
-def _load_make_host_disk():
-    """The formats of slot labels and boot variables are those of the script that creates real disks."""
-    loader = SourceFileLoader("make_host_disk", str(PROJECT / "packaging/make-host-disk"))
-    module = module_from_spec(spec_from_loader(loader.name, loader))
-    loader.exec_module(module)
-    return module
-
-
-formats = _load_make_host_disk()
-
-
 class Disk:
     def __init__(self, directory: Path):
         self.directory = directory
@@ -47,6 +33,8 @@ class Disk:
         """Puts `system` into slot A, and `files`, by their paths, into the data partition."""
         for name in ["root", "slots", "boot/corbel", "grub"]:
             (self.directory / name).mkdir(parents=True)
+        run(CORBEL, "image", "disk-parts", self._variables, system.version, f"sha256:{system.digest}",
+            system.image.stat().st_size)
         self._create_slots(system)
         self._create_data(files)
         self._create_boot_loader()
@@ -75,8 +63,10 @@ class Disk:
         second.touch()
         for slot in [first, second]:
             os.truncate(slot, SLOT_SIZE)
-        places = dict.fromkeys(["CORBEL_A", "CORBEL_B"], (0, SLOT_SIZE))
-        formats.label(Namespace(image=system.image, version=system.version, disk=first), places)
+        labels = (self._variables / "labels").read_bytes()
+        with open(first, "r+b") as slot:
+            slot.seek(-len(labels), os.SEEK_END)
+            slot.write(labels)
 
     def _create_data(self, files: dict[str, str]):
         tree = self.directory / "data"
@@ -88,15 +78,13 @@ class Disk:
         shutil.rmtree(tree)
 
     def _create_boot_loader(self):
-        for sequence, name in enumerate(BOOT_VARIABLES, start=1):
-            (self._variables / name).write_bytes(formats.boot_variables(sequence))
         disk = self._grub / "disk"
         (self._grub / "devices").write_text(f"(hd0) {disk}\n")
         disk.write_bytes(bytes(5 * MIB))
         run("sfdisk", disk, input="label: gpt\n" + 3 * "size=1M\n")
         self._mtools("mformat", "-T", "2048", "::")
         self._mtools("mmd", "::/corbel")
-        self._mtools("mcopy", PROJECT / "packaging/boot/grub.cfg", "::/corbel/corbel.cfg")
+        self._mtools("mcopy", PROJECT / "Sources/Host/ImageBuilder/Assets/grub.cfg", "::/corbel/corbel.cfg")
         self._mtools("mcopy", "-", "::/corbel/grub.cfg", input=GRUB_ENTRY)
 
     def _mtools(self, program: str, *words, **options):

@@ -9,10 +9,9 @@ from pathlib import Path
 from . import programs
 from .api import API
 from .network import HUB_ADDRESS
-from .shell import PROJECT, LabError, run
-from .systems import System
+from .shell import CORBEL, LabError, run
+from .systems import Image
 
-CORBEL = Path(os.environ.get("CORBEL", PROJECT / ".build/debug/corbel")).absolute()
 START_SECONDS = 60
 # The site's link, in Mbit/s. Without a limit, downloads of a system take all of the processor time, and with it that
 # of etcd and the API servers. For the same reason the hub, which has a machine of its own elsewhere, runs with `nice`.
@@ -65,10 +64,10 @@ class Hub:
     def apply(self, *objects: dict):
         self.corbel("apply", "--no-wait", "-f", "-", input=documents(objects))
 
-    def publish(self, system: System):
-        """Makes a system available to clusters, as docs/how-to/prepare-hosts.md describes."""
-        self.corbel("image", "push", system.image, f"corbel/system:{system.version}@sha256:{system.digest}")
-        self.corbel("apply", "-f", system.pack)
+    def publish(self, image: Image):
+        """Makes a system or Kubernetes available to clusters, as docs/how-to/build-a-system.md describes."""
+        self.corbel("image", "push", image.image)
+        self.corbel("apply", "-f", image.pack)
 
     @property
     def _environment(self) -> dict[str, str]:

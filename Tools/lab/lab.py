@@ -49,9 +49,10 @@ class Lab:
         shutil.rmtree(self.hub.data / "registry", ignore_errors=True)
 
     def start_hub(self):
-        """Starts a new hub with the first system, the lab's packs and its profile."""
+        """Starts a new hub with the first system and Kubernetes, the lab's packs and its profile."""
         self.hub.start()
         self.hub.publish(systems.system(FIRST_VERSION))
+        self.hub.publish(systems.kubernetes())
         self.hub.corbel("apply", "-f", PACKS)
 
     def add_host(self) -> Host:
@@ -121,11 +122,14 @@ class Lab:
         return [resource("ClusterProfile", f"{PROFILE}-{version}", profile), resource("EdgeCluster", CLUSTER, spec)]
 
     def system_change(self, system: systems.System) -> list[dict]:
-        """Publishes a system, and returns the change that brings it and its Kubernetes to the cluster."""
+        """Publishes a system, and returns the change that brings it to the cluster."""
         self.hub.publish(system)
-        return self.change(
-            system.version, os={"pack": {"name": "system", "version": system.version}},
-            k8s={"pack": {"name": "edge-k8s", "version": system.kubernetes}})
+        return self.change(system.version, os={"pack": {"name": "system", "version": system.version}})
+
+    def kubernetes_change(self, kubernetes: systems.Kubernetes) -> list[dict]:
+        """Publishes a version of Kubernetes, and returns the change that brings it to the cluster."""
+        self.hub.publish(kubernetes)
+        return self.change(kubernetes.version, k8s={"pack": {"name": "edge-k8s", "version": kubernetes.version}})
 
     def memory(self) -> int:
         """Returns the bytes of memory that all hosts use."""

@@ -1,10 +1,12 @@
 """Runs commands without printing anything, since the terminal shows a checklist."""
 
+import os
 import shlex
 import subprocess
 from pathlib import Path
 
 PROJECT = Path(__file__).resolve().parents[2]
+CORBEL = Path(os.environ.get("CORBEL", PROJECT / ".build/debug/corbel")).absolute()
 # How many lines of a failed command's output an error contains.
 TAIL = 20
 

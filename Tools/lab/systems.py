@@ -1,76 +1,116 @@
-"""Builds the operating systems of the lab's hosts with packaging/make-slot-image, and caches them."""
+"""Builds the system images and the Kubernetes images of the lab's hosts with `corbel image`, and caches them."""
 
 import functools
+import json
 import os
 import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
-from . import containers, programs
-from .cache import CACHE, cached, fingerprint, sha256
+from . import containers, programs, roots
+from .cache import CACHE, cached, fingerprint
 from .programs import KUBERNETES
-from .shell import PROJECT, LabError, run
+from .shell import CORBEL, PROJECT, LabError, run
 
-# What this module, `containers` and `programs` need on the machine.
+# What this module, `roots`, `containers` and `programs` need on the machine.
 DEBIAN_PACKAGES = [
     "binutils", "ca-certificates", "debian-archive-keyring", "gcc", "libc6-dev", "mmdebstrap", "squashfs-tools",
     "systemd",
 ]
-PACKAGING = PROJECT / "packaging"
-PACKAGING_INPUTS = [PACKAGING / name for name in ["make-slot-image", "image", "corbel-agent.service"]]
+BUILDER = PROJECT / "Sources/Host/ImageBuilder"
+# What decides the content of an image. The program `corbel` itself changes far more often.
+BUILDER_INPUTS = [Path(__file__), BUILDER, PROJECT / "Sources/Content/ImageFormat"]
 LAB_FILES = Path(__file__).with_name("system")
-# The hosts run on this machine's kernel, without a boot loader, and the lab enters them without SSH.
-OPTIONS = ["--kernel", "none", "--compression", "lz4", "--without", "openssh-server"]
-CONTAINERD_CONFIGURATION = "etc/containerd/config.toml"
+KUBERNETES_VALUES = Path(__file__).with_name("kubernetes-values.yaml")
 BROKEN_KUBELET = '[Service]\nEnvironment="KUBELET_EXTRA_ARGS=--no-such-flag"\n'
 
 
 @dataclass(frozen=True)
-class System:
-    """An operating system for a host's slot."""
+class Image:
+    """An image file for hosts."""
 
     version: str
-    kubernetes: str
-    # A squashfs file system, and its SHA-256 digest in hexadecimal.
+    # The file, and its SHA-256 digest in hexadecimal.
     image: Path
     digest: str
-    # The Pack `system` of this version, as YAML.
+    # A file with its Pack.
     pack: Path
 
 
-def system(version: str, kubernetes: str = KUBERNETES, broken: bool = False) -> System:
+class System(Image):
+    """An operating system for a host's slot, with containerd but without Kubernetes. Its pack is `system`."""
+
+
+class Kubernetes(Image):
+    """Kubernetes, with all container images of the lab's cluster. Its pack is `edge-k8s`."""
+
+
+def system(version: str, broken: bool = False) -> System:
     """Returns a system with the current agent, and builds it if any of its inputs has changed.
 
     In a `broken` system, kubelet does not start. A new build deletes the previous one of the same version."""
-    return _system(version, kubernetes, broken)
+    return _system(version, broken)
 
 
-# A lab keeps the system that it started with, even if the agent is rebuilt meanwhile.
+def kubernetes(version: str = KUBERNETES) -> Kubernetes:
+    """Returns a Kubernetes image, and builds it if any of its inputs has changed."""
+    return _kubernetes(version)
+
+
+# A lab keeps the images that it started with, even if the programs are rebuilt meanwhile.
 @functools.cache
-def _system(version: str, kubernetes: str, broken: bool) -> System:
-    agent = _agent()
-    binaries = [programs.kubernetes(kubernetes) / name for name in ["kubeadm", "kubectl", "kubelet"]]
-    binaries += [programs.etcd() / name for name in ["etcdctl", "etcdutl"]]
-    archives = containers.archives(kubernetes)
+def _system(version: str, broken: bool) -> System:
+    agent, root = _agent(), roots.root("lab")
 
-    def build(directory: Path):
-        with tempfile.TemporaryDirectory(dir=directory) as name:
-            scratch = Path(name)
-            run("strip", "-o", scratch / "corbel-agent", agent)
-            _write_files(scratch / "files", binaries, broken)
-            (scratch / "images").mkdir()
-            for archive in archives:
-                os.link(archive, scratch / "images" / f"{archive.parent.name}.tar")
-            run(PACKAGING / "make-slot-image", directory / "system.img", "--version", version, *OPTIONS,
-                "--agent", scratch / "corbel-agent", "--cache", CACHE / "debian-roots",
-                "--files", LAB_FILES, "--files", scratch / "files", "--images", scratch / "images")
-        (directory / "digest").write_text(sha256(directory / "system.img"))
+    def prepare(scratch: Path) -> list:
+        run("strip", "-o", scratch / "corbel-agent", agent)
+        tree = scratch / "tree"
+        # The files are those of the cached root, so they are replaced and never written to.
+        run("cp", "--archive", "--link", root, tree)
+        for file in LAB_FILES.rglob("*"):
+            if file.is_file():
+                _replace(tree / file.relative_to(LAB_FILES), file.read_text())
+        _replace(tree / "etc/containerd/config.toml", _containerd_configuration())
+        if broken:
+            _replace(tree / "usr/lib/systemd/system/kubelet.service.d/20-broken.conf", BROKEN_KUBELET)
+        return ["build", "--from", tree, "--name", "system", "--agent", scratch / "corbel-agent"]
+
+    return System(*_build("systems", version, prepare, [LAB_FILES, agent, root.name, f"broken={broken}"]))
+
+
+@functools.cache
+def _kubernetes(version: str) -> Kubernetes:
+    binaries = [programs.kubernetes(version) / name for name in ["kubeadm", "kubectl", "kubelet"]]
+    binaries += [programs.etcd() / name for name in ["etcdctl", "etcdutl"]]
+    archives = containers.archives(version)
+
+    def prepare(scratch: Path) -> list:
+        for binary in binaries:
+            os.link(binary, scratch / binary.name)
+        for archive in archives:
+            os.link(archive, scratch / f"{archive.parent.name}.tar")
+        return ["kubernetes", "--from", scratch, "--images", scratch]
 
     # The names of the archives' directories cover the programs too.
-    key = fingerprint(Path(__file__), LAB_FILES, *PACKAGING_INPUTS, agent, f"broken={broken}",
-                      *[archive.parent.name for archive in archives])
-    entry = cached(CACHE / "systems" / f"{version}_{key}", build, replaces=f"{version}_*")
-    return System(version, kubernetes, entry / "system.img", (entry / "digest").read_text(), next(entry.glob("*.yaml")))
+    inputs = [archive.parent.name for archive in archives]
+    return Kubernetes(*_build("kubernetes", version, prepare, inputs, KUBERNETES_VALUES.read_text()))
+
+
+def _build(kind: str, version: str, prepare, inputs: list, values: str = "") -> tuple:
+    """Returns the fields of an `Image`, with more `values` in its pack.
+
+    `prepare` fills a temporary directory, and returns the arguments of `corbel image`."""
+    def build(directory: Path):
+        with tempfile.TemporaryDirectory(dir=directory) as scratch:
+            built = json.loads(run(CORBEL, "image", *prepare(Path(scratch)), "--version", version, "--for-containers",
+                                   "--no-push", "--out", directory / "image.img", "--output", "json"))
+        built["pack"]["spec"]["values"] += values
+        (directory / "pack.json").write_text(json.dumps(built["pack"]))
+        (directory / "digest").write_text(built["image"].rpartition(":")[2])
+
+    key = fingerprint(*BUILDER_INPUTS, *inputs, values)
+    entry = cached(CACHE / kind / f"{version}_{key}", build, replaces=f"{version}_*")
+    return version, entry / "image.img", (entry / "digest").read_text(), entry / "pack.json"
 
 
 def _agent() -> Path:
@@ -80,27 +120,17 @@ def _agent() -> Path:
     return agent
 
 
-def _write_files(root: Path, binaries: list[Path], broken: bool):
-    """Writes the files of the system that are not in `LAB_FILES`."""
-    (root / "usr/bin").mkdir(parents=True)
-    for binary in binaries:
-        os.link(binary, root / "usr/bin" / binary.name)
-    _write(root / CONTAINERD_CONFIGURATION, _containerd_configuration())
-    if broken:
-        _write(root / "usr/lib/systemd/system/kubelet.service.d/20-broken.conf", BROKEN_KUBELET)
-
-
 def _containerd_configuration() -> str:
     """Returns the product's configuration with one more option. Without it, pods that request protection from the OOM
     killer do not start on machines where root lacks CAP_SYS_RESOURCE, such as in a container."""
-    file = PACKAGING / "image/system" / CONTAINERD_CONFIGURATION
+    file = BUILDER / "Assets/containerd-config.toml"
     section = '[plugins."io.containerd.grpc.v1.cri"]\n'
     text = file.read_text()
     if section not in text:
         raise LabError(f"{file} has no section {section.strip()}, to which the lab adds restrict_oom_score_adj")
-    return text.replace(section, f"{section}  restrict_oom_score_adj = true\n")
+    return "# corbel: keep\n" + text.replace(section, f"{section}  restrict_oom_score_adj = true\n")
 
 
-def _write(file: Path, text: str):
-    file.parent.mkdir(parents=True, exist_ok=True)
-    file.write_text(text)
+def _replace(file: Path, text: str):
+    """Writes a file that everybody may read, whatever the umask is."""
+    run("install", "-D", "--mode=644", "/dev/stdin", file, input=text)

@@ -1,4 +1,4 @@
-"""packaging/image/import-images with Debian's containerd, which runs in namespaces of its own. Needs root."""
+"""A system's import-images with Debian's containerd, which runs in namespaces of its own. Needs root."""
 
 import hashlib
 import io
@@ -9,16 +9,12 @@ import subprocess
 import tarfile
 import tempfile
 import unittest
-from importlib.machinery import SourceFileLoader
-from importlib.util import module_from_spec, spec_from_loader
 from pathlib import Path
 
 from lab import programs
 from lab.cache import CACHE, cached
 
-PACKAGING = Path(__file__).parents[2] / "packaging"
-maker = module_from_spec(spec_from_loader("maker", SourceFileLoader("maker", str(PACKAGING / "make-slot-image"))))
-maker.__loader__.exec_module(maker)
+SCRIPT = Path(__file__).parents[2] / "Sources/Host/ImageBuilder/Assets/import-images"
 
 PAUSE, PROXY, NEXT_PROXY = "registry.k8s.io/pause:3.10", "registry.k8s.io/proxy:v1", "registry.k8s.io/proxy:v2"
 IMPORTED, PINNED = "corbel.dev/image-id", "io.cri-containerd.pinned"
@@ -65,12 +61,13 @@ class ImportTests(unittest.TestCase):
 
     def system(self, *archives: dict[str, str]) -> Path:
         """Makes a system with these archives, each with the content of its images by their names."""
-        root, sources = (Path(tempfile.mkdtemp(dir=self.directory)) for _ in range(2))
+        root = Path(tempfile.mkdtemp(dir=self.directory))
+        place = root / "usr/share/corbel/images"
+        place.mkdir(parents=True)
         for index, images in enumerate(archives):
-            write_archive(sources / f"{index}.tar", images)
-        maker.add_images(root, sources)
+            write_archive(place / f"{index}.tar", images)
         (root / "usr/lib/corbel").mkdir(parents=True)
-        shutil.copy(PACKAGING / "image/import-images", root / "usr/lib/corbel")
+        shutil.copy(SCRIPT, root / "usr/lib/corbel")
         return root
 
     def boot(self, system: Path) -> int:
@@ -105,6 +102,14 @@ class ImportTests(unittest.TestCase):
         self.boot(new)
         self.assertNotEqual(self.digest(PROXY), before)
 
+    def test_kubernetes_images_bring_their_own(self):
+        system, old, new = self.system({PAUSE: "pause"}), self.system({PROXY: "1"}), self.system({NEXT_PROXY: "2"})
+        self.inside("mkdir", "/run/corbel-kubernetes")
+        self.inside("ln", "-s", old, "/run/corbel-kubernetes/active")
+        self.assertEqual(self.boot(system), 2)
+        self.inside(system / "usr/lib/corbel/import-images", "--next", new / "usr/share/corbel/images")
+        self.assertEqual(self.labelled(PINNED), {PAUSE, PROXY, NEXT_PROXY})
+
     def test_a_removed_image_is_imported_again(self):
         system = self.system({PAUSE: "pause"}, {PROXY: "1"})
         self.boot(system)
@@ -134,13 +139,10 @@ class ImportTests(unittest.TestCase):
         with self.assertRaisesRegex(RuntimeError, "ctr: "):
             self.prepare(system)
 
-    def test_archives_must_agree_on_a_name(self):
-        with self.assertRaisesRegex(SystemExit, f"another image named {PAUSE}"):
-            self.system({PAUSE: "one"}, {PAUSE: "another"})
-
 
 def write_archive(path: Path, images: dict[str, str]):
-    files, manifest = {}, []
+    """Writes an archive, and beside it the list of its images."""
+    files, manifest, lines = {}, [], []
     for name, content in images.items():
         layer = tar_of({"program": content.encode()})
         digest = hashlib.sha256(layer).hexdigest()
@@ -148,6 +150,8 @@ def write_archive(path: Path, images: dict[str, str]):
         configuration = {"architecture": "amd64", "os": "linux", "rootfs": layers}
         files |= {f"{digest}.tar": layer, f"{digest}.json": json.dumps(configuration).encode()}
         manifest.append({"Config": f"{digest}.json", "RepoTags": [name], "Layers": [f"{digest}.tar"]})
+        lines.append(f"{name} sha256:{hashlib.sha256(files[f'{digest}.json']).hexdigest()}\n")
+    path.with_suffix(".images").write_text("".join(lines))
     path.write_bytes(tar_of(files | {"manifest.json": json.dumps(manifest).encode()}))
 
 

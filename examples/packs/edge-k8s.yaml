@@ -1,4 +1,4 @@
-# Kubernetes, set up by kubeadm. The programs are in the system image, so the version must be the one that it contains.
+# Kubernetes, set up by kubeadm. `corbel image kubernetes` writes such a pack; this one adds a setting.
 apiVersion: corbel.dev/v1alpha1
 kind: Pack
 metadata:
@@ -10,6 +10,10 @@ spec:
   version: 1.33.6
   layer: k8s
   values: |
+    options:
+      kubernetes:
+        # The name under which `corbel image kubernetes` pushes the image. Its version must be the pack's.
+        uri: corbel/edge-k8s:1.33.6
     cluster:
       # kubeadm's own configuration documents, by name.
       config:

@@ -27,8 +27,8 @@ spec:
           # Runs at every boot, so a change reboots the hosts.
           initramfs:
             - name: panic
-              commands:
-                - sysctl -w kernel.panic=10
+              sysctl:
+                kernel.panic: 10
           # Runs repeatedly, so a change reloads the configuration and restarts nothing.
           reconcile:
             - name: time servers

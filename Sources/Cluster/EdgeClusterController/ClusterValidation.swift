@@ -1,3 +1,4 @@
+import CloudConfig
 public import CorbelAPI
 
 /// Validation of an EdgeCluster beyond its schema and `PoolValidation`. The API server rejects violations; the
@@ -15,7 +16,15 @@ public enum ClusterValidation {
                 MaintenanceWindows.durationSeconds)
         }
         return ([ObjectName.problem(ofOwner: cluster.name), hostCountProblem(of: cluster)] + limits + windows)
-            .compactMap(\.self)
+            .compactMap(\.self) + keyProblems(of: cluster) + (cluster.network?.dynamicDNSProblems ?? [])
+    }
+
+    private static func keyProblems(of cluster: EdgeCluster) -> [FieldError] {
+        cluster.sshAuthorizedKeys.enumerated().compactMap { index, text in
+            if SSHKey.lines(in: text).allSatisfy(SSHKey.isValid) { return nil }
+            // The value may be a private key, pasted by mistake.
+            return FieldError(.invalid, "spec.sshAuthorizedKeys[\(index)]", SSHKey.requirement)
+        }
     }
 
     private static func hostCountProblem(of cluster: EdgeCluster) -> FieldError? {

@@ -63,7 +63,7 @@ struct EdgeClusterStatus {
             set(.userDataValid, .isFalse, ConditionReason(named: blocker.reason), blocker.message, now)
             waits.append(blocker)
         } else if userData.isRequested {
-            set(.userDataValid, .isTrue, .valid, "", now)
+            set(.userDataValid, .isTrue, .valid, userData.warnings.joined(separator: "; "), now)
         } else if cluster.condition(.userDataValid) != nil {
             set(.userDataValid, .isTrue, .notRequested, "", now)
         }

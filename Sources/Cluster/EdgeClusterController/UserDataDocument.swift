@@ -1,7 +1,7 @@
+import CloudConfig
 import ClusterControllers
 import ControlLoop
 public import CorbelAPI
-import HostStateMachine
 
 /// The user data of a cluster's hosts: turns the text in the user's Secret into a Secret with the document that hosts
 /// apply.
@@ -56,6 +56,12 @@ struct UserDataDocument {
 
     /// Whether hosts have to wait, because there is no valid user data yet.
     var blocksHosts: Bool { blocker != nil && stored == nil }
+
+    /// What has no effect in the document, or may not have the intended one.
+    var warnings: [String] {
+        let all = document.map(UserData.warnings(of:)) ?? []
+        return all.prefix(8).map { String($0.prefix(300)) } + (all.count > 8 ? ["\(all.count - 8) more warnings"] : [])
+    }
 
     /// Creates, updates or deletes the hosts' Secret.
     func ensure(_ decision: inout Decision) {
@@ -116,5 +122,10 @@ extension ClusterValidation {
     /// - Parameter secrets: The Secrets of the cluster's namespace.
     public static func userDataProblem(of cluster: EdgeCluster, secrets: [Secret], readYAML: YAMLReader) -> String? {
         UserDataDocument(of: cluster, in: Snapshot(secrets.map { Unstructured($0) }), readYAML).blocker?.message
+    }
+
+    /// Returns the warnings that the cluster's status would show about its user data.
+    public static func userDataWarnings(of cluster: EdgeCluster, secrets: [Secret], readYAML: YAMLReader) -> [String] {
+        UserDataDocument(of: cluster, in: Snapshot(secrets.map { Unstructured($0) }), readYAML).warnings
     }
 }

@@ -26,6 +26,13 @@ public struct UserFacingError: Error, Hashable {
     /// Creates the error for a request that a server has rejected, with a hint that depends on the reason.
     public init(response error: StatusError) { self.init(error.message, hint: Self.hint(for: error)) }
 
+    /// Returns a failure to connect to a server.
+    public static func connection(_ message: String, hint: String) -> UserFacingError {
+        var failure = UserFacingError(message, hint: hint)
+        failure.isAboutConnection = true
+        return failure
+    }
+
     /// Returns the error for a cluster that does not exist.
     public static func noCluster(_ name: String, in namespace: String) -> UserFacingError {
         UserFacingError("there is no cluster \"\(name)\" in the namespace \(namespace)", hint: clusterHint)

@@ -8,14 +8,18 @@ public import PKI
 ///
 /// The signature covers `index.json`, from which everything else is reached by its digest.
 public struct AirGapBundle: Sendable {
-    /// A container image or a system image in a bundle.
+    /// A container image, a system image or a Kubernetes image in a bundle.
     public struct Image: Sendable {
         public let name: ImageReference
         let root: ImageManifest
         /// The blobs of all its platforms.
         public let blobs: [Descriptor]
 
-        public var isSystem: Bool { root.descriptor.artifactType == .systemImage }
+        /// What it is: `system`, `kubernetes`, or `image` for a container image.
+        public var kind: String {
+            let type = root.descriptor.artifactType
+            return type == .systemImage ? "system" : type == .kubernetesImage ? "kubernetes" : "image"
+        }
     }
 
     /// The digest of the index, which identifies the bundle.
@@ -109,6 +113,28 @@ public struct AirGapBundle: Sendable {
         for image in images {
             let source = SourceImage(name: image.name, root: image.root, source: layout, repository: .unnamed)
             try await mirror.push(source, platforms: contents.platforms)
+        }
+    }
+
+    /// Copies the images, as for the cache of a host. The store verifies each blob.
+    ///
+    /// - Parameters:
+    ///   - mirror: Receives the container images.
+    ///   - repository: Receives the files of system images and Kubernetes images, without manifests.
+    ///   - progress: Receives the name of each image before it is copied.
+    public func copyImages(
+        to mirror: ImageMirror, imageFilesTo repository: Repository, progress: (ImageReference) -> Void
+    ) async throws {
+        for image in images {
+            progress(image.name)
+            if image.root.isImageFile {
+                for file in image.root.layers {
+                    try await mirror.store.copy(file, from: layout, in: .unnamed, to: repository)
+                }
+            } else {
+                let source = SourceImage(name: image.name, root: image.root, source: layout, repository: .unnamed)
+                try await mirror.push(source, platforms: contents.platforms)
+            }
         }
     }
 

@@ -1,8 +1,5 @@
 public import OCI
 
-/// The bytes of a blob in chunks. The next chunk is only produced when it is requested.
-public typealias ByteStream = AsyncThrowingStream<[UInt8], any Error>
-
 /// Read access to OCI content: a registry, local or remote, or a bundle.
 ///
 /// Failures are `StatusError`s, such as `forbidden`, or `serviceUnavailable` if the source cannot be reached.
@@ -13,11 +10,20 @@ public protocol ContentSource: Sendable {
     /// Returns the bytes of a blob from `offset` on. They are not verified. Throws `notFound`.
     func readBlob(_ digest: Digest, in repository: Repository, from offset: Int64) async throws -> ByteStream
 
+    /// Returns the bytes of a blob in a range that is not empty; fewer if it ends before. Throws `notFound`.
+    func readBlob(_ digest: Digest, in repository: Repository, range: Range<Int64>) async throws -> ByteStream
+
     /// Returns a manifest; `nil` if it does not exist. A manifest that is requested by digest has that digest.
     func manifest(_ reference: ManifestReference, in repository: Repository) async throws -> ImageManifest?
 
     /// Returns the tags of a repository, sorted; empty if it does not exist.
     func tags(in repository: Repository) async throws -> [String]
+}
+
+extension ContentSource {
+    public func readBlob(_ digest: Digest, in repository: Repository, range: Range<Int64>) async throws -> ByteStream {
+        try await readBlob(digest, in: repository, from: range.lowerBound).limited(to: range.count)
+    }
 }
 
 /// OCI content that can be written. A blob or a manifest is either absent or complete and verified.

@@ -12,6 +12,9 @@ public struct ImageManifest: Sendable, Hashable {
     public let layers: [Descriptor]
     /// The manifests of an index.
     public let manifests: [Descriptor]
+
+    /// Whether this is a system image or a Kubernetes image, whose only layer is the file.
+    public var isImageFile: Bool { [.systemImage, .kubernetesImage].contains(descriptor.artifactType) }
     /// The manifest that this one describes, as a signature does.
     public let subject: Descriptor?
 

@@ -20,6 +20,8 @@ public struct MediaType: Sendable, Hashable, CustomStringConvertible {
 
     /// A system image. It is the type of the artifact and of its only layer, which is written to a slot.
     public static let systemImage = MediaType("application/vnd.corbel.system.v1")
+    /// A Kubernetes image. It is the type of the artifact and of its only layer, which hosts mount.
+    public static let kubernetesImage = MediaType("application/vnd.corbel.kubernetes.v1")
     /// A pack: its configuration is the Pack as JSON, and its layers are the Pack's charts and manifests.
     public static let pack = MediaType("application/vnd.corbel.pack.v1+json")
     /// The content of a `RevisionLayer`.

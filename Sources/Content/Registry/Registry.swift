@@ -26,6 +26,11 @@ public struct Registry: ContentStore {
 
     // MARK: Blobs
 
+    /// Returns the file in which the registry in `directory` keeps a blob. The file never changes, so it may be linked.
+    public static func path(ofBlob digest: Digest, in repository: Repository, below directory: String) -> String {
+        "\(directory)/\(StorageKey.blob(digest, in: repository))"
+    }
+
     public func size(ofBlob digest: Digest, in repository: Repository) async throws -> Int64? {
         try await storage.file(StorageKey.blob(digest, in: repository))?.size
     }
@@ -35,6 +40,14 @@ public struct Registry: ContentStore {
             return try await storage.read(StorageKey.blob(digest, in: repository), from: offset)
         } catch let error as StatusError where error.reason == .notFound {
             throw StatusError(.notFound, "the project \(repository.project) has no blob \(digest)")
+        }
+    }
+
+    /// Returns the blobs that a repository shares with the others of its project, the newest first.
+    public func blobs(in repository: Repository) async throws -> [Descriptor] {
+        let files = try await storage.files(below: "\(StorageKey.blobs)/\(repository.project)")
+        return files.filter { !$0.isTemporary }.sorted { $0.modified > $1.modified }.compactMap { file in
+            file.digest.map { Descriptor(mediaType: .bytes, digest: $0, size: file.size) }
         }
     }
 

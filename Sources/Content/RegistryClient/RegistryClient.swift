@@ -44,9 +44,20 @@ public struct RegistryClient: ContentStore {
     }
 
     public func readBlob(_ digest: Digest, in repository: Repository, from offset: Int64) async throws -> ByteStream {
-        let range = offset > 0 ? [HTTPRequest.Header("Range", "bytes=\(offset)-")] : []
-        let request = HTTPRequest("GET", url(repository, "blobs/\(digest)"), headers: range, isBulk: true)
-        let response = try await session.open(request, in: repository, tolerating: offset > 0 ? [416] : [])
+        try await read(digest, in: repository, from: offset, range: offset > 0 ? "bytes=\(offset)-" : nil)
+    }
+
+    public func readBlob(_ digest: Digest, in repository: Repository, range: Range<Int64>) async throws -> ByteStream {
+        let header = "bytes=\(range.lowerBound)-\(range.upperBound - 1)"
+        return try await read(digest, in: repository, from: range.lowerBound, range: header).limited(to: range.count)
+    }
+
+    private func read(
+        _ digest: Digest, in repository: Repository, from offset: Int64, range: String?
+    ) async throws -> ByteStream {
+        let headers = range.map { [HTTPRequest.Header("Range", $0)] } ?? []
+        let request = HTTPRequest("GET", url(repository, "blobs/\(digest)"), headers: headers, isBulk: true)
+        let response = try await session.open(request, in: repository, tolerating: range == nil ? [] : [416])
         if response.status == 416 { return ByteStream(unfolding: { nil }) }
         guard offset > 0, response.status != 206 else { return response.stream.body }
         // A registry may ignore the range.

@@ -22,6 +22,9 @@ public struct SHA256Digest: Sendable {
         SHA256.hash(data: bytes).withUnsafeBytes(\.hexadecimal)
     }
 
+    /// Returns the 32 bytes of the digest of `bytes`.
+    public static func bytes(of bytes: [UInt8]) -> [UInt8] { SHA256.hash(data: bytes).withUnsafeBytes { Array($0) } }
+
     /// Returns the 32 bytes of the HMAC-SHA-256 of `bytes` (RFC 2104).
     public static func hmac(of bytes: [UInt8], key: [UInt8]) -> [UInt8] {
         HMAC<SHA256>.authenticationCode(for: bytes, using: SymmetricKey(data: key)).withUnsafeBytes { Array($0) }

@@ -81,12 +81,16 @@ public struct ClientIdentity: Sendable, Hashable {
     /// The HTTP proxy to connect through (`CONNECT`); `nil` to connect directly. TLS runs through the proxy to the
     /// server itself.
     public var proxy: SocketEndpoint?
+    /// `user:password` for the proxy's basic authentication (RFC 7617).
+    public var proxyCredentials: String?
     /// DNS overrides, from a host name in a URL to an address or another name. The server's certificate must still
     /// match the name in the URL.
     public var hosts: [String: String]
     /// Whether a failed connection attempt is repeated. The pause between attempts grows to a minute, and later
     /// requests wait for it too, so a health check would notice late that a server is back.
     public var retriesConnections = true
+    /// Whether the client may use the connections of other clients with the same identity.
+    public var sharesConnections = true
 
     public init(
         caBundle: [UInt8] = [], certificate: [UInt8] = [], privateKey: [UInt8] = [], proxy: SocketEndpoint? = nil,

@@ -33,6 +33,9 @@ public protocol SlotStore: Sendable {
 
     func content(of slot: Slot) async throws -> SlotState
 
+    /// Returns the bytes of a slot in a range. They are not verified. Throws `invalid` outside the slot.
+    func read(_ range: Range<Int64>, of slot: Slot) async throws -> [UInt8]
+
     /// Returns the largest size in bytes of an image for the inactive slot; `nil` if only the file system limits it.
     func inactiveSlotCapacity() async throws -> Int64?
 

@@ -14,8 +14,8 @@ public protocol KubernetesDistribution: Sendable {
 
     /// The service that runs the node's pods.
     var nodeService: String { get }
-    /// The programs that belong to a version of Kubernetes. To upgrade to the version of another system, the agent
-    /// runs that system's programs of these names.
+    /// The programs that belong to a version of Kubernetes. To upgrade to the version of another image, the agent
+    /// runs that image's programs of these names.
     var programs: Set<String> { get }
     var layout: NodeLayout { get }
     var datastore: DatastoreConfiguration { get }
@@ -66,7 +66,7 @@ public protocol KubernetesDistribution: Sendable {
     /// - Parameters:
     ///   - isFirst: Whether the host is the first of the cluster to be upgraded. The first host also upgrades the
     ///     cluster-wide components.
-    ///   - restartsNode: Whether ``nodeService`` restarts at the end. If not, the caller reboots into the new version.
+    ///   - restartsNode: Whether ``nodeService`` restarts at the end. If not, the caller starts the new version.
     func upgrade(
         _ node: NodeSpecification, from current: String, isFirst: Bool, restartsNode: Bool
     ) throws -> [HostStep]

@@ -1,3 +1,5 @@
+import CloudConfig
+import ClusterControllers
 import CorbelAPI
 public import Effects
 import HostStateMachine
@@ -43,11 +45,13 @@ public struct Agent: Sendable {
         try await record.prepare()
         let facts = try await HostFactsReader(effects: effects, record: record, address: configuration.address).facts()
         logger.notice("booted", metadata: ["slot": "\(facts.booted.rawValue)"])
-        if let proxy = configuration.proxy {
-            logger.notice("connecting to the hub through a proxy", metadata: ["proxy": "\(proxy)"])
-        }
         let hub = HubLink(configuration, effects: effects, logger: logger)
-        let registration = try await hub.register()
+        let site = SiteStore(directory: configuration.dataDirectory, files: effects.files, logger: logger)
+        try await hub.use(site.record().confirmed.laidForHub(over: site.ownProperties()))
+        let screen = RegistrationScreen(effects: effects, logger: logger)
+        let labels = await site.userData()?.registration.labels ?? [:]
+        let registration = try await hub.register(labels: labels) { await screen.show($0) }
+        await screen.showSuccess(of: registration)
         logger.notice(
             "registered with the hub",
             metadata: ["namespace": "\(registration.namespace)", "host": "\(registration.name)"])
@@ -77,6 +81,7 @@ private struct AgentServices: Sendable {
     let directory: SiteDirectory
     let access: SiteAccess
     let link: MachineLink
+    let system: SystemLink
     let handover: SiteHandover
     let cache: ContentCache
 
@@ -104,10 +109,13 @@ private struct AgentServices: Sendable {
         link = MachineLink(
             hostName: registration.name, address: configuration.address, namespace: registration.namespace,
             owners: { await OwnerClients(access: access, hub: hub).inOrder() }, time: effects.time, logger: logger)
+        system = SystemLink(registration, hub: hub, machine: link, time: effects.time, logger: logger)
         let clients = PeerClients(configuration: configuration, namespace: registration.namespace, access: access)
         let fetcher = ContentFetcher(
             registry: Registry(
                 directory: record.contentDirectory, files: effects.files, time: effects.time, random: effects.random),
+            images: HostImages(
+                keyDirectory: record.trustedKeyDirectory, files: effects.files, slots: effects.slots, logger: logger),
             sources: { await clients.sources() }, room: { try await record.imageRoom() })
         cache = ContentCache(fetcher, time: effects.time, logger: logger)
     }
@@ -149,7 +157,10 @@ private struct AgentServices: Sendable {
         let executor = self.executor
         let driver = HostDriver(
             effects: effects, executor: executor, handover: handover, facts: facts,
-            report: { [link] in await link.record($0) }, deliver: { [link] in await link.deliverIfPossible() },
+            report: { [link] in
+                await executor.stages.observe($0)
+                await link.record($0)
+            }, deliver: deliverReports,
             logger: logger)
         let finder = SiteFinder(
             registration: registration, effects: effects, hub: hub, directory: directory, access: access,
@@ -169,14 +180,19 @@ private struct AgentServices: Sendable {
             { try await supervise("site finder", finder.run) },
             { try await supervise("pivot importer", importer.run) },
             {
+                await executor.stages.agentDidStart(in: facts.booted)
+                try await executor.stages.waitForBoot()
                 try await ImageImport(effects: effects, logger: logger).waitUntilDone()
                 try await driver.run(events, send: send)
             },
             { await link.deliverChanges() },
             { try await supervise("reconcile stage", executor.runReconcileStage) },
+            { try await supervise("user data", UserDataFollower(executor: executor) { await link.machine }.run) },
             { try await supervise("inventory reporter", inventory.run) },
             { try await supervise("heartbeat") { try await hub.keepAlive() } },
             { try await supervise("request handler", requests.run) },
+            { try await supervise("site properties", siteProperties.run) },
+            { try await manageSystem(send) },
             configuration.acceptsConnections ? connect : nil,
             {
                 try await supervise("machine link") {
@@ -202,16 +218,36 @@ private struct AgentServices: Sendable {
         ])
     }
 
+    /// Follows `spec.system` of the EdgeHost, and shows during a trial that the agent runs, until it is cancelled.
+    private func manageSystem(_ send: @escaping @Sendable (HostEvent) -> Void) async throws {
+        let monitor = TrialMonitor(effects: effects, record: record)
+        try await runTogether([
+            { try await supervise("system link") { try await system.run(send) } },
+            { try await supervise("trial monitor") { try await monitor.run { await isCommitted() } } },
+        ])
+    }
+
+    /// Whether the booted slot is known to be the committed one.
+    private func isCommitted() async -> Bool { await link.report.map { $0.booted == $0.committed } ?? false }
+
+    private func deliverReports() async {
+        await link.deliverIfPossible()
+        await system.deliverProgress()
+    }
+
     /// Fetches, keeps and serves content, until it is cancelled.
     private func manageContent() async throws {
         let site = SiteContentReader(link: link, access: access)
+        let preloaded = PreloadedContent(dataDirectory: configuration.dataDirectory, files: effects.files)
         let keeper = ContentKeeper(
             cache: cache, plan: { try await site.plan() },
             reported: { [link] in await link.machine?.content?.revisions ?? [] },
-            report: { [link] in await link.record($0) }, time: effects.time, logger: logger)
+            report: { [link] in await link.record($0) },
+            keepsAll: { [link] in try await preloaded.isKept(hasJoined: await link.machine?.hasBootstrapped == true) },
+            time: effects.time, logger: logger)
         let servers = ContentServers(
             address: configuration.address, registration: registration, cache: cache, site: site, effects: effects,
-            logger: logger)
+            logger: logger, reachability: { [hub] in await hub.reachability })
         try await runTogether([
             { await cache.run() },
             { try await supervise("content keeper", keeper.run) },
@@ -234,6 +270,17 @@ private struct AgentServices: Sendable {
                 "cannot prefetch the settings of a revision",
                 metadata: ["revision": "\(target.revision)", "error": "\(error)"])
         }
+    }
+
+    private var siteProperties: SitePropertyKeeper {
+        SitePropertyKeeper(
+            address: configuration.address, effects: effects,
+            store: SiteStore(directory: configuration.dataDirectory, files: effects.files, logger: logger), hub: hub,
+            isMember: { [record] in try await record.settings() != nil },
+            isBusy: { [link] in
+                guard let phase = await link.report?.task?.phase else { return false }
+                return [.applying, .rebooting, .validating].contains(phase)
+            }, logger: logger)
     }
 
     private var settings: SettingsReader {
@@ -268,7 +315,11 @@ private struct AgentServices: Sendable {
             site: access, record: record
         )
         while true {
-            let observation = await reader.read()
+            var observation = await reader.read()
+            observation.health.hub = await hub.reachability
+            if case .failing = observation.health.hub, await !isCommitted() {
+                observation.health.neighbourReachesHub = await HubProbe(access: access).neighbourReachesHub()
+            }
             await link.record(observation)
             send(.health(observation.health))
             try await effects.time.sleep(for: configuration.healthInterval)

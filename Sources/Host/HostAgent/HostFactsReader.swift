@@ -15,10 +15,12 @@ struct HostFactsReader: Sendable {
         slots.a = Self.content(try await effects.slots.content(of: .a))
         slots.b = Self.content(try await effects.slots.content(of: .b))
         let journal = try await record.journal()
-        return HostFacts(
+        var facts = HostFacts(
             booted: booted, bootID: try await effects.power.bootID(), slots: slots,
             bootBlocks: try await bootBlocks(booted, journal), journal: journal,
             hasDatastoreMember: try await effects.datastore(at: address).isMember())
+        facts.failedBoot = await TrialMonitor(effects: effects, record: record).lastFailedBoot()
+        return facts
     }
 
     /// Returns the boot variables. If their partition cannot be mounted, a good system starts without them after a

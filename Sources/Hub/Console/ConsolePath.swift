@@ -50,5 +50,10 @@ enum ConsolePath {
         return requested
     }
 
+    /// Returns the path in the QR code on a machine's screen.
+    static func pairing(_ host: ObjectKey, _ code: PairingCode) -> String {
+        "\(root)hosts/\(host.namespace)/\(host.name)/\(code.digits)"
+    }
+
     static func host(_ host: some Resource) -> String { "\(root)hosts/\(host.namespace)/\(host.name)" }
 }

@@ -24,6 +24,10 @@ struct ConsoleRouter {
         case ("updates", 3): return try await update(namespace: path[1], name: path[2])
         case ("hosts", 3):
             return HostPage(host: try await read(EdgeHost.self, namespace: path[1], name: path[2]), now: now)
+        case ("hosts", 4):
+            guard let code = PairingCode(path[3]) else { throw Self.noSuchPage }
+            let host = try await client.find(EdgeHost.self, namespace: path[1], name: path[2])
+            return PairingPage(key: EdgeHost.key(namespace: path[1], name: path[2]), code: code, host: host)
         default: throw Self.noSuchPage
         }
     }
@@ -144,10 +148,16 @@ struct ConsoleRouter {
             let key = ClusterUpdate.key(namespace: path[1], name: path[2])
             try await amend(key) { try patch(of: ClusterUpdate(json: $0.json), path[3], form) }
         case ("hosts", 4) where path[3] == "approve":
-            let approval = HostApproval(expectedKey: form["key"] ?? "")
+            let approval = try HostApproval(code: form["key"] ?? "")
             try await amend(EdgeHost.key(namespace: path[1], name: path[2])) {
                 try approval.patch(EdgeHost(json: $0.json))
             }
+        case ("hosts", 5) where path[4] == "approve":
+            let (approval, key) = (try HostApproval(code: path[3]), EdgeHost.key(namespace: path[1], name: path[2]))
+            if try await !client.exists(key) {
+                _ = try await client.create(approval.newHost(key), by: Self.fieldManager)
+            }
+            try await amend(key) { try approval.patch(EdgeHost(json: $0.json)) }
         default: throw Self.noSuchPage
         }
     }

@@ -8,7 +8,7 @@ import ResourceClient
 /// until a pivot has moved them to the site; read the bootstrap Secret of its machine; and read the cluster that has
 /// claimed it, with its revisions and updates. A control-plane host acts for its site: it may write the status of the
 /// cluster, its revisions and its updates, read the user data for the site's hosts and the Secrets that supply the
-/// cluster's variables and layers, and sign the site's CertificateSigningRequests. Everything else is forbidden.
+/// cluster's variables, layers and DNS key, and sign the site's CertificateSigningRequests. All else is forbidden.
 public struct HostAuthorizer: Authorizer {
     /// Reads objects as the server itself. Decisions about a host depend on its EdgeHost and its cluster.
     private let reader: @Sendable (ObjectKey) async throws -> Unstructured?
@@ -138,7 +138,7 @@ public struct HostAuthorizer: Authorizer {
         if let cluster = try await cluster(of: host, edgeHost.consumerCluster) {
             context.isControlPlane = cluster.isOfControlPlane(host.name)
             context.mayReport = isRestored(cluster) ? cluster.mayReport(host.name) : context.isControlPlane
-            context.variableSecrets = cluster.variableSecretNames
+            context.siteSecrets = cluster.siteSecretNames
         }
         if attributes.resource == HostMachine.definition.groupResource, !attributes.name.isEmpty {
             let key = HostMachine.key(namespace: host.namespace, name: attributes.name)

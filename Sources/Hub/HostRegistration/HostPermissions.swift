@@ -14,8 +14,8 @@ enum HostPermissions {
         var isControlPlane = false
         /// Whether the host may report what the site runs.
         var mayReport = false
-        /// The Secrets that supply the cluster's sensitive variables.
-        var variableSecrets: [String] = []
+        /// The Secrets that supply the cluster's sensitive variables and its DNS key.
+        var siteSecrets: [String] = []
         /// Whether the HostMachine in the request is the host's own, and not a stale copy.
         var namedMachineIsOwn = false
         /// The cluster of the ClusterRevision, ClusterUpdate, CertificateSigningRequest or Secret in the request.
@@ -47,7 +47,7 @@ enum HostPermissions {
             return isCollection ? isGetOrList : context.namedObjectCluster == cluster && (isGetOrList || writesStatus)
         case Secret.definition.groupResource:
             guard let cluster = context.cluster else { return false }
-            let siteSecrets = context.variableSecrets + [EdgeCluster.userDataDocumentName(cluster)]
+            let siteSecrets = context.siteSecrets + [EdgeCluster.userDataDocumentName(cluster)]
             // The name of a cluster has no dot, so no Secret of another cluster has this prefix.
             let isOfLayer = request.name.hasPrefix(ObjectName.layerSecret("", of: cluster))
             let isForSite = context.isControlPlane && (isOfLayer || siteSecrets.contains(request.name))

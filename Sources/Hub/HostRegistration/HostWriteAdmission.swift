@@ -14,10 +14,12 @@ public struct HostWriteAdmission: AdmissionPlugin {
     /// The fields of an EdgeHost that a compromised host must not change. A revocation needs the token, so that it can
     /// be revoked too, and the EdgeHost is kept until the certificate expires. The key identifies a host that has lost
     /// its certificate. A heartbeat time in the future would end the soak time of a fleet rollout early. A forged
-    /// `Reachable` condition would hide that heartbeats are missing; the agent reports no conditions of its own.
+    /// `Reachable` condition would hide that heartbeats are missing; the agent reports no conditions of its own. A
+    /// host may pull the image of its assigned task.
     private static let protectedPaths = [
         EdgeHost.fields.registrationToken.path, EdgeHost.fields.certificateExpiry.path,
         EdgeHost.fields.publicKeyDigest.path, EdgeHost.fields.lastHeartbeatTime.path, FieldSchema.conditions.path,
+        EdgeHost.fields.assignedTask.path, EdgeHost.fields.observedRetries.path, EdgeHost.fields.siteInputsHash.path,
     ]
 
     public let kinds: Set<GroupKind>? = nil

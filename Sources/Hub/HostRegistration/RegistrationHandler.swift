@@ -1,3 +1,4 @@
+import APIMachinery
 public import APIServer
 import CorbelAPI
 public import Effects
@@ -7,22 +8,25 @@ public import ResourceClient
 /// Issues certificates to hosts, receives their heartbeats, and passes users' requests on to them.
 ///
 ///     POST /registration/v1alpha1/hosts   {"name", "signingRequest", "token"?, "namespace"?, "address"?,
-///                                          "certificate"?}
+///                                          "certificate"?, "labels"?, "inventory"?}
 ///     POST /registration/v1alpha1/renew   {"signingRequest"}           with the certificate to renew
 ///     POST /registration/v1alpha1/heartbeat  {}                        with the host's certificate
 ///     POST /registration/v1alpha1/response  {"id", "text"}             with the host's certificate
+///     POST /registration/v1alpha1/site    {"outcome", "address"}       with the host's certificate
 ///
 /// The first two give an approved host {"state", "namespace", "name", "certificate", "caBundle", "revisionKey"}. The
 /// host keeps the first `revisionKey` that it receives, and accepts only revisions that are signed with it. A heartbeat
 /// returns {"state", "requests"?: {"logs"?, "restart"?, "connect"?}}: each ``HostRequest``, until the host has
-/// responded, and {"cluster"} while users request connections to the host's cluster (``SiteConnectionHandler``).
+/// responded, and {"cluster"} while users request connections to the host's cluster (``SiteConnectionHandler``). It
+/// also returns the EdgeHost's "resourceVersion". When that changes, the host requests its site properties, and gets
+/// {"assignment"?}.
 ///
 /// A token approves the host that presents it, unless the token says otherwise, and determines its namespace. The
 /// host may keep using the token after it has expired or was deleted, and its key identifies it if it has neither token
 /// nor certificate.
 ///
-/// A new host without a token needs a pre-created EdgeHost, and waits for approval. A host that has a certificate of
-/// this hub but no EdgeHost, after a deletion or a restore of the hub, also waits for approval.
+/// A new host without a valid token needs a pre-created EdgeHost, and waits unless that is approved for its key. A host
+/// that has a certificate of this hub but no EdgeHost, after a deletion or a restore of the hub, waits for approval.
 ///
 /// An EdgeHost belongs to the key in `spec.signingRequestDigest`, or else to the first key that registered. Other keys
 /// are rejected while the EdgeHost exists.
@@ -78,6 +82,7 @@ public struct RegistrationHandler: RequestHandler {
             case "hosts": return try await register(body)
             case "renew": return try await renew(body, request.user)
             case "heartbeat": return try await heartbeat(request.user)
+            case "site": return try await exchangeSiteProperties(body, request.user)
             case "response": return try await receiveResponse(body, request.user)
             default: throw StatusError(.notFound, "the server could not find the requested resource")
             }
@@ -104,7 +109,13 @@ public struct RegistrationHandler: RequestHandler {
         let name = try Self.name(in: body)
         let host: EdgeHost
         if let text = body["token"]?.stringValue {
-            host = try await registerByToken(text, name, signingRequest)
+            do {
+                host = try await registerByToken(text, name, signingRequest, labels: Self.labels(in: body))
+            } catch let error as StatusError where error.reason == .unauthorized {
+                // The token may be baked into the host's disk, and a user may have approved its pairing code instead.
+                guard let paired = try await pairedHost(name, signingRequest, body) else { throw error }
+                host = paired
+            }
         } else {
             host = try await registerWithoutToken(name, signingRequest, body)
         }
@@ -133,7 +144,27 @@ public struct RegistrationHandler: RequestHandler {
         return name
     }
 
-    private func registerByToken(_ text: String, _ name: String, _ request: SigningRequest) async throws -> EdgeHost {
+    /// Returns the EdgeHost for which a user has approved this key, if there is one.
+    private func pairedHost(_ name: String, _ request: SigningRequest, _ body: JSONValue) async throws -> EdgeHost? {
+        await searchAccess.enter()
+        defer { searchAccess.leave() }
+        let host = try await client.find(EdgeHost.self, namespace: Self.namespace(in: body), name: name)
+        guard let host, host.signingRequestDigest != nil, host.accepts(request) else { return nil }
+        try check(request, for: host)
+        return host
+    }
+
+    private static func namespace(in body: JSONValue) -> String { body["namespace"]?.stringValue ?? "default" }
+
+    /// Returns the labels that a new host asks for, without invalid ones and those that programs act on.
+    private static func labels(in body: JSONValue) -> [String: String] {
+        let labels = (body["labels"]?.stringMap ?? [:]).filter { NameSyntax.hostLabelProblem($0.key, $0.value) == nil }
+        return labels.count <= NameSyntax.hostLabelLimit ? labels : [:]
+    }
+
+    private func registerByToken(
+        _ text: String, _ name: String, _ request: SigningRequest, labels: [String: String]
+    ) async throws -> EdgeHost {
         guard let token = try await token(withSecret: text) else {
             // A token may be deleted while its hosts wait for approval. Their keys identify them.
             guard let known = try await host(registeredAs: name, with: request) else {
@@ -144,7 +175,7 @@ public struct RegistrationHandler: RequestHandler {
         }
         guard let existing = try await client.find(EdgeHost.self, namespace: token.namespace, name: name) else {
             try checkValidity(of: token)
-            return try await create(name, request, from: token)
+            return try await create(name, request, from: token, labels: labels)
         }
         try check(request, for: existing)
         // A host that registers again because a response was lost does not count as another use, and decisions made
@@ -244,12 +275,12 @@ public struct RegistrationHandler: RequestHandler {
 
     /// Creates the EdgeHost with its key from the start: without one, an approved EdgeHost would accept any key.
     private func create(
-        _ name: String, _ request: SigningRequest, from token: RegistrationToken
+        _ name: String, _ request: SigningRequest, from token: RegistrationToken, labels: [String: String]
     ) async throws -> EdgeHost {
         var host = EdgeHost(namespace: token.namespace, name: name)
         host.isApproved = token.approves
         host.signingRequestDigest = request.publicKeyDigest
-        host.labels = token.hostLabels
+        host.labels = token.hostLabels.merging(labels) { ofToken, _ in ofToken }
         host.registrationToken = token.name
         // Check the budget first: a throttled host registers again, which must not count as another use.
         try budget.spend(on: host)
@@ -263,7 +294,7 @@ public struct RegistrationHandler: RequestHandler {
     private func registerWithoutToken(
         _ name: String, _ request: SigningRequest, _ body: JSONValue
     ) async throws -> EdgeHost {
-        let namespace = body["namespace"]?.stringValue ?? "default"
+        let namespace = Self.namespace(in: body)
         var known = try await client.find(EdgeHost.self, namespace: namespace, name: name)
         if known == nil, try isCertified(request, as: HostIdentity(namespace: namespace, name: name), body) {
             var recreated = EdgeHost(namespace: namespace, name: name)
@@ -277,8 +308,8 @@ public struct RegistrationHandler: RequestHandler {
         guard let host = known else {
             throw StatusError(
                 .unauthorized,
-                "no token was sent, and the EdgeHost \(namespace)/\(name) does not exist: send a token, or create "
-                    + "the EdgeHost"
+                "no token was sent, and the EdgeHost \(namespace)/\(name) does not exist: send a token, or approve "
+                    + "the host's pairing code"
             )
         }
         try check(request, for: host)
@@ -313,6 +344,12 @@ public struct RegistrationHandler: RequestHandler {
             throw StatusError(.forbidden, "the EdgeHost \(host.namespace)/\(host.name) is revoked")
         }
         if host.accepts(request) { return }
+        guard host.publicKeyDigest != nil else {
+            throw StatusError(
+                .conflict,
+                "the EdgeHost \(host.namespace)/\(host.name) expects another key; if its pairing code was mistyped, "
+                    + "approve the host again")
+        }
         let remedy =
             host.consumerCluster.map {
                 "and put that name in place of \(host.name) in the pool of the EdgeCluster \($0)"
@@ -332,6 +369,12 @@ public struct RegistrationHandler: RequestHandler {
         host.publicKeyDigest = request.publicKeyDigest
         if let end { host.certificateExpiry = end }
         if let address = body["address"]?.stringValue { host.address = String(address.prefix(253)) }
+        if !host.isApproved {
+            // For the user who approves the host. Anyone may have sent it, so only two numbers are kept.
+            let inventory = HostInventory(json: body["inventory"] ?? [:])
+            if let processors = inventory.processors, processors > 0 { host.inventory.processors = processors }
+            if let bytes = inventory.memoryBytes, bytes > 0 { host.inventory.memoryBytes = bytes }
+        }
         guard host != before else { return host }
         try budget.spend(on: host)
         return try await client.updateStatus(host, by: "registration")
@@ -339,7 +382,7 @@ public struct RegistrationHandler: RequestHandler {
 
     private static func pendingApproval(_ host: EdgeHost, _ request: SigningRequest) -> APIResponse {
         let message =
-            "the EdgeHost \(host.namespace)/\(host.name) requires approval; compare the key before you approve it"
+            "the EdgeHost \(host.namespace)/\(host.name) requires approval; compare its pairing code first"
         let json: JSONValue = [
             "state": "Unapproved", "message": .string(message), "publicKeyDigest": .string(request.publicKeyDigest),
             "namespace": .string(host.namespace), "name": .string(host.name),
@@ -377,7 +420,9 @@ public struct RegistrationHandler: RequestHandler {
     private func heartbeat(_ user: UserInfo) async throws -> APIResponse {
         let (identity, host) = try await authorizedHost(of: user)
         await monitor.receiveHeartbeat(from: identity)
-        var response: JSONValue = ["state": "Approved"]
+        var response: JSONValue = ["state": "Approved", "resourceVersion": .string(host.resourceVersion)]
+        // A host drops a task that it no longer receives, unless it has rebooted for it.
+        if !host.isInMaintenance { response["task"] = host.assignedTask?.json }
         for request in pendingRequests(to: host) { response["requests", request.kind.rawValue] = request.json }
         if let cluster = host.consumerCluster,
             connections.hasDemand(for: EdgeCluster.key(namespace: host.namespace, name: cluster))
@@ -409,8 +454,9 @@ public struct RegistrationHandler: RequestHandler {
 }
 
 extension EdgeHost {
-    /// The digest of the key that may register as this host. Once a certificate is issued, that is the certified key.
-    /// Until then, the approved key takes precedence over the first key that registered, which could be anyone's.
+    /// The digest of the key that may register as this host, or its pairing code. Once a certificate is issued, that is
+    /// the certified key. Until then, the approved key takes precedence over the first key that registered, which could
+    /// be anyone's.
     fileprivate var expectedKeyDigest: String? {
         let approved = self.signingRequestDigest
         return self.certificateExpiry == nil ? approved ?? self.publicKeyDigest : self.publicKeyDigest ?? approved
@@ -418,7 +464,7 @@ extension EdgeHost {
 
     /// Whether this key may register as the host.
     fileprivate func accepts(_ request: SigningRequest) -> Bool {
-        expectedKeyDigest.map { $0 == request.publicKeyDigest } ?? true
+        expectedKeyDigest.map { PairingCode($0)?.matches(request.publicKeyDigest) == true } ?? true
     }
 
     /// Whether this key has registered before.

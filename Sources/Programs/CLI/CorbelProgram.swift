@@ -23,11 +23,13 @@ public enum CorbelProgram {
     ///
     /// - Throws: ``UserFacingError`` for invalid arguments; the parser's own error for a request for help.
     static func parse(_ words: [String], as root: any ParsableCommand.Type) throws -> any ParsableCommand {
+        // The parser's own flag would hide every mistake in a command that has an option of this name.
+        let words = words == ["--version"] ? ["version", "--client"] : words
         let path = try CommandPath(words, of: root)
         do {
             return try root.parseAsRoot(words)
         } catch {
-            // The parser itself prints help and the version.
+            // The parser itself prints help.
             guard root.exitCode(for: error) == .validationFailure else { throw error }
             let message = root.message(for: error)
             throw UserFacingError(

@@ -1,8 +1,14 @@
+import CloudConfig
 import Daemon
+import HostAgent
 
 /// The parsed command line. The agent does not link ArgumentParser, which depends on Foundation.
 enum AgentCommand: Sendable, Hashable {
     case run(configuration: String, logFormat: LogFormat = .text)
+    case stage(StageName)
+    case site
+    case install(medium: String)
+    case readCIData(directory: String)
     case version
     case help
 
@@ -10,12 +16,20 @@ enum AgentCommand: Sendable, Hashable {
         The agent of an edge host: registers the host with its hub, and runs the host's tasks.
 
         USAGE: corbel-agent run --config FILE [--log-format text|json]
+               corbel-agent stage NAME
+               corbel-agent site
+               corbel-agent install DIRECTORY
+               corbel-agent cidata DIRECTORY
                corbel-agent version
                corbel-agent help
 
         run             Run the agent until it receives SIGTERM or SIGINT.
           --config FILE         The configuration, a JSON file.
           --log-format FORMAT   text, or json for one object per line. (default: text)
+        stage           Run the steps of a stage, such as boot. The system does this at each boot.
+        site            Write the files of the site properties. The system does this at each boot.
+        install         Install this machine from an installer's directory. The installer's ISO does this.
+        cidata          Merge a cidata volume into the user data in a data directory. A new host does this.
         version         Show the version of this program.
         help, --help    Show this text.
 
@@ -31,11 +45,32 @@ enum AgentCommand: Sendable, Hashable {
         }
         switch first {
         case "run": self = try Self.parseRun(arguments)
+        case "stage": self = try Self.parseStage(arguments)
+        case "site":
+            if let word = arguments.first { throw UsageError("site: unexpected argument \"\(word)\"") }
+            self = .site
+        case "install": self = .install(medium: try Self.directory(in: arguments, of: first))
+        case "cidata": self = .readCIData(directory: try Self.directory(in: arguments, of: first))
         case "version", "--version":
             if let word = arguments.first { throw UsageError("version: unexpected argument \"\(word)\"") }
             self = .version
         default: throw UsageError("unknown command \"\(first)\"")
         }
+    }
+
+    private static func parseStage(_ words: [String]) throws(UsageError) -> AgentCommand {
+        guard words.count == 1, let stage = StageName(rawValue: words[0]), HostStages.standalone.contains(stage) else {
+            let names = HostStages.standalone.map(\.rawValue).joined(separator: ", ")
+            throw UsageError("stage: NAME must be one of \(names)")
+        }
+        return .stage(stage)
+    }
+
+    private static func directory(in words: [String], of command: String) throws(UsageError) -> String {
+        guard words.count == 1, words[0].hasPrefix("/") else {
+            throw UsageError("\(command): DIRECTORY must be one absolute path")
+        }
+        return words[0]
     }
 
     private static func parseRun(_ words: [String]) throws(UsageError) -> AgentCommand {

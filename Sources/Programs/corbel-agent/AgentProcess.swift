@@ -92,7 +92,8 @@ struct AgentProcess {
     func run() async throws {
         try await LinuxFiles().makeDirectory(agent.dataDirectory, mode: 0o700)
         try await FileLock(directory: agent.dataDirectory).hold {
-            let agent = Agent(agent, effects: Self.effects(on: host), logger: logger)
+            let configuration = await self.agent.withCurrentAddress(files: LinuxFiles(), logger: logger)
+            let agent = Agent(configuration, effects: Self.effects(on: host), logger: logger)
             let services: [NamedService?] = [
                 NamedService.cancelling("code pages", releaseUnusedCode),
                 NamedService.signalling("agent") { try await agent.run(until: $0) },

@@ -1,7 +1,11 @@
+import CloudConfig
 import CorbelAPI
 import Daemon
 import Effects
+import EffectsLinux
 import Glibc
+import HostAgent
+import HostLinux
 import Logging
 
 /// The entry point of `corbel-agent`. On an error, it prints the error and exits with 1.
@@ -11,6 +15,10 @@ struct CorbelAgent {
         do {
             switch try AgentCommand(Array(CommandLine.arguments.dropFirst())) {
             case .run(let configuration, let logFormat): try await run(configuration, logFormat)
+            case .stage(let stage): try await run(stage)
+            case .site: try await installSiteProperties()
+            case .install(let medium): await NewHostCommands.install(from: medium)
+            case .readCIData(let directory): try await NewHostCommands.firstBoot(in: directory).readSiteUserData()
             case .version: print("corbel-agent \(CorbelVersion.current)")
             case .help: print(AgentCommand.usage, terminator: "")
             }
@@ -26,6 +34,9 @@ struct CorbelAgent {
     private static func run(_ configuration: String, _ logFormat: LogFormat) async throws {
         logFormat.bootstrap()
         do {
+            if configuration == "\(FirstBoot.dataDirectory)/agent.json" {
+                try await NewHostCommands.firstBoot(in: FirstBoot.dataDirectory).configure()
+            }
             try await AgentProcess(configuration: configuration).run()
         } catch {
             await AgentProcess.recoverFromStuckTrial(configuration: configuration)
@@ -33,6 +44,22 @@ struct CorbelAgent {
             Logger(label: "corbel-agent").critical("agent failed", metadata: ["error": "\(error)"])
             exit(1)
         }
+    }
+
+    /// Starts no server and needs no configuration, so it also works before systemd runs.
+    private static func run(_ stage: StageName) async throws {
+        LogFormat.text.bootstrap()
+        let logger = Logger(label: "corbel-agent")
+        try await HostStages(files: LinuxFiles(), commands: SubprocessRunner(), logger: logger).runAsStarted(stage)
+    }
+
+    private static func installSiteProperties() async throws {
+        LogFormat.text.bootstrap()
+        let commands = SubprocessRunner()
+        try await SiteInstaller(
+            files: LinuxFiles(), commands: commands, services: SystemdSupervisor(commands: commands)
+        )
+        .prepareBoot(from: FirstBoot.dataDirectory, logger: Logger(label: "corbel-agent"))
     }
 
     private static func fail(_ message: String, hint: String? = nil) -> Never {

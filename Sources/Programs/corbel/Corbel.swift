@@ -1,6 +1,5 @@
 import ArgumentParser
 import CLI
-import CorbelAPI
 
 /// The root command. The subcommands are in the module `CLI`.
 @main
@@ -8,7 +7,7 @@ struct Corbel: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "corbel",
         abstract: "Run Kubernetes on bare-metal edge sites, as one fleet whose sites keep running on their own.",
-        version: CorbelVersion.current, groupedSubcommands: CorbelCommands.groups)
+        groupedSubcommands: CorbelCommands.groups)
 
     static func main() async { await CorbelProgram.run(Self.self) }
 }

@@ -81,6 +81,19 @@ import Testing
         #expect(health.level == "Yellow" && health.reasons == ["SystemRolledBack"])
     }
 
+    @Test("A stage that has failed on a host is reported")
+    func reportsFailedStage() {
+        let health = level { $0.site.change(HostMachine.self, "edge-b") { $0.stageFailure = "stage boot" } }
+        #expect(health.level == "Yellow" && health.reasons == ["StageFailed"])
+    }
+
+    @Test("A failed update of the endpoint's DNS name is reported")
+    func reportsFailedDNSUpdate() {
+        let failed = DynamicDNS.Status { $0.failure = "update failed: REFUSED" }
+        let health = level { $0.site.change(EdgeCluster.self, "edge") { $0.dynamicDNSStatus = failed } }
+        #expect(health.level == "Yellow" && health.reasons == ["DNSUpdateFailed"])
+    }
+
     @Test("An unreachable site has unknown health at the hub, and its former health once it is reachable again")
     func unreachableSiteHasUnknownHealth() {
         var world = TestWorld.running()

@@ -2,6 +2,7 @@ import ClusterControllers
 import ControlLoop
 import ControllerTestSupport
 import CorbelAPI
+import EdgeClusterController
 import Testing
 
 @Suite struct UserDataTests {
@@ -22,8 +23,8 @@ import Testing
     }
 
     /// Returns the parsed user data of a Secret.
-    private func document(_ server: TestAPIServer, _ name: String) -> JSONValue? {
-        let encoded = server.get(Secret.self, name)?.json["data", "userData"]?.stringValue
+    private func document(_ server: TestAPIServer, _ name: String, entry: String = "userData") -> JSONValue? {
+        let encoded = server.get(Secret.self, name)?.json["data", entry]?.stringValue
         return encoded.flatMap(Base64.decode).flatMap { try? JSONValue(parsing: $0) }
     }
 
@@ -71,11 +72,10 @@ import Testing
         #expect(world.edgeCluster.isTrue(.userDataValid))
     }
 
-    @Test("Changed user data reaches only hosts that join later, and invalid user data reaches none")
-    func changesReachOnlyNewHosts() throws {
+    @Test("Changed user data reaches all hosts, and invalid user data reaches none")
+    func changesReachAllHosts() throws {
         var world = world(Self.valid)
         world.run { $0.edgeCluster.phase == .running }
-        let before = document(world.site, "edge-a-bootstrap")
         write(#"{"hostname": "next"}"#, &world)
         world.run(rounds: 5)
         write("{", &world)
@@ -84,7 +84,30 @@ import Testing
         world.setHosts(["w", "v"], pool: 1)
         world.run(rounds: 30) { $0.edgeCluster.json["status", "readyHosts"]?.intValue == 5 }
         #expect(document(world.site, "edge-v-bootstrap") == ["hostname": "next"])
-        #expect(document(world.site, "edge-a-bootstrap") == before)
+        #expect(document(world.site, "edge-a-bootstrap") == ["hostname": "next"])
+    }
+
+    @Test("A key that is removed from the cluster leaves the Secrets of its hosts")
+    func removedKeyReachesHosts() {
+        let key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI" + String(repeating: "A", count: 43)
+        var world = TestWorld(controlPlane: ["a"]) { $0.sshAuthorizedKeys = [key] }
+        world.run { $0.edgeCluster.phase == .running }
+        for keys in [[key], []] {
+            world.edit { $0.sshAuthorizedKeys = keys }
+            world.run(rounds: 5)
+            let settings = document(world.site, "edge-a-bootstrap", entry: "value")
+            #expect(settings?["sshAuthorizedKeys"] == JSONValue(keys))
+        }
+        world.edit { $0.sshAuthorizedKeys = ["github:someone"] }
+        #expect(ClusterValidation.problems(of: world.edgeCluster).map(\.field) == ["spec.sshAuthorizedKeys[0]"])
+    }
+
+    @Test("The condition names the keys that have no effect")
+    func reportsWarnings() {
+        var world = world(#"{"k3s": {"enabled": true}}"#)
+        world.run(rounds: 3)
+        #expect(world.edgeCluster.isTrue(.userDataValid))
+        #expect(world.edgeCluster.condition(.userDataValid)?.message.hasPrefix("userData.k3s: has no effect") == true)
     }
 
     @Test("User data that is no longer referenced is deleted, and another owner's Secret is left alone")

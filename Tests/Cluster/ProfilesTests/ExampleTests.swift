@@ -84,6 +84,7 @@ struct ExampleTests {
                 "cert-manager v1.20.2", "olm 0.38.0", "forklift-crds 2.10.4",
             ])
         #expect(revision.osImage == "corbel/system:1.0.0@\(Self.digest)")
+        #expect(revision.kubernetesImage == "corbel/edge-k8s:1.33.6@\(Self.digest)")
         let ingress = try #require(revision.layers.first { $0.name == "ingress-nginx" })
         #expect(ingress.values[path: ["charts", "ingress-nginx", "controller", "replicaCount"]] == 2)
         #expect(!revision.layers.flatMap(\.manifests).contains { $0.json.encodedText.contains("{{") })
@@ -119,7 +120,7 @@ struct ExampleTests {
             Update(
                 name: "stages.reconcile.*", layer: 0, from: "name: time servers", to: "name: clocks",
                 impact: .configReload),
-            Update(name: "stages.initramfs.*", layer: 0, from: "panic=10", to: "panic=20", impact: .reboot),
+            Update(name: "stages.initramfs.*", layer: 0, from: "panic: 10", to: "panic: 20", impact: .reboot),
             Update(name: "pack.*", layer: 0, from: "stages:", to: "pack: {drainPods: 'false'}\nstages:", impact: .noOp),
             Update(
                 name: "another name for the image", layer: 0, from: "stages:",

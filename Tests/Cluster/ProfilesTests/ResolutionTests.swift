@@ -195,6 +195,35 @@ struct ResolutionTests {
         #expect(RevisionDiff(from: before, to: counted).changes.map(\.impact) == [.noOp])
     }
 
+    @Test("A Kubernetes image is pinned, and only another digest upgrades hosts, without a repave")
+    func resolvesKubernetesImage() throws {
+        func revision(_ tag: String, _ digit: String) throws -> ClusterRevision {
+            let fixture = fixture.with {
+                $0.kubernetesValues = "options: {kubernetes: {uri: 'r/k8s:\(tag)'}}"
+                $0.respond = { request in
+                    request == .kubernetesImageDigest(reference: "r/k8s:\(tag)")
+                        ? .text("sha256:" + String(repeating: digit, count: 64)) : .failure("unexpected")
+                }
+            }
+            return try #require(fixture.revision, "\(fixture.problems)")
+        }
+        let first = try revision("a", "1")
+        #expect(first.kubernetesImage == "r/k8s:a@sha256:" + String(repeating: "1", count: 64))
+        #expect(RevisionDiff(from: first, to: try revision("a", "2")).changes.map(\.impact) == [.rollingUpgrade])
+        #expect(RevisionDiff(from: first, to: try revision("b", "1")).changes.map(\.impact) == [.noOp])
+    }
+
+    @Test(
+        "A Kubernetes image is refused if its tag is unknown, or if the system contains Kubernetes",
+        arguments: [([], "unexpected"), (["1.33.6"], "contains Kubernetes itself")] as [([String], String)])
+    func refusesKubernetesImage(contained: [String], message: String) {
+        let problems = fixture.with {
+            $0.kubernetesValues = "options: {kubernetes: {uri: 'r/k8s:1'}}"
+            $0.kubernetesInSystem = contained
+        }.problems
+        #expect(problems.contains { $0.contains("options.kubernetes.uri") && $0.contains(message) }, "\(problems)")
+    }
+
     @Test("A sensitive value stays in its Secret")
     func keepsSensitiveValueInSecret() throws {
         let fixture = fixture.with {

@@ -61,13 +61,19 @@ struct ApprovalTests {
         var host = EdgeHost(namespace: "default", name: "a")
         let digest = String(repeating: "ab", count: 32)
         host.json["status", "publicKeyDigest"] = .string(digest)
-        let patch = try HostApproval(expectedKey: "ABABABAB").patch(host)
-        #expect(patch == ["spec": ["approved": true, "signingRequestDigest": .string(digest)]])
-        for (key, reason) in [("cdcdcdcd", "has another key: \(digest)"), ("ab", "\"ab\" is too short")] {
-            let error = #expect(throws: UserFacingError.self) { try HostApproval(expectedKey: key).patch(host) }
+        let expected: JSONValue = ["spec": ["approved": true, "signingRequestDigest": .string(digest)]]
+        #expect(try HostApproval(code: "ABAB-ABAB-ABAB-ABAB-ABAB").patch(host) == expected)
+        let refusals: [(String?, String)] = [
+            ("abababababababababac", "another pairing code, abab-abab-abab-abab-abab"),
+            ("abababab", "is not a pairing code"), (nil, "any machine can use the name"),
+        ]
+        for (code, reason) in refusals {
+            let error = #expect(throws: UserFacingError.self) { try HostApproval(code: code).patch(host) }
             #expect(error?.message.contains(reason) == true)
         }
+        host.registrationToken = "abcdef"
+        #expect(try HostApproval(code: nil).patch(host) == expected)
         host.isApproved = true
-        #expect(try HostApproval().patch(host) == nil)
+        #expect(try HostApproval(code: nil).patch(host) == nil)
     }
 }

@@ -23,6 +23,7 @@ struct PreflightTests {
         var joining: Set<String> = []
         var imageBytes: Int64?
         var lacksImage = false
+        var lacksKubernetes = false
 
         init() {
             cluster.spec = ["network": ["controlPlaneEndpoint": ["host": "192.0.2.10"]]]
@@ -70,7 +71,8 @@ struct PreflightTests {
                 pools: ["masters", "tills"])
             return Preflight(
                 of: plan, to: new, joining: joining, cluster: cluster, hosts: self.hosts, updates: updates,
-                revisions: [old, new], imageBytes: imageBytes, lacksImage: lacksImage, now: now)
+                revisions: [old, new], imageBytes: imageBytes, lacksImage: lacksImage,
+                lacksKubernetesImage: lacksKubernetes, now: now)
         }
 
         /// The findings as `reason` or `reason host`, with a leading `!` if they block.
@@ -208,6 +210,8 @@ struct PreflightTests {
         #expect(findings { ($0.lacksImage, $0.isPatch) = (true, true) } == [])
         let joins = findings { ($0.lacksImage, $0.isPatch, $0.joining) = (true, true, ["w1"]) }
         #expect(joins == ["!ImageMissing"])
+        #expect(findings { ($0.lacksKubernetes, $0.isUpgrade) = (true, true) } == ["!KubernetesImageMissing"])
+        #expect(findings { ($0.lacksKubernetes, $0.isPatch) = (true, true) } == [])
         let present = findings { site in
             site.lacksImage = true
             for name in ["m1", "m2", "m3", "w1"] {

@@ -85,6 +85,18 @@ private struct Registries {
 
 @Suite("Bundles")
 struct BundleTests {
+    @Test("The container images of a bundle can be copied into a cache, under their tags")
+    func copyImages() async throws {
+        try await ScratchDirectory.with { directory in
+            let registries = Registries(in: directory)
+            try await registries.open(try await registries.write("1"))
+                .copyImages(to: registries.isolated, imageFilesTo: .content(of: "systems")) { _ in }
+            let mirror = try #require(Repository("shop/quay.io/team/web"))
+            let index = try await registries.publish("1")
+            #expect(try await registries.isolated.store.manifest(.tag("1"), in: mirror) == index)
+        }
+    }
+
     @Test("Each bundle needs those before it, and an index arrives with its digest and only the wanted platform")
     func incremental() async throws {
         try await ScratchDirectory.with { directory in

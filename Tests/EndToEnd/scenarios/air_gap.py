@@ -65,8 +65,8 @@ def create_bundles(directory: Path) -> dict[str, str]:
     try:
         hub.start()
         hub.publish(systems.system(FIRST_VERSION))
-        for pack in ["bridge", f"kubernetes-{KUBERNETES}"]:
-            hub.corbel("apply", "-f", PACKS / f"{pack}.yaml")
+        hub.publish(systems.kubernetes())
+        hub.corbel("apply", "-f", PACKS / "bridge.yaml")
         push_image(hub, directory, containers.bridge_image())
         for version in [FIRST_VERSION, NEXT_VERSION]:
             digest = push_image(hub, directory, containers.idle_image(f"{IMAGE}:{version}", LAYER_BYTES))

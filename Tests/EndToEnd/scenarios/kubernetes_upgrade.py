@@ -1,7 +1,6 @@
-"""Three control-plane hosts and a worker move to the next Kubernetes, within its skew policy, and no request fails."""
+"""Three control-plane hosts and a worker move to the next Kubernetes within its skew policy, without a reboot."""
 
 import re
-import time
 from dataclasses import dataclass
 
 import checks
@@ -10,14 +9,14 @@ import processes
 from lab import programs, systems
 from lab.api import field
 from lab.host import Host
-from lab.lab import CORBEL_API, control_plane, pool
+from lab.lab import CORBEL_API, FIRST_VERSION, control_plane, pool
 from lab.network import API_PORT
 from lab.shell import LabError
 from scenario import Scenario
 from scenarios.provision import check_cluster
 
 OLD, NEW = programs.KUBERNETES, programs.NEXT_KUBERNETES
-SYSTEMS = [{"version": "2.0.0", "kubernetes": NEW}]
+KUBERNETES_IMAGES = [NEW]
 # The components of a control-plane host that may use its own API server, with their kubeconfigs.
 KUBECONFIGS = {
     "kubelet": "kubelet.conf", "kube-controller-manager": "controller-manager.conf", "kube-scheduler": "scheduler.conf",
@@ -28,10 +27,9 @@ def run(test: Scenario):
     hosts = test.start_hosts(4)
     control = hosts[:3]
     test.create_cluster([control_plane(control), pool("workers", "worker", hosts[3:])])
-    system = systems.system(**SYSTEMS[0])
-    update = test.propose(test.lab.system_change(system))
+    update = test.propose(test.lab.kubernetes_change(systems.kubernetes(NEW)))
 
-    start, skew = time.monotonic(), SkewMonitor(test, hosts, control)
+    boots, skew = [checks.boot_id(host) for host in hosts], SkewMonitor(test, hosts, control)
     skew.sample()
     with test.under_traffic(), checks.sampling(skew.sample):
         test.roll_out(update)
@@ -43,8 +41,8 @@ def run(test: Scenario):
     check_no_pulls(test)
     check_snapshot(test)
     etcd.expect_members(test, control)
-    test.expect_system(hosts, system, "B")
-    test.check_rebooted_in_turn(hosts, since=start)
+    test.expect_system(hosts, systems.system(FIRST_VERSION), "A")
+    test.check("no host has rebooted", [checks.boot_id(host) for host in hosts] == boots)
     check_cluster(test, hosts, NEW)
     test.report_forecast(update)
 

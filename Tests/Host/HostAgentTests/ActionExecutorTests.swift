@@ -54,17 +54,18 @@ struct ActionExecutorTests {
         #expect(host.commands.lines == ["kubeadm upgrade node", "sync"])
     }
 
-    /// Creates a worker with a boot stage, whose other slot has this version of Kubernetes.
-    private func worker(withNewSystem version: String) throws -> TestHost {
+    /// Creates a worker whose other slot has this version of Kubernetes.
+    private func worker(
+        withNewSystem version: String, _ commands: RecordedCommands = RecordedCommands(.exited(0))
+    ) throws -> TestHost {
         let settings: JSONValue = [
             "distribution": "kubeadm", "cluster": "shop-1", "role": "worker", "mode": "Join",
-            "osValues": ["stages": ["boot": [["commands": ["boot stage"]]]]],
         ]
         let files = [
             "/etc/kubernetes/kubelet.conf": TestHost.kubeconfig, "/etc/kubernetes/pki/ca.crt": "CA",
             "/var/lib/corbel/settings.json": settings.encodedText,
         ]
-        var host = try TestHost(files: files) { _ in
+        var host = try TestHost(files: files, commands: commands) { _ in
             HTTPResponse(["apiVersion": "v1", "kind": "Node", "metadata": ["name": .string(TestHost.name)]])
         }
         host.inactiveSlot = RecordedCommands(.exited(0), output: "Kubernetes v\(version)")
@@ -80,7 +81,7 @@ struct ActionExecutorTests {
             host.inactiveSlot.lines == [
                 "kubelet --version", "/usr/lib/corbel/import-images --next", "kubeadm upgrade node",
             ])
-        #expect(host.commands.lines == ["sh -c boot stage", "sync"] && host.restarts.names == [])
+        #expect(host.commands.lines == ["sync"] && host.restarts.names == [])
     }
 
     @Test("A new slot with another version of Kubernetes than the revision's fails before anything changes")
@@ -94,6 +95,25 @@ struct ActionExecutorTests {
             #expect(failure?.kind == .invalid && failure?.message.contains("kubelet 1.34.0") == true)
             #expect(host.inactiveSlot.lines == ["kubelet --version"])
         }
+    }
+
+    @Test("The new image's kubeadm upgrades Kubernetes before that image is active; a rollback activates the old first")
+    func upgradesFromNewImage() async throws {
+        let (old, new) = (String(repeating: "1", count: 64), String(repeating: "2", count: 64))
+        var (from, to) = (state("1.33.6"), state("1.34.3"))
+        from.kubernetesImage = "k8s:1@sha256:\(old)"
+        to.kubernetesImage = "k8s:2@sha256:\(new)"
+        let host = try worker(withNewSystem: "", RecordedCommands(.exited(0), output: "Kubernetes v1.34.3"))
+        let procedures: [HostProcedure] = [.upgradeKubernetes(from: from, to: to), .undoUpgrade(from: to, to: from)]
+        for procedure in procedures { _ = try await host.executor.perform(.runSteps(procedure)) { _ in } }
+        let root = "/run/corbel-kubernetes/\(new)"
+        let expected = [
+            "/usr/lib/corbel/kubernetes-image mount \(new)", "\(root)/usr/bin/kubelet --version",
+            "/usr/lib/corbel/import-images --next \(root)/usr/share/corbel/images",
+            "\(root)/usr/bin/kubeadm upgrade node", "/usr/lib/corbel/kubernetes-image activate \(old)",
+        ]
+        #expect(host.commands.lines.filter { $0.hasPrefix("/") } == expected)
+        #expect(host.restarts.names == [] && host.inactiveSlot.lines == [])
     }
 
     @Test("The only control-plane host continues an upgrade that has left it without an API server")
@@ -153,7 +173,8 @@ struct ActionExecutorTests {
             #expect(host.commands.lines.contains("kubeadm upgrade node"))
             // The stages have run once their next hour starts.
             #expect(await host.time.waitForSleepers(1))
-            #expect(host.commands.lines.last == "sh -c hourly")
+            let afterUpgrade = host.commands.lines.drop { $0 != "kubeadm upgrade node" }
+            #expect(afterUpgrade.contains { $0.hasPrefix("sh -c eval") })
             group.cancelAll()
         }
     }

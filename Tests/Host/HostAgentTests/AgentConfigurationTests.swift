@@ -24,29 +24,13 @@ struct AgentConfigurationTests {
         arguments: [
             (["name"], "Host 1"), (["address"], "nonsense!"), (["address"], "host-1.example"), (["namespace"], "A/b"),
             (["heartbeatSeconds"], 0), (["balancerPort"], 70_000), (["hub", "url"], "http://hub"),
-            (["hub", "proxy"], "proxy.example:3128"), (["hub", "proxy"], "http://proxy.example"),
-            (["hub", "proxy"], "https://proxy.example:3128"), (["hub", "proxy"], "http://proxy.example:0"),
-            (["hub", "proxy"], 3128), (["hub", "connections"], "no"),
+            (["hub", "connections"], "no"),
         ] as [([String], JSONValue)])
     func namesInvalidField(path: [String], value: JSONValue) throws {
         var json = Self.valid
         json[path: path] = value
         let error = #expect(throws: StatusError.self) { try AgentConfiguration(json: json) }
         #expect(error?.causes.map(\.field) == [path.joined(separator: ".")], "\(error?.message ?? "")")
-    }
-
-    @Test("The proxy for the hub is optional, and an error never reveals its password")
-    func parsesProxy() throws {
-        var json = Self.valid
-        #expect(try AgentConfiguration(json: json).proxy == nil)
-        json["hub", "proxy"] = "http://proxy.example:3128"
-        let configuration = try AgentConfiguration(json: json)
-        #expect(configuration.proxy == SocketEndpoint(host: "proxy.example", port: 3128))
-        #expect(configuration.unknownFields == [])
-        json["hub", "proxy"] = "http://ada:secret@proxy.example:3128"
-        let error = #expect(throws: StatusError.self) { try AgentConfiguration(json: json) }
-        #expect(error?.causes.map(\.field) == ["hub.proxy"])
-        #expect(error.map { "\($0.json)".contains("secret") } == false)
     }
 
     @Test("Unknown fields are reported but accepted, since an older agent may read a newer configuration")

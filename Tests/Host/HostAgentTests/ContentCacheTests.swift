@@ -138,6 +138,22 @@ struct ContentCacheTests {
         }
     }
 
+    @Test("What an installer has preloaded is kept until the host has joined")
+    func keepsPreloadedContent() async throws {
+        try await ContentSite.with(serving: []) { site in
+            let (items, _) = try await addImages(to: site)
+            #expect(try await site["a"].fetch(items[0]))
+            let preloaded = PreloadedContent(
+                dataDirectory: "/data", files: MemoryFiles(["/data/content-is-preloaded": ""]))
+            let end = site.time.uptime + ContentKeeper.idleTime * 3
+            try await keep(ContentPlan(), at: site, keepsAll: { try await preloaded.isKept(hasJoined: false) }) { _ in
+                site.time.uptime > end
+            }
+            #expect(try await site["a"].contains(items[0]))
+            for hasJoined in [true, false] { #expect(try await !preloaded.isKept(hasJoined: hasJoined)) }
+        }
+    }
+
     @Test("A full disk is reported, and the previous revision gives way")
     func handlesFullDisk() async throws {
         try await ContentSite.with(serving: []) { site in
@@ -200,12 +216,13 @@ struct ContentCacheTests {
     /// Runs the keeper of the host `a` until its status meets a condition.
     private func keep(
         _ plan: ContentPlan, at site: ContentSite, reported: [String] = [],
+        keepsAll: @escaping @Sendable () async throws -> Bool = { false },
         until isMet: @escaping @Sendable (ContentStatus) async throws -> Bool
     ) async throws {
         let status = Mutex<ContentStatus?>(nil)
         let keeper = ContentKeeper(
             cache: site["a"], plan: { plan }, reported: { reported }, report: { new in status.withLock { $0 = new } },
-            time: site.time, logger: site.logger)
+            keepsAll: keepsAll, time: site.time, logger: site.logger)
         let observe: @Sendable () async throws -> Void = {
             try await until {
                 site.time.pass(.seconds(1))

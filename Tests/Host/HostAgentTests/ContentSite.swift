@@ -21,6 +21,10 @@ final class RecordingHub: ContentSource {
     let registry: Registry
     /// Each request for a blob's bytes.
     let reads = Mutex<[(digest: Digest, offset: Int64)]>([])
+    /// Those of the requests that were for a range.
+    let ranges = Mutex<[Range<Int64>]>([])
+    /// The offset at which a range that contains it ends, without an error.
+    let endsAt = Mutex<Int64?>(nil)
     let isDown = Mutex(false)
     /// The number of bytes after which the next response breaks off.
     let breaksAfter = Mutex<Int?>(nil)
@@ -70,6 +74,13 @@ final class RecordingHub: ContentSource {
 
     func tags(in repository: Repository) async throws -> [String] { [] }
 
+    func readBlob(_ digest: Digest, in repository: Repository, range: Range<Int64>) async throws -> ByteStream {
+        ranges.withLock { $0.append(range) }
+        let end = endsAt.withLock { $0 }.flatMap { range.contains($0) ? $0 : nil } ?? range.upperBound
+        return try await readBlob(digest, in: repository, from: range.lowerBound)
+            .limited(to: Int(end - range.lowerBound))
+    }
+
     func readBlob(_ digest: Digest, in repository: Repository, from offset: Int64) async throws -> ByteStream {
         let chunks = try await reachable.readBlob(digest, in: repository, from: offset)
         reads.withLock { $0.append((digest, offset)) }
@@ -90,26 +101,32 @@ final class ContentSite: Sendable {
     let directory: String
     let content = Mutex(SiteContent(roles: ["a": .controlPlane, "b": .controlPlane, "w": .worker]))
     let room = Mutex(Int64.max)
+    /// The bytes of blobs that hosts have sent to each other.
+    let servedBytes = Mutex(Int64(0))
     /// The time of the caches.
     let time = ManualClock()
     let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     private let caches = Mutex<[String: ContentCache]>([:])
     private let ports: [Int]
+    private let slots: any SlotStore
     private let ca: CertificateAuthority
     private let clients = HTTPClientCache()
 
-    private init(directory: String, ports: [Int]) throws {
+    private init(directory: String, ports: [Int], slots: any SlotStore) throws {
         self.directory = directory
         self.ports = ports
+        self.slots = slots
         hub = RecordingHub(directory: directory + "/hub")
         ca = try .selfSigned(commonName: "site", now: SystemClock().now, random: SystemRandom())
     }
 
     /// - Parameter serving: The control-plane hosts that accept connections.
-    static func with(serving: [String] = controlPlane, _ body: (ContentSite) async throws -> Void) async throws {
+    static func with(
+        serving: [String] = controlPlane, slots: any SlotStore = NoSlots(), _ body: (ContentSite) async throws -> Void
+    ) async throws {
         try await ScratchDirectory.with { directory in
             try await LoopbackPorts.with(controlPlane.count) { ports in
-                let site = try ContentSite(directory: directory, ports: ports)
+                let site = try ContentSite(directory: directory, ports: ports, slots: slots)
                 try await withThrowingTaskGroup(of: Void.self) { group in
                     for host in controlPlane + ["w"] {
                         let cache = try site.makeCache(host)
@@ -127,6 +144,9 @@ final class ContentSite: Sendable {
             }
         }
     }
+
+    /// The trusted keys of all hosts.
+    var keyDirectory: String { directory + "/trusted-keys" }
 
     subscript(host: String) -> ContentCache {
         guard let cache = caches.withLock({ $0[host] }) else { preconditionFailure("there is no host \(host)") }
@@ -156,7 +176,9 @@ final class ContentSite: Sendable {
         }
         let sources = ContentSources(peers: peers, hub: hub, project: "default", time: time)
         let fetcher = ContentFetcher(
-            registry: Registry(in: "\(directory)/\(host)"), sources: { sources }, room: { self.room.withLock { $0 } })
+            registry: Registry(in: "\(directory)/\(host)"),
+            images: HostImages(keyDirectory: keyDirectory, files: LinuxFiles(), slots: slots, logger: logger),
+            sources: { sources }, room: { self.room.withLock { $0 } })
         let cache = ContentCache(fetcher, time: time, logger: logger)
         caches.withLock { $0[host] = cache }
         return cache
@@ -171,7 +193,8 @@ final class ContentSite: Sendable {
             HTTPServer.Configuration(
                 host: "127.0.0.1", port: port, certificate: certificate, privateKey: key,
                 clientCAs: [ca.certificate.bytes]),
-            handler: ContentHandler(cache: self[host], audience: audience, time: time),
+            handler: CountingHandler(
+                base: ContentHandler(cache: self[host], audience: audience, time: time), site: self),
             authenticator: PeerAuthenticator(namespace: "default"), logger: logger
         ) { _ in isListening.send() }
     }
@@ -184,6 +207,19 @@ final class ContentSite: Sendable {
         case .content(let content): content.status
         case .stream: 0
         }
+    }
+}
+
+private struct CountingHandler: RequestHandler {
+    let base: ContentHandler
+    let site: ContentSite
+
+    func handle(_ request: APIRequest) async -> APIResponse {
+        let response = await base.handle(request)
+        if request.method == "GET", case .content(let content) = response {
+            site.servedBytes.withLock { $0 += content.length }
+        }
+        return response
     }
 }
 

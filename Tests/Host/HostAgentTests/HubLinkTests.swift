@@ -14,16 +14,16 @@ struct HubLinkTests {
     func usesProxyOnlyForHub() async throws {
         let files = TestHost.registeredFiles.merging(["/etc/kubernetes/pki/ca.crt": "CA"]) { $1 }
         let host = try TestHost(files: files)
-        let proxies = Mutex<[SocketEndpoint?]>([])
+        let proxies = Mutex<[String?]>([])
         var effects = host.effects
         effects.httpClient = { [httpClient = host.httpClient] identity in
-            proxies.withLock { $0.append(identity.proxy) }
+            proxies.withLock { $0.append(identity.proxy.map { "\(identity.proxyCredentials ?? "")@\($0)" }) }
             return httpClient
         }
-        let proxy = SocketEndpoint(host: "proxy.example", port: 3128)
-        var configuration = host.configuration
-        configuration.proxy = proxy
+        let proxy = "ada:a b@proxy.example:3128"
+        let configuration = host.configuration
         let hub = HubLink(configuration, effects: effects, logger: host.logger)
+        try await hub.use(SiteProperties(json: ["proxy": ["httpProxy": "http://ada:a%20b@proxy.example:3128"]]))
         _ = try await hub.register()
         #expect(proxies.withLock { $0 } == [proxy])
         let balancer = SocketEndpoint(host: "127.0.0.1", port: configuration.balancerPort)

@@ -74,7 +74,8 @@ struct ImageDownloaderTests {
             let failure = await #expect(throws: HostFailure.self) { try await download(at: site) }
             #expect(failure?.kind == .network)
             let sources = ContentSources(peers: [], hub: site.hub, project: "default", time: site.time)
-            let fetcher = ContentFetcher(registry: site["w"].registry, sources: { sources }, room: { 7 })
+            let fetcher = ContentFetcher(
+                registry: site["w"].registry, images: site["w"].images, sources: { sources }, room: { 7 })
             let percentages = Mutex<Set<Int>>([])
             let exists = try await fetcher.fetch(.blob(Self.digest, .systems)) { percent in
                 _ = percentages.withLock { $0.insert(percent) }

@@ -60,6 +60,21 @@ struct SettingsReaderTests {
         node?.stages.profile?["network"]?.arrayValue?.first?["name"]?.stringValue
     }
 
+    @Test("Keys that the owner has removed do not return with a rollback")
+    func savesUserDataInAllCopies() async throws {
+        let owner = FakeOwner()
+        let reader = try reader(owner)
+        for revision in ["r1", "r2"] { _ = try await reader.node(for: Self.state(revision)) }
+        try await reader.save(userData: ["sshAuthorizedKeys": ["old"]])
+        #expect(try await reader.lastNode()?.administratorKeys == ["old"])
+        let current = try #require(try await reader.fetchUserData())
+        #expect(try await reader.savedUserData() != current)
+        owner.isReachable.withLock { $0 = false }
+        #expect(try await reader.node(for: Self.state("r1"))?.administratorKeys == ["old"])
+        try await reader.save(userData: current)
+        #expect(try await reader.node(for: Self.state("r2"))?.administratorKeys == [])
+    }
+
     @Test("A host whose owner is unreachable rolls back to its earlier settings, whatever it has had since")
     func rollsBackOffline() async throws {
         let owner = FakeOwner()

@@ -126,10 +126,14 @@ struct TestHost {
         }
     }
 
+    var hostImages: HostImages {
+        HostImages(keyDirectory: "/var/lib/corbel/trusted-keys", files: files, slots: NoSlots(), logger: logger)
+    }
+
     func images(hub: any ContentSource) -> ImageDownloader {
         let sources = ContentSources(peers: [], hub: hub, project: "default", time: time)
         let registry = Registry(directory: "/var/lib/corbel/content", files: files, time: time, random: Zeros())
-        let fetcher = ContentFetcher(registry: registry, sources: { sources }, room: { .max })
+        let fetcher = ContentFetcher(registry: registry, images: hostImages, sources: { sources }, room: { .max })
         return ImageDownloader(cache: ContentCache(fetcher, time: time, logger: logger), effects: effects)
     }
 
@@ -147,8 +151,6 @@ struct TestHost {
             effects: effects, conditions: ConditionChecker(effects: effects, site: site, address: Self.address),
             logger: logger)
     }
-
-    var stages: StageRunner { StageRunner(effects: effects, steps: steps, logger: logger) }
 }
 
 extension HTTPResponse {
@@ -242,9 +244,10 @@ private struct SteadyServices: ServiceSupervisor {
     func state(of service: String) async throws -> ServiceState { always }
 }
 
-private struct NoSlots: SlotStore {
+struct NoSlots: SlotStore {
     func bootedSlot() async throws -> Slot { .a }
     func content(of slot: Slot) async throws -> SlotState { .empty }
+    func read(_ range: Range<Int64>, of slot: Slot) async throws -> [UInt8] { [] }
     func inactiveSlotCapacity() async throws -> Int64? { 4 << 30 }
     func openInactiveSlot(for image: SlotImage) async throws -> any SlotWriter {
         throw EffectError(.ioError, "there is no other slot")

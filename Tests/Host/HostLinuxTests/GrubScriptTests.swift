@@ -6,7 +6,7 @@ import HostStateMachine
 import TestSupport
 import Testing
 
-/// Tests of `packaging/boot/grub.cfg`, run by GRUB's own emulator from a disk in a file.
+/// Tests of `grub.cfg`, run by GRUB's own emulator from a disk in a file.
 @Suite("Boot loader script")
 struct GrubScriptTests {
     /// The flags that the agent writes for a slot.
@@ -117,7 +117,7 @@ extension BootVariables {
 
 /// A disk like a machine's, with the boot loader's script in the first partition. The slots have no file systems.
 private struct BootDisk {
-    private static let script = packageDirectory + "/packaging/boot/grub.cfg"
+    private static let script = packageDirectory + "/Sources/Host/ImageBuilder/Assets/grub.cfg"
 
     let directory: String
     private let files = LinuxFiles()

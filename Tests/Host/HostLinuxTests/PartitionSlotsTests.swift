@@ -4,6 +4,7 @@ import Effects
 import TestSupport
 import Testing
 
+@testable import HostDisk
 @testable import HostLinux
 
 @Suite("Slots in partitions")

@@ -22,6 +22,7 @@ struct AgentStartFailureTests {
     private static let rows = [
         Row(testDescription: "on trial", restarts: true),
         Row(testDescription: "on trial, soon after the boot", restarts: false, minutes: 9),
+        Row(testDescription: "on trial, after the task's short timeout", restarts: true, minutes: 1, journal: [trial]),
         Row(testDescription: "on trial, slot unknown", restarts: true, booted: nil),
         Row(testDescription: "committed", restarts: false, booted: .a, first: .a),
         Row(

@@ -41,6 +41,10 @@ struct CrashWorld {
     var blocks = BootBlocks.initial(committed: .a)
     var journal = HostJournal.encode([.running(old), .committed(.a)])
     var spec = HostSpec()
+    /// The task that comes with the hub's heartbeats.
+    var standaloneTask: HostTask?
+    /// Changes each health report. The first argument is whether the new system is booted.
+    var changeHealth: (Bool, inout HealthReport) -> Void = { _, _ in }
     var cuts: [PowerCut] = []
     /// The boots of the new slot in which the power is cut before an agent runs. The first boot is 1.
     var cutBoots: Set<Int> = []
@@ -55,6 +59,10 @@ struct CrashWorld {
     /// The lifetime of a renewed certificate.
     var renewedLifetime = Duration.seconds(365 * 86_400)
     var hasDatastoreMember = true
+    /// Whether a joining host has stages that only a boot can run.
+    var joinsAfterReboot = false
+    /// The digest of the Kubernetes image that each slot names.
+    var kubernetesImages: [Slot: String] = [:]
     /// The action after which the power is cut and the journal is lost.
     var losesJournalAfter: Int?
 
@@ -63,6 +71,8 @@ struct CrashWorld {
     /// The version to which the control plane was last upgraded or rolled back; `nil` after an interruption of that.
     private(set) var controlPlane: String? = old.kubernetesVersion
     private(set) var occasions: [ConfigurationOccasion] = []
+    /// The occasions whose stages have run, each with the version that the spare slot had.
+    private(set) var stages: [String] = []
     private(set) var booted = Slot.a
     private(set) var boots = 0
     private(set) var bootsOfNew = 0
@@ -119,7 +129,7 @@ struct CrashWorld {
     private mutating func checkVersionSkew() {
         guard let task = spec.task, task.type == .repave, let target = task.target,
             target.kubernetesVersion != Self.old.kubernetesVersion, slots[booted]?.digest == target.osDigest,
-            controlPlane != target.kubernetesVersion
+            kubernetesImages[booted] == target.kubernetesDigest, controlPlane != target.kubernetesVersion
         else { return }
         violations.append("the new kubelet started before its control plane was upgraded")
     }
@@ -133,6 +143,7 @@ struct CrashWorld {
             hasDatastoreMember: hasDatastoreMember)
         queue = stateMachine.handle(.started(facts), at: moment)
         feed(.specChanged(spec))
+        if let standaloneTask { feed(.standaloneSpecChanged(HostSpec(task: standaloneTask))) }
     }
 
     /// Gives the running agent a new specification, and waits until its task has ended.
@@ -142,7 +153,7 @@ struct CrashWorld {
         run()
     }
 
-    private mutating func feed(_ event: HostEvent) { queue += stateMachine.handle(event, at: moment) }
+    mutating func feed(_ event: HostEvent) { queue += stateMachine.handle(event, at: moment) }
 
     /// Runs until the task has ended, or for `rounds` of five seconds.
     mutating func run(rounds: Int = 700, until isDone: ((CrashWorld) -> Bool)? = nil) {
@@ -157,7 +168,7 @@ struct CrashWorld {
     }
 
     /// Whether the current task has ended.
-    var hasEnded: Bool { status?.id == spec.task?.id && (status?.phase.isFinal ?? false) }
+    var hasEnded: Bool { status?.id == (spec.task ?? standaloneTask)?.id && (status?.phase.isFinal ?? false) }
 
     private mutating func pass() {
         uptime += .seconds(5)
@@ -194,6 +205,7 @@ struct CrashWorld {
         case .systemPodFails: report.systemPods = .failing("kube-proxy crashes")
         default: break
         }
+        changeHealth(slots[booted]?.digest == Self.newDigest, &report)
         return report
     }
 
@@ -223,6 +235,9 @@ struct CrashWorld {
             performed.append("reboot")
             return boot()
         }
+        if summary == "bootstrap", joinsAfterReboot, boots == 1 {
+            return feed(.finished(action.id, HostResult(needsReboot: true)))
+        }
         perform(action.operation, isTorn: cut?.kind == .during)
         if losesJournalAfter == actions { journal = Array("no journal".utf8) }
         if cut != nil || losesJournalAfter == actions { return boot() }
@@ -232,7 +247,17 @@ struct CrashWorld {
         feed(.finished(action.id, HostResult()))
     }
 
+    private mutating func activateKubernetes(by operation: HostAction.Operation) {
+        switch operation {
+        case .selectKubernetes(let digest, let slot): kubernetesImages[slot] = digest
+        case .applyConfiguration(let state, _), .runSteps(.bootstrap(let state)), .runSteps(.undoUpgrade(_, let state)):
+            kubernetesImages[booted] = state.kubernetesDigest
+        default: break
+        }
+    }
+
     private mutating func perform(_ operation: HostAction.Operation, isTorn: Bool) {
+        if !isTorn { activateKubernetes(by: operation) }
         switch operation {
         case .writeJournal(let entry):
             let line = HostJournal.encode([entry])
@@ -244,6 +269,7 @@ struct CrashWorld {
         case .commit(let write): commit(write, isTorn: isTorn)
         case .writeSlot(let spare, let digest, let version): writeSlot(spare.slot, digest, version, isTorn: isTorn)
         case .confirmQuorum: break
+        case .runStages(let occasion, _): stages.append("\(occasion) in \(slots[booted.other]?.version ?? "nothing")")
         case .applyConfiguration(let state, let occasion):
             performed.append(operation.summary)
             occasions.append(occasion)
@@ -320,6 +346,10 @@ extension HostAction.Operation {
         case .downloadImage: "downloadImage"
         case .writeSlot: "writeSlot"
         case .prepareSlot: "prepareSlot"
+        case .runStages(let occasion, _): "\(occasion)"
+        case .downloadKubernetes: "downloadKubernetes"
+        case .prepareKubernetes: "prepareKubernetes"
+        case .selectKubernetes(_, let slot): "selectKubernetes \(slot.rawValue)"
         case .setBootVariables: "bootVariables"
         case .commit: "commit"
         case .reboot: "reboot"

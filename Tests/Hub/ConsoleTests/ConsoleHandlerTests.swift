@@ -161,6 +161,26 @@ struct ConsoleHandlerTests {
             host?.isApproved == true && host?.json["spec", "signingRequestDigest"] == form["key"].map { .string($0) })
     }
 
+    @Test("The page of a QR code approves the key of that code, whether or not the hub knows the host")
+    func approvesPairingCode() async throws {
+        let console = try await TestConsole()
+        var known = Samples.host("known", isApproved: false)
+        known.inventory.processors = 4
+        try await console.put(known)
+        let (right, wrong) = (String(repeating: "ab", count: 10), String(repeating: "cd", count: 10))
+        #expect(await console.get("/console/hosts/default/known/\(wrong)").text.contains("Another machine"))
+        #expect(await console.post("/console/hosts/default/known/\(wrong)/approve", [:]).status == 409)
+        for name in ["known", "unknown"] {
+            let page = "/console/hosts/default/\(name)/\(right)"
+            let text = await console.get(page).text
+            #expect(text.contains("\(page)/approve") && text.contains("Processors") == (name == "known"))
+            #expect(await console.post(page + "/approve", [:]).fields["location"] == page)
+            let host = try #require(try await console.client.find(EdgeHost.self, namespace: "default", name: name))
+            #expect(host.isApproved && host.signingRequestDigest?.hasPrefix(right) == true)
+            #expect(await console.get(page).text.contains("The host is approved"))
+        }
+    }
+
     @Test("Users see and do only what their roles allow")
     func enforcesRoles() async throws {
         let console = try await TestConsole(authorizer: ProjectViewers())

@@ -27,13 +27,17 @@ struct HostAuthorizerTests {
                 "profiles": [["name": "p", "version": "1.0.0"]],
                 "pools": [["name": "control-plane", "role": "control-plane", "hosts": [.string(host)]]],
                 "variablesFrom": [["name": .string("\(cluster)-passwords")]],
+                "network": [
+                    "dynamicDNS": ["server": "ns", "zone": "test", "keyFrom": ["name": .string("\(cluster)-dns")]]
+                ],
             ]
             try await store(Unstructured(object))
             try await storeOwned(ClusterRevision.self, "\(cluster)-r1", cluster)
             try await storeOwned(ClusterUpdate.self, "\(cluster)-u1", cluster)
         }
         for cluster in ["c1", "c2"] {
-            for name in [EdgeCluster.userDataDocumentName(cluster), "\(cluster)-passwords", "\(cluster).layer.db"] {
+            let suffixes = ["-passwords", ".layer.db", "-dns"]
+            for name in [EdgeCluster.userDataDocumentName(cluster)] + suffixes.map({ cluster + $0 }) {
                 try await store(Unstructured(Secret(namespace: "default", name: name)))
             }
         }
@@ -156,6 +160,7 @@ struct HostAuthorizerTests {
         "GET SECRETS/c1-cp1-bootstrap",
         "GET SECRETS/c1-user-data",
         "GET SECRETS/c1-passwords",
+        "GET SECRETS/c1-dns",
         "GET SECRETS/c1.layer.db",
         "GET SECRETS/c1-w1-bootstrap?watch=true",
         "PATCH SECRETS/c1-w1-bootstrap",
@@ -231,6 +236,8 @@ struct HostAuthorizerTests {
         #expect(await status("GET SECRETS/c1-passwords", controlPlane) == 200)
         #expect(await status("PATCH SECRETS/c1-passwords", controlPlane) == 403)
         #expect(await status("GET SECRETS/c2-passwords", controlPlane) == 403)
+        #expect(await status("GET SECRETS/c1-dns", controlPlane) == 200)
+        #expect(await status("GET SECRETS/c2-dns", controlPlane) == 403)
         #expect(await status("GET SECRETS/c1.layer.db", controlPlane) == 200)
         #expect(await status("PATCH SECRETS/c1.layer.db", controlPlane) == 403)
         #expect(await status("GET SECRETS/c2.layer.db", controlPlane) == 403)

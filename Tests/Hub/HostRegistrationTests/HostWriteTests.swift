@@ -37,7 +37,10 @@ struct HostWriteTests {
 
     @Test(
         "A host cannot change the status fields that the hub writes",
-        arguments: ["registrationToken", "certificateExpires", "publicKeyDigest", "lastHeartbeatTime"])
+        arguments: [
+            "registrationToken", "certificateExpires", "publicKeyDigest", "lastHeartbeatTime", "assignedTask",
+            "observedRetries", "siteInputsHash",
+        ])
     func protectsHubFields(field: String) throws {
         let admission = HostWriteAdmission(budget: HostWriteBudget(time: time))
         var request = write(EdgeHost.self, 1)

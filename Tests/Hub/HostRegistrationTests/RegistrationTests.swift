@@ -266,6 +266,28 @@ struct RegistrationTests {
         #expect(try await hub.register("h1", key, token: nil).status == 201)
     }
 
+    @Test(
+        "An approved pairing code admits its key and no other, without a valid token",
+        arguments: [nil, "abcdef.0123456789abcdef"] as [String?])
+    func registersByPairingCode(token: String?) async throws {
+        var host = EdgeHost(namespace: "other", name: "h1")
+        host.isApproved = true
+        host.signingRequestDigest = PairingCode(ofKey: try key.publicKeyDigest).digits
+        _ = try await hub.client.create(host, by: "test")
+        let project: JSONValue = ["namespace": "other"]
+        #expect(try await hub.register("h1", PrivateKey(), token: token, project).status == (token == nil ? 409 : 401))
+        #expect(try await hub.register("h1", key, token: token).status == 401, "the host chooses its project")
+        #expect(try await hub.register("h1", key, token: token, project).status == 201)
+    }
+
+    @Test("A host that waits for approval can report its processors and memory, and nothing else")
+    func recordsInventoryBeforeApproval() async throws {
+        _ = try await hub.client.create(EdgeHost(namespace: "default", name: "h1"), by: "test")
+        let body: JSONValue = ["inventory": ["processors": 4, "memoryBytes": "much", "notes": "anything"]]
+        #expect(try await hub.register("h1", key, token: nil, body).status == 202)
+        #expect(try await hub.host("h1").inventory.json == ["processors": 4])
+    }
+
     @Test("An EdgeHost that was approved before its key was known cannot be claimed without a token")
     func requiresTokenIfKeyIsUnknown() async throws {
         var host = EdgeHost(namespace: "default", name: "h1")

@@ -129,7 +129,7 @@ struct ForecastServiceTests {
         // Forecasts do not depend on a readable disk.
         let service = ForecastService(
             client: server.client(as: ListCounter.service), rehearser: fixture.rehearser,
-            imageBytes: { _ in throw EffectError(.ioError, "unreadable") },
+            imageBytes: { _, _ in throw EffectError(.ioError, "unreadable") },
             embedded: { $0 }, checkContent: { _, _ in content }, time: FastClock(), logger: logger)
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await service.run() }

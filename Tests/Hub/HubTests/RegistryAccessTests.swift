@@ -1,6 +1,7 @@
 import APIMachinery
 import APIServer
 import ContentStore
+import ControlLoop
 import CorbelAPI
 import EffectsLinux
 import HostRegistration
@@ -192,6 +193,37 @@ struct RegistryAccessTests {
         let target = HostState(
             revision: "r6", osVersion: "1.0.0", osImage: "os@" + Self.digest(6), osDigest: Self.digest(6),
             kubernetesVersion: "1.34.0")
+        machine.task = HostTask(id: "bootstrap", type: .bootstrap, target: target, epoch: 1, leaseTransitions: 0)
+        _ = try await client.create(machine, by: "test")
+        #expect(await images(of: till) == [1, 2, 3, 4, 5, 6])
+    }
+
+    @Test("A host without a cluster gets exactly the image of its task, which is not collected")
+    func spareGetsImageOfTask() async throws {
+        _ = try await createShop()
+        var spare = EdgeHost(namespace: "default", name: "spare")
+        spare.isApproved = true
+        spare.system = HostSystem { ($0.pack, $0.version, $0.image) = ("os", "8", "os@" + Self.digest(8)) }
+        spare = try await client.create(spare, by: "test")
+        let snapshot = Snapshot([Unstructured(spare)])
+        let outcome = HostSystemReconciler().reconcile(spare.key, in: snapshot, now: Timestamp(seconds: 0))
+        for case .updateStatus(let host) in outcome.mutations {
+            _ = try await client.updateStatus(EdgeHost(host), by: "test")
+        }
+        #expect(await images(of: HostIdentity(namespace: "default", name: "spare").user(uid: spare.uid)) == [8])
+        let garbage = try await BlobCollector(registry: registry, client: client)
+            .collect(in: nil, gracePeriod: .zero, isDryRun: true)
+        #expect(garbage.map(\.digest.description) == [Self.digest(9)])
+    }
+
+    @Test("A host gets the Kubernetes image of its task")
+    func hostGetsKubernetesImage() async throws {
+        let till = try await createShop()
+        var machine = HostMachine(namespace: "default", name: "shop-till")
+        (machine.clusterName, machine.hostName, machine.role) = ("shop", "till", .controlPlane)
+        let target = HostState(
+            revision: "r1", osVersion: "1.0.0", osImage: "os@" + Self.digest(1), osDigest: Self.digest(1),
+            kubernetesVersion: "1.34.0", kubernetesImage: "kubernetes@" + Self.digest(6))
         machine.task = HostTask(id: "bootstrap", type: .bootstrap, target: target, epoch: 1, leaseTransitions: 0)
         _ = try await client.create(machine, by: "test")
         #expect(await images(of: till) == [1, 2, 3, 4, 5, 6])

@@ -25,7 +25,6 @@ struct UnreadFieldAdmissionTests {
             ("Machine", ["minReadySeconds": 5], "spec.minReadySeconds"),
             ("MachineSet", ["deletion": ["order": "Oldest"]], "spec.deletion.order"),
             ("MachineDeployment", ["template": ["spec": ["failureDomain": "a"]]], "spec.template.spec.failureDomain"),
-            ("EdgeCluster", ["sshAuthorizedKeys": ["ssh-ed25519 AAAA"]], "spec.sshAuthorizedKeys"),
             ("ClusterProfile", ["variables": [["name": "a", "hidden": true]]], "spec.variables[0].hidden"),
             ("Cluster", ["infrastructureRef": ["kind": "OtherCluster"]], "spec.infrastructureRef.kind"),
         ] as [(String, JSONValue, String)])

@@ -1,3 +1,4 @@
+import CloudConfig
 import Daemon
 import Testing
 
@@ -9,6 +10,7 @@ struct AgentCommandTests {
         "Valid command lines are parsed",
         arguments: [
             (["run", "--config", "/etc/corbel/agent.json"], AgentCommand.run(configuration: "/etc/corbel/agent.json")),
+            (["stage", "rootfs"], .stage(.rootfs)),
             (["run", "--config=agent.json"], .run(configuration: "agent.json")),
             (["run", "--config=a=b"], .run(configuration: "a=b")), (["version"], .version), (["--version"], .version),
             (["help"], .help), (["--help"], .help), (["-h"], .help), (["run", "--help"], .help),
@@ -23,6 +25,7 @@ struct AgentCommandTests {
     @Test(
         "An invalid command line is rejected, with the wrong or missing argument in the error",
         arguments: [
+            (["stage"], "initramfs"), (["stage", "before-reset"], "initramfs"),
             ([], "command"), (["start"], "start"), (["run"], "--config"), (["run", "--config"], "--config"),
             (["run", "--config="], "--config"), (["run", "--config", "--verbose"], "--config"),
             (["run", "--config", "x", "--log-format", "xml"], "xml"),

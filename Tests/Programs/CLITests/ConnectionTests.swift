@@ -9,6 +9,7 @@ import TestSupport
 import Testing
 
 @testable import CLI
+@testable import Kubeconfig
 
 @Suite("Kubeconfigs and connections")
 struct ConnectionTests {
@@ -285,10 +286,10 @@ struct ConnectionTests {
     @Test("An expired certificate is reported before anything is sent")
     func reportsExpiredCertificate() {
         let now = Timestamp(seconds: 1_000_000)
-        let failure = ConnectionDiagnosis.problem(
+        let failure = KubeconfigLoader.problem(
             ofCertificateUntil: now - .seconds(7200), context: "one", now: now)
         #expect(failure?.message.contains("expired 120m ago") == true, "\(failure?.message ?? "")")
-        #expect(ConnectionDiagnosis.problem(ofCertificateUntil: now, context: "one", now: now) == nil)
+        #expect(KubeconfigLoader.problem(ofCertificateUntil: now, context: "one", now: now) == nil)
     }
 
     @Test("A command that still waits when its certificate expires fails, instead of retrying forever")

@@ -7,6 +7,7 @@ import TestSupport
 import Testing
 
 @testable import CLI
+@testable import Kubeconfig
 
 @Suite("Credentials from a plugin")
 struct CredentialPluginTests {

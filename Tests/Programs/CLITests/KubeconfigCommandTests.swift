@@ -11,6 +11,7 @@ import Synchronization
 import Testing
 
 @testable import CLI
+@testable import Kubeconfig
 @testable import Planning
 
 @Suite("corbel kubeconfig and connect with a hub and a fake site", .timeLimit(.minutes(5)))

@@ -26,12 +26,15 @@ struct RegistrationCommandTests {
         }
     }
 
-    @Test("Approving a host waits for its certificate")
+    @Test("A host is approved by its pairing code before it connects, and the command waits for its certificate")
     func hostApprovalWaitsForCertificate() async throws {
         try await TestHub.run { hub in
-            var host = try await hub.client.create(EdgeHost(namespace: "default", name: "a"), by: "test")
-            async let run = hub.corbel("host", "approve", "a")
-            while !host.isApproved {
+            #expect(try await hub.corbel("host", "approve", "a").code == 1, "a name alone identifies no machine")
+            let mistyped = try await hub.corbel("host", "approve", "a", "--code", "3f5a91c207be44d1a8ee", "--no-wait")
+            #expect(mistyped.code == 0, "\(mistyped)")
+            var host = EdgeHost(namespace: "default", name: "a")
+            async let run = hub.corbel("host", "approve", "a", "--code", "3F5A-91C2-07BE-44D1-A8E0")
+            while !host.isApproved || host.signingRequestDigest != "3f5a91c207be44d1a8e0" {
                 host = try #require(try await hub.client.find(EdgeHost.self, namespace: "default", name: "a"))
             }
             // The hub writes the host, too, so this patch sets the certificate whatever the version.

@@ -190,6 +190,20 @@ struct RehearsalTests {
         #expect(run.hosts.allSatisfy { ($0.down ?? .seconds(999)) <= .seconds(15) }, "\(run.hosts)")
     }
 
+    @Test("A new Kubernetes image is downloaded, and no host reboots")
+    func kubernetesImageNeedsNoReboot() throws {
+        var (from, to) = (revision(1), revision(2, kubernetes: "1.33.7"))
+        from.kubernetesImage = "k8s:1@" + SimulatedProfiles.digest(ofSystem: "1.33.6")
+        to.kubernetesImage = "k8s:2@" + SimulatedProfiles.digest(ofSystem: "1.33.7")
+        let (rehearsal, proposed) = try rehearsal(of: to, from: from)
+        var change = proposed
+        change.kubernetesImageBytes = 300_000_000
+        let run = rehearsal.run(1)
+        #expect(run.ending == .completes)
+        #expect(run.hosts.allSatisfy { ($0.down ?? .seconds(999)) <= .seconds(15) }, "\(run.hosts)")
+        #expect(Forecast(of: change, runs: [run], trials: []).kubernetesImageBytes == 300_000_000)
+    }
+
     @Test("A failed or absent host stops the rollout, and the API stays available")
     func failedHostStopsRollout() throws {
         let (rehearsal, change) = try rehearsal(of: revision(2, os: "6.0.0"))

@@ -28,12 +28,20 @@ struct SimulationTests {
         #expect(reboots == (variable == "boot" ? 5 : 0))
     }
 
-    @Test("Systems that fail count as faults", arguments: ["panics", "hangs", "crashes", "unhealthy"])
-    func countsFailingSystems(behaviour: String) throws {
+    @Test(
+        "A system that fails counts as a fault, and its host rolls back and says why",
+        arguments: [
+            ("panics", "did not boot"), ("hangs", "watchdog"), ("crashes", "kept restarting"),
+            ("lacksAgent", "agent did not run"), ("lacksNetwork", "network: "), ("losesHub", "a neighbour reaches it"),
+            ("unhealthy", "kubelet: "),
+        ])
+    func countsFailingSystems(behaviour: String, cause: String) throws {
         let text = "start running\nimage 2.0.0 \(behaviour) on d\nat 60s set os 2.0.0\nat 120s approve\n"
-        let result = Simulation(try Script(parsing: text)).run()
+        let result = Simulation(try Script(parsing: text), keepsTrace: true).run()
         let fault = ImageBehaviour(rawValue: behaviour)?.fault
         #expect(fault.map { result.coverage.faults.contains($0) } == true, "\(result.coverage.faults)")
+        #expect(result.violations.isEmpty, "\(result.violations)")
+        #expect(result.trace.contains { $0.contains(" Reverted (") && $0.contains(cause) })
     }
 
     @Test("A spare takes over from a lost host, even if its first attempts to join leave a learner in etcd")

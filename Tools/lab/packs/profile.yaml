@@ -1,4 +1,4 @@
-# The profile of the lab's cluster. The pack `system` is written by packaging/make-slot-image: see systems.py.
+# The profile of the lab's cluster. The packs `system` and `edge-k8s` are written by `corbel image`: see systems.py.
 #
 # The EdgeCluster needs `taints: []` in its control-plane pool. Without it, control-plane hosts run workloads only if
 # they join a cluster that has no workers. The hosts need a default route, or they cannot reach Service addresses.

@@ -19,6 +19,7 @@ struct ClusterHealth {
         let groups: [[Finding]] = [
             Self.nodes(hosts, scope), Self.systems(hosts, scope), Self.datastore(scope), hosts.flatMap(Self.resources),
             Self.pods(scope), layers.flatMap(Self.layer), Self.updates(scope), Self.certificates(scope),
+            hosts.compactMap(Self.stages), Self.endpoint(scope),
         ]
         findings = groups.joined().sorted { Self.sortKey($0) < Self.sortKey($1) }
     }
@@ -87,6 +88,16 @@ struct ClusterHealth {
                 message: "\(host.hostName) runs its previous system \(running.osVersion) again, because "
                     + "\(wanted.osVersion) no longer boots; the next update of hosts reinstalls it")
         }
+    }
+
+    private static func stages(_ host: HostMachine) -> Finding? {
+        host.stageFailure.map { Finding(level: .yellow, reason: .stageFailed, message: "\(host.hostName): \($0)") }
+    }
+
+    private static func endpoint(_ scope: ClusterScope) -> [Finding] {
+        guard let cluster = scope.edgeCluster, let failure = cluster.dynamicDNSStatus?.failure else { return [] }
+        let name = cluster.network?.controlPlaneEndpoint?.host ?? ""
+        return [Finding(level: .yellow, reason: .dnsUpdateFailed, message: "cannot update \(name): \(failure)")]
     }
 
     private static func datastore(_ scope: ClusterScope) -> [Finding] {

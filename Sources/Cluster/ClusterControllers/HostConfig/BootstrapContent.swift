@@ -67,10 +67,18 @@ struct BootstrapContent {
         return secret
     }
 
-    /// Returns the Secret with fresh join material. Everything else stays as it was when the host joined.
-    func refreshingJoinMaterial(over present: Secret) -> Secret {
+    /// Returns the Secret with the current user data and SSH keys. The other settings stay as they were when the host
+    /// joined.
+    ///
+    /// - Parameter needsJoinMaterial: Whether the host also gets fresh join material.
+    func refreshing(_ present: Secret, needsJoinMaterial: Bool) -> Secret {
         var secret = present
-        if config.mode == .join { secret.encodedData["join"] = joinMaterial }
+        if needsJoinMaterial, config.mode == .join { secret.encodedData["join"] = joinMaterial }
+        guard scope.edgeCluster != nil, var stored = Self.settings(in: present) else { return secret }
+        stored["sshAuthorizedKeys"] = settings["sshAuthorizedKeys"]
+        secret.encodedData["value"] = Base64.encode(stored.encoded)
+        // User data that is on its way to the site has not been removed.
+        if userData != nil || userDataName == nil { secret.encodedData["userData"] = userData?.encodedData["userData"] }
         return secret
     }
 

@@ -41,11 +41,15 @@ public struct HostConfigReconciler: Reconciler {
         var decision = Decision()
         let content = BootstrapContent(config, scope)
         if scope.hasWorkloadAPI, let machine = content.machine { HostAccess(machine).ensure(in: scope, &decision) }
+        let present: Secret? = scope.find(ObjectName.bootstrapSecret(config.name))
         if let wait = content.blocker {
+            // A removed key must not stay valid because something else is missing.
+            if let present, present.label(WellKnown.clusterName) == scope.name {
+                decision.update(content.refreshing(present, needsJoinMaterial: false), from: present)
+            }
             decision.wait(wait)
             return decision.outcome
         }
-        let present: Secret? = scope.find(ObjectName.bootstrapSecret(config.name))
         guard let present else {
             decision.create(content.secret(over: nil))
             return decision.outcome
@@ -61,15 +65,15 @@ public struct HostConfigReconciler: Reconciler {
                     unblockedBy: "the Secret \(present.name) is deleted, or created under another name"))
             return decision.outcome
         }
-        // A member no longer needs its Secret; fresh join tokens are for hosts that have yet to join.
         let host = scope.hostMachine(ofHost: content.host)
         // A kubelet whose certificate expired while its host was off needs a join token to request a new one.
         let lacksCertificate = host?.certificates?.ends(within: .seconds(3600), of: now) ?? false
         if host?.hasBootstrapped != true {
             decision.update(content.secret(over: present), from: present)
-        } else if host?.hasJoined != true || lacksCertificate {
+        } else {
             // A host that has booted its target system may keep trying to join for longer than a token lasts.
-            decision.update(content.refreshingJoinMaterial(over: present), from: present)
+            let needsJoinMaterial = host?.hasJoined != true || lacksCertificate
+            decision.update(content.refreshing(present, needsJoinMaterial: needsJoinMaterial), from: present)
         }
         var status = config
         status.dataSecretName = present.name

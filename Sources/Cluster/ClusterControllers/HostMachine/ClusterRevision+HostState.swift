@@ -6,6 +6,6 @@ extension ClusterRevision {
         HostState(
             revision: name, osVersion: self.osVersion, osImage: self.osImage,
             osDigest: ImageDigest.of(reference: self.osImage) ?? "",
-            kubernetesVersion: self.kubernetesVersion)
+            kubernetesVersion: self.kubernetesVersion, kubernetesImage: self.kubernetesImage)
     }
 }

@@ -152,13 +152,5 @@ struct HostRollout {
         }
     }
 
-    var taskType: HostTask.TaskType {
-        switch impact {
-        case .noOp, .workloadRollout, .configReload: .reloadConfiguration
-        case .serviceRestart: .restartServices
-        case .rollingUpgrade: .upgradeKubernetes
-        case .reboot: .reboot
-        case .repave: .repave
-        }
-    }
+    var taskType: HostTask.TaskType { impact.taskType }
 }

@@ -13,4 +13,15 @@ extension Impact {
             default: .noOp
             }
     }
+
+    /// The type of the task that has this impact on a host.
+    var taskType: HostTask.TaskType {
+        switch self {
+        case .noOp, .workloadRollout, .configReload: .reloadConfiguration
+        case .serviceRestart: .restartServices
+        case .rollingUpgrade: .upgradeKubernetes
+        case .reboot: .reboot
+        case .repave: .repave
+        }
+    }
 }

@@ -25,6 +25,8 @@ extension RestoredCluster {
         if unconfirmed.contains(where: { $0.hasPrefix("secret/") }) {
             part.copyField(\.variablesFrom, from: cluster)
             part.copyField(\.userDataFrom, from: cluster)
+            part.network?.dynamicDNS = cluster.network?.dynamicDNS
+            part.copyField(\.siteProperties, from: cluster)
         }
         return part
     }
@@ -52,9 +54,8 @@ extension RestoredCluster {
 
     /// Returns the hosts and Secrets to which a spec gives its cluster access.
     private static func references(in cluster: EdgeCluster) -> [String] {
-        let secrets = cluster.variableSecretNames + [cluster.userDataSecretName].compactMap(\.self)
-        return cluster.pools.flatMap { $0.hosts + $0.spares }.map { "edgehost/\(sanitized($0))" }
-            + secrets.map { "secret/\(sanitized($0))" }
+        cluster.pools.flatMap { $0.hosts + $0.spares }.map { "edgehost/\(sanitized($0))" }
+            + cluster.referencedSecretNames.map { "secret/\(sanitized($0))" }
     }
 
     /// Replaces the characters that no valid name contains. A host has written the name, and users paste it into a

@@ -64,8 +64,10 @@ public struct FleetChecker: Sendable {
             var plan = try await input.plan(readsLayers: false)
             checks.resolution = .success(plan.plan.warnings)
             var images = images
-            plan.lacksImage = try await images.status(of: plan.revision).isMissing
-            checks.missingImage = input.preflight(of: plan, now: now).findings.first { $0.reason == .imageMissing }
+            plan.images = try await images.status(of: plan.revision)
+            checks.missingImages = input.preflight(of: plan, now: now).findings.filter {
+                $0.reason == .imageMissing || $0.reason == .kubernetesImageMissing
+            }
         } catch let error as UserFacingError {
             checks.resolution = .failure(error)
         }

@@ -9,20 +9,20 @@ struct SpecChecks {
     let hosts: [EdgeHost]
     /// The warnings of the cluster's resolution, or why it fails.
     var resolution: Result<[Notice], UserFacingError> = .success([])
-    /// The preflight finding about an operating system image that the hub does not have.
-    var missingImage: PreflightFinding?
+    /// The preflight findings about a system image or a Kubernetes image that the hub does not have.
+    var missingImages: [PreflightFinding] = []
 
     private var cluster: EdgeCluster { input.cluster }
 
     var group: CheckGroup {
-        CheckGroup(name: "spec of \(cluster.name)", checks: [pools, profiles] + image + hostAvailability)
+        CheckGroup(name: "spec of \(cluster.name)", checks: [pools, profiles] + images + hostAvailability)
     }
 
-    private var image: [CheckResult] {
-        guard let missingImage else { return [] }
-        return [
-            .failure("the operating system image is available", missingImage.message, hint: missingImage.remedy)
-        ]
+    private var images: [CheckResult] {
+        missingImages.map { finding in
+            let content = finding.reason == .imageMissing ? "operating system" : "Kubernetes"
+            return .failure("the \(content) image is available", finding.message, hint: finding.remedy)
+        }
     }
 
     private var pools: CheckResult {

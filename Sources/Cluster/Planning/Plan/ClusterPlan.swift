@@ -17,10 +17,8 @@ public struct ClusterPlan: Sendable, Hashable {
     var provisioning: String?
     /// The open or aborted update to `revision`; `nil` if the change has not been applied yet.
     var update: ClusterUpdate?
-    /// The size of the operating-system image, if the server knows it.
-    var imageBytes: Int64?
-    /// Whether the server reports that it does not have the image.
-    var lacksImage = false
+    /// What the server reports about the system image, and about the Kubernetes image.
+    var images = ImageCatalog.Images()
     var preflight: Preflight?
     /// The forecast, if a rehearsal was requested.
     var forecast: PlanForecast?

@@ -37,7 +37,7 @@ public struct PlanDraft: Sendable {
         guard !named.isEmpty else { throw Self.noCluster(cluster, in: namespaces) }
         for cluster in named {
             let input = try await snapshot.input(for: cluster)
-            if let failure = input.userDataFailure { report.failed.append(failure) }
+            report.failed += input.secretFailures
             try await add(try await input.plan(), from: input, now: now)
         }
     }
@@ -59,12 +59,9 @@ public struct PlanDraft: Sendable {
         let updates = try await snapshot.updates(of: candidates)
         for cluster in candidates {
             let input = try await snapshot.input(for: cluster, updates: updates[cluster.key] ?? [])
-            let secret = cluster.userDataSecretName.map { Secret.key(namespace: cluster.namespace, name: $0) }
-            if requested.contains(cluster.key) || requested.contains(where: { $0 == secret }),
-                let failure = input.userDataFailure
-            {
-                report.failed.append(failure)
-            }
+            let secrets = [cluster.userDataSecretName, cluster.dnsKeySecretName].compactMap(\.self)
+                .map { Secret.key(namespace: cluster.namespace, name: $0) }
+            if !requested.isDisjoint(with: [cluster.key] + secrets) { report.failed += input.secretFailures }
             let plan: ClusterPlan
             do {
                 plan = try await input.plan()
@@ -85,9 +82,7 @@ public struct PlanDraft: Sendable {
     /// Adds a plan to the report, with its preflight findings.
     private mutating func add(_ plan: ClusterPlan, from input: PlanInput, now: Timestamp) async throws {
         var plan = plan
-        let image = try await images.status(of: plan.revision)
-        plan.imageBytes = image.byteCount
-        plan.lacksImage = image.isMissing
+        plan.images = try await images.status(of: plan.revision)
         let content = plan.plan.hasChanges ? try await input.planning.check(plan.revision, of: input.cluster) : nil
         plan.preflight = input.preflight(of: plan, content: content, now: now)
         if let failure = plan.objectFailure { report.failed.append(failure) }
@@ -112,7 +107,8 @@ public struct PlanDraft: Sendable {
             let running = plan.embeddedOrigins.first { $0.name == current.name } ?? current
             let change = ProposedChange(
                 cluster: input.cluster, from: running, to: plan.embeddedRevision, plan: plan.plan,
-                revisions: plan.embeddedOrigins, durations: durations[index], imageBytes: plan.imageBytes)
+                revisions: plan.embeddedOrigins, durations: durations[index], imageBytes: plan.images.system.byteCount,
+                kubernetesImageBytes: plan.images.kubernetes.byteCount)
             do {
                 report.clusters[index].forecast = try await forecast(change)
             } catch let failure as UserFacingError {

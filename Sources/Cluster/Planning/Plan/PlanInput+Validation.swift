@@ -16,15 +16,39 @@ extension PlanInput {
             || cluster.variableSecretNames.contains { projectSecrets[$0] == nil }
     }
 
-    /// The error that the cluster's status would show about its user data.
-    var userDataFailure: FailedPlan? {
+    /// The errors that the cluster's status would show about its user data and its DNS key.
+    var secretFailures: [FailedPlan] { [userDataFailure, dnsKeyFailure].compactMap(\.self) }
+
+    private var dnsKeyFailure: FailedPlan? {
+        guard let name = cluster.dnsKeySecretName else { return nil }
+        do {
+            _ = try TSIGKey(projectSecrets[name], named: name)
+            return nil
+        } catch {
+            let failure = UserFacingError(
+                "\(cluster.name) cannot update its DNS name: \(error.message)", hint: "nothing was changed")
+            return FailedPlan(cluster: cluster.key, failure: failure, lacksObjects: projectSecrets[name] == nil)
+        }
+    }
+
+    private var userDataFailure: FailedPlan? {
         guard let name = cluster.userDataSecretName else { return nil }
-        let secrets = [name, EdgeCluster.userDataDocumentName(cluster.name)].compactMap { projectSecrets[$0] }
+        let secrets = userDataSecrets
         guard let problem = ClusterValidation.userDataProblem(of: cluster, secrets: secrets, readYAML: Self.readYAML)
         else { return nil }
         let failure = UserFacingError(
             "\(cluster.name) cannot use its user data: \(problem)", hint: "correct the user data; nothing was changed")
         return FailedPlan(cluster: cluster.key, failure: failure, lacksObjects: projectSecrets[name] == nil)
+    }
+
+    var userDataWarnings: [Notice] {
+        ClusterValidation.userDataWarnings(of: cluster, secrets: userDataSecrets, readYAML: Self.readYAML)
+            .map { Notice(reason: "UserDataWarning", message: $0) }
+    }
+
+    private var userDataSecrets: [Secret] {
+        [cluster.userDataSecretName, EdgeCluster.userDataDocumentName(cluster.name)]
+            .compactMap { name in name.flatMap { projectSecrets[$0] } }
     }
 
     private static func readYAML(_ text: String) throws(YAMLSyntaxError) -> JSONValue {

@@ -31,7 +31,7 @@ struct PlanInput: Sendable {
         let originRevisions = readsLayers ? try await embedded(origins.revisions) : origins.revisions
         let plan = UpdatePlan(
             from: origins.replacing(originRevisions), to: target, hosts: hosts, pools: cluster.pools.map(\.name),
-            warnings: resolved.warnings)
+            warnings: resolved.warnings + userDataWarnings)
         let update = ownUpdates.first { $0.toRevision == revision.name && ($0.phase == .aborted || !$0.isFinal) }
         return ClusterPlan(
             namespace: cluster.namespace, plan: plan, revision: revision, embeddedRevision: target,
@@ -108,7 +108,8 @@ struct PlanInput: Sendable {
         Preflight(
             of: plan.plan, to: plan.revision, joining: joining(by: plan), isPending: before?.phase == .pending,
             cluster: cluster, hosts: edgeHosts, updates: ownUpdates, revisions: ownRevisions,
-            imageBytes: plan.imageBytes, lacksImage: plan.lacksImage, content: content, now: now)
+            imageBytes: plan.images.system.byteCount, lacksImage: plan.images.system.isMissing,
+            lacksKubernetesImage: plan.images.kubernetes.isMissing, content: content, now: now)
     }
 
     /// Returns the hosts that the plan adds; during provisioning, all hosts that are not claimed yet.

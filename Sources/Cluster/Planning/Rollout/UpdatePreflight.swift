@@ -30,10 +30,11 @@ public struct UpdatePreflight {
             guard let cluster = try await client.find(EdgeCluster.self, namespace: namespace, name: update.clusterName),
                 let target = revisions.first(where: { $0.name == update.toRevision })
             else { return nil }
-            let image = try await images.status(of: target)
+            let status = try await images.status(of: target)
             return Preflight(
                 of: update, cluster: cluster, hosts: hosts, updates: updates, revisions: revisions,
-                imageBytes: image.byteCount, lacksImage: image.isMissing, now: now)
+                imageBytes: status.system.byteCount, lacksImage: status.system.isMissing,
+                lacksKubernetesImage: status.kubernetes.isMissing, now: now)
         } catch let error as StatusError where [.forbidden, .notFound].contains(error.reason) {
             return nil
         }

@@ -17,7 +17,7 @@ extension AirGapBundle {
     public var items: [Item] {
         contents.profiles.map { item("profile", "\($0.profileName):\($0.version)", []) }
             + contents.packs.map { item("pack", "\($0.packName):\($0.version)", $0.blobDescriptors) }
-            + images.map { item($0.isSystem ? "system" : "image", $0.name.description, $0.blobs) }
+            + images.map { item($0.kind, $0.name.description, $0.blobs) }
     }
 
     /// `{digest, since?, platforms, size, included, items: [{kind, name, size, included}]}`, with sizes in bytes.

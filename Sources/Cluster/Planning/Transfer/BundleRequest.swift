@@ -56,7 +56,7 @@ public struct BundleRequest: Sendable {
         return (contents, revisions)
     }
 
-    /// Finds the system images and container images of revisions, in the project's mirror or their own registries.
+    /// Finds the system, Kubernetes and container images of revisions, in the project's mirror or their registries.
     ///
     /// - Parameter unavailable: Receives a line for each image that cannot be had.
     /// - Throws: `UserFacingError` if there was one.
@@ -64,16 +64,18 @@ public struct BundleRequest: Sendable {
         of revisions: [ClusterRevision], in mirror: ImageMirror, upstream: ImageMirror.Upstream,
         progress: (String) -> Void, unavailable: (String) -> Void
     ) async throws -> [SourceImage] {
-        let systems = Set(revisions.map(\.osImage))
-        let names = systems.union(revisions.flatMap(\.layers).flatMap(\.images)).sorted()
+        let kubernetes = Set(revisions.compactMap { $0.kubernetesImage })
+        let files = kubernetes.union(revisions.map(\.osImage))
+        let names = files.union(revisions.flatMap(\.layers).flatMap(\.images)).sorted()
         var found: [SourceImage] = []
         for text in names {
             progress(text)
             do {
                 guard let name = ImageReference(text) else { throw StatusError(.invalid, "not the name of an image") }
+                let type: MediaType = kubernetes.contains(text) ? .kubernetesImage : .systemImage
                 found.append(
-                    systems.contains(text)
-                        ? try await mirror.system(name, upstream: upstream)
+                    files.contains(text)
+                        ? try await mirror.hostImage(name, of: type, upstream: upstream)
                         : try await mirror.image(name, platforms: platforms, upstream: upstream))
             } catch let error as StatusError {
                 unavailable("\(text): \(error.message)")

@@ -56,7 +56,7 @@ public struct ObjectExport: Sendable {
 
     /// The Secrets that the cluster refers to. They are not exported.
     public var secretNames: [String] {
-        (cluster?.variableSecretNames ?? []) + [cluster?.userDataSecretName].compactMap(\.self)
+        cluster?.referencedSecretNames ?? []
     }
 
     /// The packs that have blobs, which only ``write(to:files:from:)`` exports.

@@ -65,6 +65,13 @@ public struct ProfileResolver: RevisionResolver {
 
     private static func invalid(_ problems: [ProfileProblem]) -> Resolution { .invalid(ProblemList(problems).listed) }
 
+    /// Returns `options.system.uri` from the values of an operating-system pack, with its macros unresolved; `nil` if
+    /// it has none, or the values are invalid.
+    public static func systemImage(of pack: Pack) -> String? {
+        let values = try? PaletteValues.structured(try MacroTemplate(parsing: pack.values).singleObject(), of: .os)
+        return values?["options", "system", "uri"]?.stringValue
+    }
+
     /// Returns the problems of a profile that do not depend on a cluster, for admission. The API server reports their
     /// ``ProfileProblem/fieldError``.
     public static func validate(_ profile: ClusterProfile) -> [ProfileProblem] {

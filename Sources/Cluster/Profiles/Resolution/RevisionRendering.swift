@@ -1,6 +1,6 @@
+import CloudConfig
 import CorbelAPI
 import Distributions
-import HostStateMachine
 import Revisions
 
 /// Renders the content of a revision from parsed and checked layers.
@@ -44,6 +44,7 @@ struct RevisionRendering {
         content.profiles = profiles.map { RevisionProfile(name: $0.name, version: $0.version, type: $0.type) }
         content.variables = variables
         setOperatingSystem(of: &content, from: &rendered)
+        content.kubernetesImage = kubernetesImage(in: &rendered)
         Self.joinStages(of: &rendered)
         let hasValidValues = problems.isEmpty
         for own in values { objects.addLayer(values: hasValidValues ? own : nil, macros: &macros) }
@@ -98,11 +99,15 @@ struct RevisionRendering {
         warnings.append(layers[index].warning("UncheckedSchema", message))
     }
 
-    /// Rejects stages that hosts would skip.
+    /// Rejects stages that hosts cannot run, and warns about their keys without effect.
     private mutating func checkStages(of layer: RevisionLayer, at index: Int) {
         guard layer.type == .os || layer.type == .k8s, let stages = layer.values["stages"] else { return }
         for error in StagePlan.problems(in: ["stages": stages]) {
             report(.invalidStage, index, path: error.field, value: error.value, error.detail)
+        }
+        guard macros.problems.isEmpty else { return }
+        warnings += StagePlan.warnings(in: ["stages": stages]).prefix(10).map {
+            layers[index].warning("StageWarning", $0)
         }
     }
 
@@ -171,41 +176,59 @@ struct RevisionRendering {
             return
         }
         let path = ["options", "system", "uri"]
-        let uri = rendered[index].values[path: path]
-        var image = uri?.stringValue ?? ""
-        let location = MacroEvaluator.Location(layer: index, field: layers[index].valuesField)
-        if image.hasPlaceholder {
-            report(.sensitiveValue, index, value: nil, "the image reference must not contain a sensitive variable")
-        } else if image.isEmpty || image.contains(where: \.isWhitespace) {
-            report(.imageMissing, index, value: uri, "options.system.uri must specify the operating-system image")
-        } else if !image.contains("@"), macros.problems.isEmpty {
-            // The values have the digest too, so that a plan shows a tag that has moved.
-            image = pinned(image, at: index)
-            rendered[index].values[path: path] = .string(image)
-        } else if image.contains("@"), ImageDigest.of(reference: image) == nil {
-            report(.imageNotPinned, index, value: uri, "a digest must be @sha256: and 64 hexadecimal digits")
-        }
-        let inputs = uri == nil ? [] : macros.evaluator.reference(pack.name, path, at: location)?.inputs ?? []
+        let hasURI = rendered[index].values[path: path] != nil
         content.osPack = pack.name
         content.osVersion = pack.version
-        content.osImage = image
+        content.osImage = pinImage(at: path, in: &rendered[index], index)
+        let location = MacroEvaluator.Location(layer: index, field: layers[index].valuesField)
+        let inputs = hasURI ? macros.evaluator.reference(pack.name, path, at: location)?.inputs ?? [] : []
         content.imageInputs = inputs.sorted()
     }
 
-    /// Returns the reference with the digest that its tag refers to, as soon as that is known.
-    private mutating func pinned(_ image: String, at index: Int) -> String {
-        let request = ResolutionRequest.systemImageDigest(reference: image)
-        switch input.results[request] {
-        case .text(let digest)?: return "\(image)@\(digest)"
-        case .failure(let message)?: report(.imageMissing, index, value: .string(image), message)
-        case .objects?, nil: ownRequests.append(request)
+    /// Returns the image that the Kubernetes layer names; `nil` if it names none, and the system has to contain it.
+    private mutating func kubernetesImage(in rendered: inout [RevisionLayer]) -> String? {
+        let path = ["options", "kubernetes", "uri"]
+        guard let index = layers.firstIndex(where: { $0.layer.type == .k8s }),
+            let uri = rendered[index].values[path: path], !uri.isNull
+        else { return nil }
+        if let system = layers.first(where: { $0.layer.type == .os })?.pack, !system.kubernetesVersions.isEmpty {
+            report(
+                .invalidValue, index, path: path.joined(separator: "."), value: nil,
+                "the image of pack \(system.packName) \(system.version) contains Kubernetes itself: set this to null, "
+                    + "or use a system without Kubernetes")
+            return nil
         }
-        return image
+        return pinImage(at: path, in: &rendered[index], index)
+    }
+
+    /// Returns the image that a value names, with the digest that its tag refers to as soon as that is known. The value
+    /// gets the digest too, so that a plan shows a tag that has moved.
+    private mutating func pinImage(at path: [String], in layer: inout RevisionLayer, _ index: Int) -> String {
+        let (uri, field) = (layer.values[path: path], path.joined(separator: "."))
+        let image = uri?.stringValue ?? ""
+        if image.hasPlaceholder {
+            let message = "the image reference must not contain a sensitive variable"
+            report(.sensitiveValue, index, path: field, value: nil, message)
+        } else if image.isEmpty || image.contains(where: \.isWhitespace) {
+            let content = layer.type == .os ? "operating-system" : "Kubernetes"
+            report(.imageMissing, index, path: field, value: uri, "\(field) must specify the \(content) image")
+        } else if image.contains("@"), ImageDigest.of(reference: image) == nil {
+            let message = "a digest must be @sha256: and 64 hexadecimal digits"
+            report(.imageNotPinned, index, path: field, value: uri, message)
+        } else if !image.contains("@"), macros.problems.isEmpty {
+            let request: ResolutionRequest =
+                layer.type == .os ? .systemImageDigest(reference: image) : .kubernetesImageDigest(reference: image)
+            switch input.results[request] {
+            case .text(let digest)?: layer.values[path: path] = .string("\(image)@\(digest)")
+            case .failure(let message)?: report(.imageMissing, index, path: field, value: uri, message)
+            case .objects?, nil: ownRequests.append(request)
+            }
+        }
+        return layer.values[path: path]?.stringValue ?? ""
     }
 
     private mutating func report(
-        _ reason: ProfileProblem.Reason, _ index: Int, path: String = "options.system.uri", value: JSONValue?,
-        _ message: String
+        _ reason: ProfileProblem.Reason, _ index: Int, path: String, value: JSONValue?, _ message: String
     ) {
         ownProblems.append(layers[index].problem(reason, path: path, value: value, message))
     }

@@ -1,3 +1,4 @@
+import CloudConfig
 import CorbelAPI
 import Distributions
 import Revisions
@@ -20,7 +21,8 @@ struct UnreadValues {
         case .os: readers += [["stages"], ["options", "system", "uri"]]
         case .k8s:
             let uses = KubernetesPacks.installer(ofPack: source.pack?.packName ?? "")?.valueUses ?? []
-            readers += [["stages"]] + uses.map { $0.path.split(separator: ".").map(String.init) }
+            readers += [["stages"], ["options", "kubernetes", "uri"]]
+            readers += uses.map { $0.path.split(separator: ".").map(String.init) }
         case .addon: readers.append(["pack", PackSettings.installPriority])
         case .cni, .csi: break
         }
@@ -52,6 +54,9 @@ struct UnreadValues {
     private func message(for path: [String]) -> String {
         if path == ["charts"], source.charts.isEmpty {
             return "nothing reads the values below charts, so they have no effect: the layer has no chart"
+        }
+        if path.count == 1, [.os, .k8s].contains(source.layer.type), let key = UnsupportedKey.inDocument(path[0]) {
+            return "the value \(path[0]) has no effect: \(key.reason)"
         }
         let (parent, name) = (Array(path.dropLast()), path.last ?? "")
         let text = { (path: [String]) in ValuePath(path.map { .field($0) }).description }

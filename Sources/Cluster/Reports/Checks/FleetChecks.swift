@@ -44,7 +44,7 @@ public enum FleetChecks {
             results.append(
                 .warning(
                     "\(host.name) is approved", "it is waiting for approval",
-                    hint: "compare its key, then run `corbel host approve \(host.name) -n \(host.namespace)`"))
+                    hint: "compare its code, then run `corbel host approve \(host.name) -n \(host.namespace)`"))
         }
         if host.isInMaintenance {
             // A host in maintenance may be powered off on purpose, so its reachability is not checked.

@@ -1,44 +1,71 @@
 public import CorbelAPI
 
-/// The approval of a host, optionally only for one key.
+/// The approval of a host for one key. Any machine can use a host's name, so a name alone approves only a key that a
+/// token, a certificate or a user has already tied to the EdgeHost.
 public struct HostApproval: Sendable {
-    /// The prefix that the digest of the host's public key must have, or `nil` for any key.
-    public var expectedKey: String?
+    /// The code on the machine's screen, if the user has given it.
+    public let code: PairingCode?
 
-    /// - Parameter expectedKey: At least eight hexadecimal digits, or `nil` to approve the host with any key.
-    public init(expectedKey: String? = nil) { self.expectedKey = expectedKey }
-
-    /// Returns the merge patch that approves the host, or `nil` if it is already approved.
-    ///
-    /// - Throws: ``UserFacingError`` if the host is revoked, or does not have ``expectedKey``.
-    public func patch(_ host: EdgeHost) throws(UserFacingError) -> JSONValue? {
-        let digest = host.publicKeyDigest
-        if let expectedKey {
-            guard let digest else {
-                throw UserFacingError(
-                    "\(host.name) has not registered yet, so its key cannot be compared",
-                    hint: "start corbel-agent on it, then repeat the command")
-            }
-            guard expectedKey.count >= 8 else {
-                throw UserFacingError(
-                    "\"\(expectedKey)\" is too short to identify a key",
-                    hint: "give at least the first eight digits that the host's console shows")
-            }
-            guard digest.hasPrefix(expectedKey.lowercased()) else {
-                throw UserFacingError(
-                    "\(host.name) has another key: \(digest)",
-                    hint: "if its console shows a different one, another machine is using the host's name")
-            }
+    /// - Throws: ``UserFacingError`` if `code` is not a pairing code.
+    public init(code text: String?) throws(UserFacingError) {
+        let code = text.flatMap { PairingCode($0) }
+        if let text, code == nil {
+            throw UserFacingError(
+                "\"\(text.prefix(80))\" is not a pairing code",
+                hint: "give the \(PairingCode.length) digits and letters that the machine's screen shows")
         }
+        self.code = code
+    }
+
+    /// Returns the approved EdgeHost of a machine that the hub does not know yet.
+    ///
+    /// - Throws: ``UserFacingError`` if there is no code.
+    public func newHost(_ key: ObjectKey) throws(UserFacingError) -> EdgeHost {
+        guard let code else { throw Self.missingCode("the project \(key.namespace) has no host \(key.name)") }
+        var host = EdgeHost(namespace: key.namespace, name: key.name)
+        host.isApproved = true
+        host.signingRequestDigest = code.digits
+        return host
+    }
+
+    /// Returns the merge patch that approves the host, or `nil` if it is already approved for that key.
+    ///
+    /// - Throws: ``UserFacingError`` if the host is revoked or has another key, or if nothing identifies its key.
+    public func patch(_ host: EdgeHost) throws(UserFacingError) -> JSONValue? {
         guard !host.isRevoked else {
             throw UserFacingError(
                 "\(host.name) is revoked",
                 hint: "clear spec.revoked if you have the machine back; register any other machine under another name")
         }
-        guard !host.isApproved else { return nil }
+        guard let digest = try digest(of: host) else { return nil }
         var patch = EdgeHost(json: [:])
         patch.isApproved = true
         patch.signingRequestDigest = digest
         return patch.json
+    }
+
+    /// Returns the digest to approve; `nil` if there is nothing to change.
+    private func digest(of host: EdgeHost) throws(UserFacingError) -> String? {
+        guard let code else {
+            if host.isApproved { return nil }
+            let vouchedFor = host.signingRequestDigest ?? (host.registrationToken == nil ? nil : host.publicKeyDigest)
+            guard let vouchedFor else { throw Self.missingCode("any machine can use the name \(host.name)") }
+            return vouchedFor
+        }
+        guard let digest = host.publicKeyDigest else {
+            // Until the host connects, a mistyped code can be corrected.
+            return host.isApproved && host.signingRequestDigest == code.digits ? nil : code.digits
+        }
+        guard code.matches(digest) else {
+            throw UserFacingError(
+                "\(host.name) has registered with another pairing code, \(PairingCode(ofKey: digest))",
+                hint: "if the screen does not show that one, another machine has the name: delete the EdgeHost if that "
+                    + "machine is not yours, and approve again")
+        }
+        return host.isApproved ? nil : digest
+    }
+
+    private static func missingCode(_ reason: String) -> UserFacingError {
+        UserFacingError(reason, hint: "add --code with the pairing code that the machine's screen shows")
     }
 }

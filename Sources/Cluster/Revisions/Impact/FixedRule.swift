@@ -10,9 +10,14 @@ enum FixedRule {
         "same-image", .noOp, "another name or version for the image that hosts already have: nothing happens")
     static let unused = ImpactRule("unused", .noOp, "a value that hosts do not use: nothing happens")
     static let joining = ImpactRule(
-        "joining", .noOp, "a value that hosts use only when they join: existing hosts are not affected")
+        "joining", .serviceRestart,
+        "a value that hosts use only when they join: kubelet restarts host by host, but keeps its arguments")
     static let creating = ImpactRule(
-        "creating", .noOp, "a value that is used only to create a cluster: this cluster is not affected")
+        "creating", .serviceRestart,
+        "a value that is used only to create a cluster: kubelet restarts host by host, but the value has no effect")
+    static let clusterValue = ImpactRule(
+        "k8s:cluster.*", .serviceRestart,
+        "a value below cluster that hosts do not use: kubelet restarts host by host, but the value has no effect")
     static let osVersion = ImpactRule(
         "os-version", .repave,
         "another version of the operating-system pack: hosts write it to the other slot, then reboot")
@@ -20,6 +25,9 @@ enum FixedRule {
         "os-pack", .repave, "another operating-system pack: hosts write it to the other slot, then reboot")
     static let kubernetesVersion = ImpactRule(
         "k8s-version", .rollingUpgrade, "another Kubernetes version: hosts are drained and upgraded one by one")
+    static let kubernetesURI = ImpactRule(
+        "k8s-uri", .rollingUpgrade,
+        "another Kubernetes image: hosts download it, then are drained and upgraded one by one, without a reboot")
     static let kubernetesPack = ImpactRule(
         "k8s-pack", .repave, "another Kubernetes pack: every host is set up again")
     static let packVersion = ImpactRule(

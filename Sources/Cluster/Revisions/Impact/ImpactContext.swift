@@ -6,10 +6,12 @@ struct ImpactContext {
     private var imageInputs: [String]
     /// Whether hosts have to write another image. Only the digest identifies an image.
     private var changesImage: Bool
+    private var changesKubernetesImage: Bool
     private var distribution: Distribution
 
     init(from old: ClusterRevision, to new: ClusterRevision) {
         distribution = new.distribution
+        changesKubernetesImage = old.kubernetesDigest != new.kubernetesDigest
         imageInputs = Set(old.imageInputs + new.imageInputs).sorted()
         let digest = ImageDigest.of(reference: new.osImage)
         changesImage = digest == nil || digest != ImageDigest.of(reference: old.osImage)
@@ -20,6 +22,9 @@ struct ImpactContext {
         if layer.type == .os, path.dotted == "options.system.uri" { return rule(forImage: FixedRule.systemURI) }
         if let pack = layer.pack, changesImage, isImageInput("pack.\(pack).\(path.dotted)") {
             return FixedRule.systemURI
+        }
+        if layer.type == .k8s, path.dotted == "options.kubernetes.uri" {
+            return changesKubernetesImage ? FixedRule.kubernetesURI : FixedRule.sameImage
         }
         switch layer.type {
         case .os: return ImpactTable.rule(forOSValue: path)

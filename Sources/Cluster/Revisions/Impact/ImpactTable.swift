@@ -4,7 +4,8 @@ import Distributions
 /// The rules for values of the operating-system and Kubernetes layers: what hosts do when a value changes.
 ///
 /// A value without a rule has no effect. Every value of the operating-system layer that `HostAgent` reads needs a rule
-/// here.
+/// here. The impacts are those of Palette's "Edge Cluster Upgrade Behavior". The resolver appends the stages of the
+/// Kubernetes layer to those of the operating-system layer.
 enum ImpactTable {
     /// The first matching rule applies.
     private static let osRules: [(path: String, rule: ImpactRule)] = [
@@ -16,7 +17,7 @@ enum ImpactTable {
         (
             "stages",
             ImpactRule(
-                "os:stages.*", .reboot, "a stage that runs when a host boots: hosts are drained and reboot one by one")
+                "os:stages.*", .reboot, "a stage other than reconcile: hosts are drained and reboot one by one")
         ),
     ]
 
@@ -26,7 +27,9 @@ enum ImpactTable {
 
     static func rule(forKubernetesValue path: ValuePath, of distribution: Distribution) -> ImpactRule {
         let uses = Distributions.named(distribution.rawValue)?.valueUses ?? []
-        guard let row = uses.first(where: { covers($0.path, path) }) else { return FixedRule.unused }
+        guard let row = uses.first(where: { covers($0.path, path) }) else {
+            return covers("cluster", path) ? FixedRule.clusterValue : FixedRule.unused
+        }
         return switch row.use {
         case .clusterCreation: FixedRule.creating
         case .join: FixedRule.joining

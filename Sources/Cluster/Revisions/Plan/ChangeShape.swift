@@ -25,7 +25,8 @@ public struct ChangeShape: Sendable {
         self.change = ProposedChange(
             cluster: names.aliased(change.cluster), from: from, to: to,
             plan: UpdatePlan(names.aliased(change.plan), from: from, to: to), revisions: revisions,
-            durations: change.durations.renamed(names.alias(forHost:)), imageBytes: change.imageBytes)
+            durations: change.durations.renamed(names.alias(forHost:)), imageBytes: change.imageBytes,
+            kubernetesImageBytes: change.kubernetesImageBytes)
     }
 
     /// Whether the reduced revisions have the same impacts, so that nothing that a rule reads was removed.

@@ -39,8 +39,9 @@ enum IrreversibleSteps {
             let to = change.to?.stringValue.flatMap({ SemanticVersion($0) }),
             (from.major, from.minor) != (to.major, to.minor)
         else { return nil }
-        return "Kubernetes \(from) to \(to) changes the minor version: once a host runs it, the cluster cannot be "
-            + "downgraded. An etcd snapshot is taken first, but never restored automatically."
+        return "Kubernetes \(from) to \(to) changes the minor version: a host that fails rolls back, but once the "
+            + "control plane runs it, the only way back is the etcd snapshot that is taken first. Restoring it is "
+            + "manual, and loses all changes since."
     }
 
     private static func storageUpgrade(of layer: PlanRecord.Layer) -> String? {

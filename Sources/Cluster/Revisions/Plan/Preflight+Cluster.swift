@@ -45,7 +45,14 @@ extension Preflight {
         guard !Set(names).isSubset(of: booted) else { return nil }
         return PreflightFinding(
             .blocks, .imageMissing, message: "the hub has no image \(digest)",
-            remedy: "push it with `corbel image push` (docs/how-to/prepare-hosts.md), or name another image")
+            remedy: "push it with `corbel image push` (docs/how-to/build-a-system.md), or name another image")
+    }
+
+    static func missingKubernetesImage(of target: ClusterRevision) -> PreflightFinding {
+        PreflightFinding(
+            .blocks, .kubernetesImageMissing,
+            message: "the hub has no Kubernetes image \(target.kubernetesDigest ?? "")",
+            remedy: "push it with `corbel image push`, or name another image in options.kubernetes.uri")
     }
 
     static func expiringCertificate(of cluster: EdgeCluster, before end: Timestamp) -> PreflightFinding? {

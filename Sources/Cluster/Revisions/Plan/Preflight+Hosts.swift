@@ -39,7 +39,7 @@ extension Preflight {
         guard !host.isApproved else { return nil }
         return PreflightFinding(
             .blocks, .hostNotApproved, host: host.name, message: "\(host.name) is not approved",
-            remedy: "compare its key, then run `corbel host approve \(host.name) -n \(host.namespace)`")
+            remedy: "compare its code, then run `corbel host approve \(host.name) -n \(host.namespace)`")
     }
 
     /// The host could not be reached from its own cluster, whose routes would take that address for a pod's or a

@@ -24,11 +24,13 @@ public struct Preflight: Sendable, Hashable {
     ///   - revisions: The target revisions of these updates.
     ///   - imageBytes: The size of the target's operating-system image, if known.
     ///   - lacksImage: Whether the hub reports that it does not have the image.
+    ///   - lacksKubernetesImage: The same for the Kubernetes image.
     ///   - content: The hub's check of the target's objects and container images.
     public init(
         of plan: UpdatePlan, to target: ClusterRevision, joining: Set<String> = [], isPending: Bool = false,
         cluster: EdgeCluster, hosts: [EdgeHost], updates: [ClusterUpdate], revisions: [ClusterRevision],
-        imageBytes: Int64? = nil, lacksImage: Bool = false, content: ContentCheck? = nil, now: Timestamp
+        imageBytes: Int64? = nil, lacksImage: Bool = false, lacksKubernetesImage: Bool = false,
+        content: ContentCheck? = nil, now: Timestamp
     ) {
         self.content = content
         awaitsApproval = plan.fromRevision != nil && plan.hasChanges && !isPending
@@ -67,6 +69,8 @@ public struct Preflight: Sendable, Hashable {
         if let finding = Self.expiringCertificate(of: cluster, before: end) { all.append(finding) }
         all += byHost + unaffected.compactMap { Self.unreachable($0, isBlocking: true) }
         if lacksImage, let finding = Self.missingImage(of: target, for: downloading, hosts) { all.append(finding) }
+        let needsKubernetes = affected.contains { $0.impact >= .rollingUpgrade || joining.contains($0.name) }
+        if lacksKubernetesImage, needsKubernetes { all.append(Self.missingKubernetesImage(of: target)) }
         findings = Self.sorted(all + (content?.findings ?? []))
     }
 
@@ -79,18 +83,22 @@ public struct Preflight: Sendable, Hashable {
     /// - Parameters:
     ///   - imageBytes: The size of the image; `nil` to use the size in the update's forecast.
     ///   - lacksImage: Whether the hub lacks the image; `nil` to use the findings in the update's forecast.
+    ///   - lacksKubernetesImage: The same for the Kubernetes image.
     public init?(
         of update: ClusterUpdate, cluster: EdgeCluster, hosts: [EdgeHost], updates: [ClusterUpdate],
-        revisions: [ClusterRevision], imageBytes: Int64? = nil, lacksImage: Bool? = nil, now: Timestamp
+        revisions: [ClusterRevision], imageBytes: Int64? = nil, lacksImage: Bool? = nil,
+        lacksKubernetesImage: Bool? = nil, now: Timestamp
     ) {
         guard let from = revisions.first(where: { $0.name == update.fromRevision }),
             let to = revisions.first(where: { $0.name == update.toRevision })
         else { return nil }
-        let lackedImage = ForecastRecord(of: update)?.findings.contains { $0.reason == .imageMissing } ?? false
+        let found = ForecastRecord(of: update)?.findings ?? []
         self.init(
             of: UpdatePlan(update.plan, from: from, to: to), to: to, cluster: cluster, hosts: hosts, updates: updates,
             revisions: revisions, imageBytes: imageBytes ?? update.forecast?.imageBytes,
-            lacksImage: lacksImage ?? lackedImage, content: update.forecast?.contentCheck, now: now)
+            lacksImage: lacksImage ?? found.contains { $0.reason == .imageMissing },
+            lacksKubernetesImage: lacksKubernetesImage ?? found.contains { $0.reason == .kubernetesImageMissing },
+            content: update.forecast?.contentCheck, now: now)
     }
 
     /// Returns a forecast with the findings. A rehearsal starts with a healthy cluster, so any finding but a

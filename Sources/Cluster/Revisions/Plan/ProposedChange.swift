@@ -15,11 +15,14 @@ public struct ProposedChange: Sendable, Hashable {
     public var origins: [ClusterRevision]
     /// The size of the operating-system image, if known.
     public var imageBytes: Int64?
+    /// The size of the Kubernetes image, if known.
+    public var kubernetesImageBytes: Int64?
 
     /// - Parameter revisions: Revisions of the cluster, including all that hosts run according to the plan.
     public init(
         cluster: EdgeCluster, from: ClusterRevision, to: ClusterRevision, plan: UpdatePlan,
-        revisions: [ClusterRevision] = [], durations: StepDurations = .defaults, imageBytes: Int64? = nil
+        revisions: [ClusterRevision] = [], durations: StepDurations = .defaults, imageBytes: Int64? = nil,
+        kubernetesImageBytes: Int64? = nil
     ) {
         self.cluster = cluster
         self.from = from
@@ -27,6 +30,7 @@ public struct ProposedChange: Sendable, Hashable {
         self.plan = plan
         self.durations = durations
         self.imageBytes = imageBytes
+        self.kubernetesImageBytes = kubernetesImageBytes
         let origins = Set(plan.hosts.compactMap { $0.fromRevision }).subtracting([from.name, to.name])
         self.origins = revisions.filter { origins.contains($0.name) }.sorted { $0.precedes($1) }
     }
@@ -47,13 +51,15 @@ public struct ProposedChange: Sendable, Hashable {
             revisions: revisions, durations: StepDurations(observedIn: history), imageBytes: imageBytes)
     }
 
-    /// The input of a rehearsal in a subprocess: `{cluster, from, to, plan, origins, durations, imageBytes?}`.
+    /// The input of a rehearsal in a subprocess: `{cluster, from, to, plan, origins, durations, imageBytes?,
+    /// kubernetesImageBytes?}`.
     public var json: JSONValue {
         var json: JSONValue = [
             "cluster": cluster.json, "from": from.json, "to": to.json, "plan": plan.record.json,
             "origins": .array(origins.map(\.json)), "durations": durations.json,
         ]
         json["imageBytes"] = imageBytes.map { .integer($0) }
+        json["kubernetesImageBytes"] = kubernetesImageBytes.map { .integer($0) }
         return json
     }
 
@@ -71,6 +77,7 @@ public struct ProposedChange: Sendable, Hashable {
             plan: UpdatePlan(PlanRecord(json: try part("plan")), from: from, to: to),
             revisions: (json["origins"]?.arrayValue ?? []).map(ClusterRevision.init(json:)),
             durations: StepDurations(json: json["durations"] ?? []),
-            imageBytes: json["imageBytes"]?.intValue.map(Int64.init))
+            imageBytes: json["imageBytes"]?.intValue.map(Int64.init),
+            kubernetesImageBytes: json["kubernetesImageBytes"]?.intValue.map(Int64.init))
     }
 }

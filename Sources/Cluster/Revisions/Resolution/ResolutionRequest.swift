@@ -8,6 +8,16 @@ public enum ResolutionRequest: Sendable, Hashable {
     case manifest(BlobReference)
     /// The digest of a system image that is named by its tag. Yields ``ResolutionResult/text(_:)``.
     case systemImageDigest(reference: String)
+    /// The same for a Kubernetes image.
+    case kubernetesImageDigest(reference: String)
+
+    /// Whether the result may change, because a tag can be moved.
+    public var resolvesTag: Bool {
+        switch self {
+        case .systemImageDigest, .kubernetesImageDigest: true
+        case .chart, .manifest: false
+        }
+    }
 }
 
 /// The result of a ``ResolutionRequest``.

@@ -1,6 +1,7 @@
 public import ContentStore
 import CorbelAPI
 public import Effects
+import ImageFormat
 public import OCI
 import Synchronization
 
@@ -25,10 +26,10 @@ public struct ImageMirror: Sendable {
         self.progress = progress
     }
 
-    /// Stores a system image, or the images of an OCI layout in a directory or a tar archive.
+    /// Stores a system image, a Kubernetes image, or the images of an OCI layout in a directory or a tar archive.
     ///
     /// - Parameters:
-    ///   - name: Required for a system image, and for an image that its layout does not name.
+    ///   - name: Required for an image that its header or its layout does not name.
     ///   - platforms: The images to take from an index; if empty, all.
     /// - Returns: The names with their digests.
     public func push(
@@ -44,13 +45,15 @@ public struct ImageMirror: Sendable {
         guard start.starts(with: Self.systemMagic) else {
             throw EffectError(
                 .invalid,
-                "\(path) is neither a system image (SquashFS, as make-slot-image writes it) nor an OCI layout in an "
+                "\(path) is neither a system image (as `corbel image build` writes it) nor an OCI layout in an "
                     + "uncompressed tar archive")
         }
-        guard let name, platforms.isEmpty else {
-            throw EffectError(.invalid, "a system image needs the name in its options.system.uri, and has no platforms")
+        guard platforms.isEmpty else { throw EffectError(.invalid, "\(path) is an image file, which has no platforms") }
+        if let name { return [try await pushHostImage(path, files: files, as: name)] }
+        guard let own = ImageReference(try await ImageFile.read(at: path, files: files).header.reference) else {
+            throw EffectError(.invalid, "\(path) has no valid name and version: add the name by which clusters use it")
         }
-        return [try await pushSystem(path, files: files, as: name)]
+        return [try await pushHostImage(path, files: files, as: own)]
     }
 
     /// Copies an image from its own registry, and returns its name with its digest.
@@ -88,10 +91,10 @@ public struct ImageMirror: Sendable {
         return SourceImage(name: name, root: root, source: source, repository: name.repository)
     }
 
-    /// Returns a system image from the mirror, or else from its own registry.
+    /// Returns a system image or a Kubernetes image from the mirror, or else from its own registry.
     ///
     /// - Parameter name: A name that ends in the digest of the file.
-    public func system(_ name: ImageReference, upstream: Upstream) async throws -> SourceImage {
+    public func hostImage(_ name: ImageReference, of type: MediaType, upstream: Upstream) async throws -> SourceImage {
         guard let digest = name.digest else { throw StatusError(.badRequest, "its name lacks a digest") }
         var (source, repository): (any ContentSource, Repository) = (store, try self.repository(of: name))
         if try await source.size(ofBlob: digest, in: repository) == nil {
@@ -100,7 +103,7 @@ public struct ImageMirror: Sendable {
         guard let size = try await source.size(ofBlob: digest, in: repository) else {
             throw StatusError(.notFound, "neither the hub nor \(name.registry) has it")
         }
-        let root = try SourceImage.systemManifest(digest: digest, size: size)
+        let root = try SourceImage.manifest(ofFile: Descriptor(mediaType: type, digest: digest, size: size))
         return SourceImage(name: name, root: root, source: source, repository: repository)
     }
 
@@ -155,12 +158,15 @@ public struct ImageMirror: Sendable {
         return pushed
     }
 
-    private func pushSystem(
+    private func pushHostImage(
         _ path: String, files: any FileReader, as name: ImageReference
     ) async throws -> ImageReference {
         _ = progress("reading \(path)")
-        let file = try await Descriptor.describing(files.stream(path), as: .systemImage)
-        let root = try SourceImage.systemManifest(digest: file.digest, size: file.size)
+        // A file without a header counts as a system image. Hosts decide whether they accept it.
+        let isKubernetes = (try? await ImageFile.read(at: path, files: files))?.header.kind == .kubernetes
+        let type: MediaType = isKubernetes ? .kubernetesImage : .systemImage
+        let file = try await Descriptor.describing(files.stream(path), as: type)
+        let root = try SourceImage.manifest(ofFile: file)
         let (pinned, repository) = (try Self.pin(name, to: root), try repository(of: name))
         let report = uploadProgress(of: name.description)
         try await store.writeBlob(file, in: repository) { offset in

@@ -13,11 +13,11 @@ public struct SourceImage: Sendable {
     let source: any ContentSource
     let repository: Repository
 
-    /// Returns the manifest of a system image, which depends only on the file.
-    static func systemManifest(digest: Digest, size: Int64) throws(StatusError) -> ImageManifest {
+    /// Returns the manifest of a system image or a Kubernetes image, which depends only on the file.
+    static func manifest(ofFile file: Descriptor) throws(StatusError) -> ImageManifest {
         try ImageManifest(
-            artifactType: .systemImage, configuration: Descriptor(mediaType: .empty, of: emptyConfiguration),
-            layers: [Descriptor(mediaType: .systemImage, digest: digest, size: size)])
+            artifactType: file.mediaType, configuration: Descriptor(mediaType: .empty, of: emptyConfiguration),
+            layers: [file])
     }
 
     /// Throws `notFound` if this is a single image whose configuration names none of `platforms`.
@@ -36,12 +36,11 @@ public struct SourceImage: Sendable {
 }
 
 extension ImageReference {
-    /// Returns the name with the digest that a profile pins: that of the file for a system image, and otherwise that
-    /// of the manifest.
+    /// Returns the name with the digest that a profile pins: that of the file for a system image or a Kubernetes
+    /// image, and otherwise that of the manifest.
     func pinned(to manifest: ImageManifest) -> ImageReference {
         var pinned = self
-        let isSystem = manifest.descriptor.artifactType == .systemImage
-        pinned.digest = isSystem ? manifest.layers.first?.digest : manifest.digest
+        pinned.digest = manifest.isImageFile ? manifest.layers.first?.digest : manifest.digest
         return pinned
     }
 }

@@ -11,8 +11,8 @@ extension RegistryHandler {
         }
         let range = try Self.range(request.header("range") ?? "", size: size)
         let chunks: ByteStream =
-            request.method == "HEAD"
-            ? .empty : try await source.readBlob(digest, in: repository, from: range?.lowerBound ?? 0)
+            request.method == "HEAD" || size == 0
+            ? .empty : try await source.readBlob(digest, in: repository, range: range ?? 0..<size)
         var content = APIResponse.Content(
             contentType: MediaType.bytes.description, length: range.map { Int64($0.count) } ?? size
         ) { _ in try await chunks.nextChunk() ?? [] }

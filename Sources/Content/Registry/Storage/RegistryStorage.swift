@@ -69,11 +69,4 @@ extension RegistryStorage {
 
 extension AsyncThrowingStream where Element == [UInt8], Failure == any Error {
     static var empty: Self { Self { $0.finish() } }
-
-    /// Returns the next chunk that is not empty; `nil` at the end. All iterators of a stream share their position.
-    public func nextChunk() async throws -> [UInt8]? {
-        for try await chunk in self where !chunk.isEmpty { return chunk }
-        try Task.checkCancellation()
-        return nil
-    }
 }

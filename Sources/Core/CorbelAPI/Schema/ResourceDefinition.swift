@@ -40,6 +40,8 @@ public struct ResourceDefinition: Sendable, Hashable {
             case texts([[[String]]])
             /// The state of an EdgeHost: ``EdgeHost/state``.
             case hostState
+            /// The system that is set for an EdgeHost: ``EdgeHost/systemSummary``.
+            case hostSystem
             /// The ready hosts of an EdgeCluster out of those that it requests, as `2/3`.
             case readyHosts
         }

@@ -51,6 +51,8 @@ extension ConditionReason {
     public static let heartbeatReceived = ConditionReason("HeartbeatReceived")
     public static let heartbeatMissing = ConditionReason("HeartbeatMissing")
     public static let noHeartbeatSinceStart = ConditionReason("NoHeartbeatSinceStart")
+    public static let trying = ConditionReason("Trying")
+    public static let credentialsMissing = ConditionReason("CredentialsMissing")
 
     // MARK: ClusterUpdate
 

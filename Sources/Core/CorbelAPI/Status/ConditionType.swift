@@ -40,6 +40,8 @@ extension ConditionType {
 
     /// The host sends heartbeats.
     public static let reachable = ConditionType("Reachable")
+    /// The host runs with the site properties of its spec and its cluster.
+    public static let siteApplied = ConditionType("SiteApplied")
 
     // MARK: ClusterUpdate
 

@@ -18,7 +18,7 @@ public final class HTTPClientCache: Sendable {
         try clients.withLock { clients in
             if let known = clients.first(where: { $0.identity == identity }) { return known.client }
             let client = try TLSHTTPClient(identity, retriesConnections: identity.retriesConnections)
-            clients = Array(([(identity, client)] + clients).prefix(Self.limit))
+            if identity.sharesConnections { clients = Array(([(identity, client)] + clients).prefix(Self.limit)) }
             return client
         }
     }

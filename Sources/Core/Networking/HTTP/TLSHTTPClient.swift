@@ -30,7 +30,11 @@ public struct TLSHTTPClient: Effects.HTTPClient {
     ) throws {
         var configuration = AsyncHTTPClient.HTTPClient.Configuration()
         configuration.tlsConfiguration = try Self.tls(identity)
-        configuration.proxy = identity.proxy.map { .server(host: $0.host, port: $0.port) }
+        configuration.proxy = identity.proxy.map { proxy in
+            let credentials = identity.proxyCredentials.map { Base64.encode(Array($0.utf8)) }
+            return .server(
+                host: proxy.host, port: proxy.port, authorization: credentials.map { .basic(credentials: $0) })
+        }
         configuration.dnsOverride = identity.hosts
         configuration.timeout.connect = TimeAmount(connectTimeout)
         configuration.httpVersion = usesHTTP2 ? .automatic : .http1Only
@@ -144,7 +148,12 @@ public struct TLSHTTPClient: Effects.HTTPClient {
             return failure(.timeout, "\(url) did not respond in time", .timedOut)
         default:
             let cause = StatusError.ConnectionFailure(diagnosing: error)
-            let reason = cause == .refused ? "nothing is listening there" : "\(error)"
+            let reason =
+                switch cause {
+                case .refused: "nothing is listening there"
+                case .untrustedServer: "its certificate has expired, is for another name, or is not from a trusted CA"
+                default: "\(error)"
+                }
             return failure(.serviceUnavailable, "\(url) cannot be reached: \(reason)", cause)
         }
     }

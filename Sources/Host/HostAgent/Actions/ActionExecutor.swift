@@ -3,6 +3,7 @@ import Datastores
 import Distributions
 import Effects
 import HostStateMachine
+import ImageFormat
 import Logging
 import ResourceClient
 
@@ -24,15 +25,20 @@ struct ActionExecutor: Sendable {
 
     private var certificates: CertificateWatcher { CertificateWatcher(effects: effects, record: record) }
 
-    private var stages: StageRunner { StageRunner(effects: effects, steps: steps, logger: logger) }
+    var stages: StageOccasions {
+        StageOccasions(effects: effects, dataDirectory: configuration.dataDirectory, logger: logger)
+    }
 
     private var steps: StepRunner { stepRunner(effects) }
 
-    /// Returns a step runner that uses the distribution's programs from the inactive slot.
-    private func stepsFromNewSlot(_ distribution: any KubernetesDistribution) -> StepRunner {
+    private var kubernetes: KubernetesImages {
+        KubernetesImages(commands: effects.commands, cacheDirectory: record.contentDirectory)
+    }
+
+    /// Returns a step runner that runs the distribution's programs with `next`, which has those of the next version.
+    private func stepRunner(for distribution: any KubernetesDistribution, from next: any CommandRunner) -> StepRunner {
         var routed = effects
-        routed.commands = RoutedCommands(
-            programs: distribution.programs, runner: effects.inactiveSlot, others: effects.commands)
+        routed.commands = RoutedCommands(programs: distribution.programs, runner: next, others: effects.commands)
         return stepRunner(routed)
     }
 
@@ -59,6 +65,13 @@ struct ActionExecutor: Sendable {
             case .writeSlot(_, let digest, let version):
                 try await images.writeSlot(digest: digest, version: version, progress: progress)
             case .prepareSlot(let version): try await prepareSlot(kubernetesVersion: version)
+            case .downloadKubernetes(let reference, let digest, let previous):
+                try await images.download(reference, digest: digest, kind: .kubernetes, progress: progress)
+                try await kubernetes.add(digest, keeping: previous)
+            case .prepareKubernetes(let digest, let version): try await prepareKubernetes(digest, version: version)
+            case .selectKubernetes(let digest, let slot): try await kubernetes.select(digest, for: slot)
+            case .runStages(let occasion, let state):
+                try await exclusively { try await stages.run(occasion, of: settings.stages(for: state)) }
             case .setBootVariables(let write): try await effects.bootLoader.writeBlock(write.copy, write.bytes)
             case .commit(let write):
                 // Before the commit, so that a crash in between cannot leave a committed system that still panics.
@@ -90,7 +103,7 @@ struct ActionExecutor: Sendable {
     }
 
     /// Runs `body` when nothing else changes the configuration of the system.
-    private func exclusively<Value: Sendable>(_ body: () async throws -> Value) async throws -> Value {
+    func exclusively<Value: Sendable>(_ body: () async throws -> Value) async throws -> Value {
         await configurationLock.enter()
         defer { configurationLock.leave() }
         // The state machine may have cancelled the action while it waited.
@@ -98,7 +111,7 @@ struct ActionExecutor: Sendable {
         return try await body()
     }
 
-    /// Disables the kernel panics that `packaging/boot/grub.cfg` enables for a system on trial. A committed system must
+    /// Disables the kernel panics that `grub.cfg` enables for a system on trial. A committed system must
     /// survive a disk that stalls for minutes.
     private static let disablePanics = HostStep(
         "disable kernel panics on hung tasks and lockups",
@@ -143,24 +156,40 @@ struct ActionExecutor: Sendable {
 
     private func applyConfiguration(_ state: HostState, at occasion: ConfigurationOccasion) async throws {
         guard let node = try await settings.node(for: state) else { return }
+        // First, so that a rollback returns to the previous stages even if the rest fails because of the new ones.
+        try await stages.propose(node.stages)
+        try await kubernetes.activate(imageOf: state)
         if occasion != .start { try await confirmVersion(node) }
         let restarts = occasion != .task(restartsNode: false)
         let list = try node.distribution.configure(node.specification, restartsNode: restarts)
         try await change(node.specification.role, by: list, with: steps)
-        try await stages.run(node.stages)
+        try await stages.reconcile(node.stages, administratorKeys: node.administratorKeys)
     }
 
     private func confirmVersion(_ node: NodeSettings) async throws {
         try await steps.run(node.distribution.confirmVersion(node.specification))
     }
 
-    /// Runs the `reconcile` stage once an hour, until it is cancelled.
+    /// Runs the `reconcile` stage once an hour, until it is cancelled. A host without a cluster also runs it at once,
+    /// since it applies no configuration when its agent starts.
     func runReconcileStage() async throws {
+        try await stages.waitForBoot()
+        if try await record.settings() == nil { try await reconcile() }
         while true {
             try await effects.time.sleep(for: .seconds(3600))
+            try await reconcile()
+        }
+    }
+
+    /// Runs the `reconcile` stage, and reconciles users and keys, with the settings that the host last had.
+    func reconcile() async throws {
+        try await exclusively {
             // A reset removes the settings, so read them only now.
-            try await exclusively {
-                if let node = try await settings.lastNode() { try await stages.run(node.stages) }
+            let node = try await settings.lastNode()
+            if node == nil, try await !stages.hasOwnUserData() { return }
+            await stages.logging("the stage reconcile failed") {
+                try await stages.reconcile(
+                    node?.stages ?? StageDocuments(), administratorKeys: node?.administratorKeys ?? [])
             }
         }
     }
@@ -169,16 +198,19 @@ struct ActionExecutor: Sendable {
         switch procedure {
         case .bootstrap(let state):
             let node = try await requiredSettings(state)
+            if try await stages.join(node.stages) { return HostResult(needsReboot: true) }
+            try await kubernetes.activate(imageOf: state)
             try await confirmVersion(node)
             let list =
                 node.isFirst ? try node.distribution.initialize(node.specification) : try join(node)
-            try await steps.run(node.administratorSteps)
-            try await stages.run(node.stages, isFirst: true)
+            try await stages.reconcile(node.stages, administratorKeys: node.administratorKeys)
             if node.isFirst { try await steps.run(list) } else { try await joining { try await steps.run(list) } }
         case .upgradeKubernetes(let from, let to, let fromNewSlot):
             try await upgrade(from: from, to: to, fromNewSlot: fromNewSlot)
         case .undoUpgrade(let from, let to):
             let node = try await requiredSettings(to)
+            // The previous kubelet returns first: it may be older than the control plane, but not newer.
+            try await kubernetes.activate(imageOf: to)
             let plan = try node.distribution.undoUpgrade(node.specification, from: from.kubernetesVersion)
             try await steps.run(plan.steps)
             return HostResult(
@@ -188,28 +220,46 @@ struct ActionExecutor: Sendable {
     }
 
     private func prepareSlot(kubernetesVersion: String?) async throws {
-        // Reading the target's settings would make them the current ones, so only the version is replaced.
-        if let kubernetesVersion, var node = try await settings.lastNode() {
-            node.specification.kubernetesVersion = kubernetesVersion
-            try await stepsFromNewSlot(node.distribution).run(node.distribution.confirmVersion(node.specification))
-        }
+        if let kubernetesVersion { try await confirm(kubernetesVersion, of: effects.inactiveSlot) }
         try await ImageImport(effects: effects, logger: logger).importFromInactiveSlot()
     }
 
-    private func upgrade(from: HostState, to: HostState, fromNewSlot: Bool) async throws {
-        if fromNewSlot {
-            // After a power cut, nothing else has run the boot stages of the running system.
-            if let running = try await settings.node(for: from) { try await stages.run(running.stages) }
-            // kubelet or a user may have removed images while the gate was closed.
-            try await prepareSlot(kubernetesVersion: to.kubernetesVersion)
+    @discardableResult
+    private func prepareKubernetes(_ digest: String, version: String) async throws -> KubernetesImages.Mounted {
+        let image = try await kubernetes.mount(digest)
+        try await confirm(version, of: image)
+        try await ImageImport(effects: effects, logger: logger).importFrom(image)
+        return image
+    }
+
+    private func confirm(_ version: String, of next: any CommandRunner) async throws {
+        // Reading the target's settings would make them the current ones, so only the version is replaced.
+        guard var node = try await settings.lastNode() else { return }
+        node.specification.kubernetesVersion = version
+        let runner = stepRunner(for: node.distribution, from: next)
+        try await runner.run(node.distribution.confirmVersion(node.specification))
+    }
+
+    /// Returns the programs of an upgrade's target; `nil` if they are the active ones. Imports their container images
+    /// again, which kubelet or a user may have removed while the gate was closed.
+    private func nextPrograms(from: HostState, to: HostState, fromNewSlot: Bool) async throws -> (any CommandRunner)? {
+        if let digest = to.kubernetesDigest, digest != from.kubernetesDigest {
+            return try await prepareKubernetes(digest, version: to.kubernetesVersion)
         }
+        guard fromNewSlot else { return nil }
+        try await prepareSlot(kubernetesVersion: to.kubernetesVersion)
+        return effects.inactiveSlot
+    }
+
+    private func upgrade(from: HostState, to: HostState, fromNewSlot: Bool) async throws {
+        let next = try await nextPrograms(from: from, to: to, fromNewSlot: fromNewSlot)
         let node = try await requiredSettings(to)
-        if !fromNewSlot, to.needsVersionCheck(after: from) { try await confirmVersion(node) }
+        if next == nil, to.needsVersionCheck(after: from) { try await confirmVersion(node) }
         let list = try node.distribution.upgrade(
             node.specification, from: from.kubernetesVersion,
-            isFirst: try await isFirstToUpgrade(to: to.kubernetesVersion), restartsNode: !fromNewSlot)
-        try await change(
-            node.specification.role, by: list, with: fromNewSlot ? stepsFromNewSlot(node.distribution) : steps)
+            isFirst: try await isFirstToUpgrade(to: to.kubernetesVersion), restartsNode: next == nil)
+        let runner = next.map { stepRunner(for: node.distribution, from: $0) } ?? steps
+        try await change(node.specification.role, by: list, with: runner)
     }
 
     /// - Parameter time: If set, nothing is renewed while all certificates remain valid for longer. The controller's
@@ -311,12 +361,14 @@ struct ActionExecutor: Sendable {
     }
 
     private func reset(isLeavingCluster: Bool) async throws {
-        guard let node = try await settings.lastNode() else { return }
-        // The host that initializes a cluster has its only member.
-        if node.specification.role == .controlPlane, !node.isFirst {
-            try await leaveDatastore(isLeavingCluster: isLeavingCluster)
+        guard let node = try await settings.lastNode() else { return try await stages.forgetCluster() }
+        try await stages.reset(node.stages) {
+            // The host that initializes a cluster has its only member.
+            if node.specification.role == .controlPlane, !node.isFirst {
+                try await leaveDatastore(isLeavingCluster: isLeavingCluster)
+            }
+            try await steps.run(node.distribution.reset(node.specification))
         }
-        try await steps.run(node.distribution.reset(node.specification))
         // Otherwise the stages of the former cluster would still run.
         try await record.removeSettings()
     }

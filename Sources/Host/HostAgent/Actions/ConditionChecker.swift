@@ -62,7 +62,6 @@ struct ConditionChecker: Sendable {
                 .map { $0 > effects.time.now + time } ?? false
         case .shell(let script):
             try await effects.commands.run(Command("sh", ["-c", script])).isSuccess
-        case .osName(let pattern): try await osName(matches: pattern)
         }
     }
 
@@ -84,14 +83,5 @@ struct ConditionChecker: Sendable {
             throw HostFailure(.commandFailed, "\(program) did not print its version: \(result.failureReason)")
         }
         return String(word.dropFirst())
-    }
-
-    private func osName(matches pattern: String) async throws -> Bool {
-        let text = String(decoding: try await effects.files.read("/etc/os-release", limit: 64 << 10), as: UTF8.self)
-        guard let line = text.split(separator: "\n").first(where: { $0.hasPrefix("NAME=") }) else { return false }
-        let name = line.dropFirst("NAME=".count).filter { $0 != "\"" }
-        // The hub does not validate the pattern.
-        guard let expression = try? Regex(pattern) else { return false }
-        return name.firstMatch(of: expression) != nil
     }
 }

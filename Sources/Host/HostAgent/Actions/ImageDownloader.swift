@@ -3,6 +3,7 @@ import CorbelAPI
 import Digests
 import Effects
 import HostStateMachine
+import ImageFormat
 import OCI
 import Registry
 
@@ -17,13 +18,35 @@ struct ImageDownloader: Sendable {
     let cache: ContentCache
     let effects: HostEffects
 
+    /// Returns once the cache has the image, and the host accepts it as one of this kind.
     func download(
-        _ reference: String, digest text: String, progress: @escaping @Sendable (Int) async -> Void
+        _ reference: String, digest text: String, kind: ImageHeader.Kind = .system,
+        progress: @escaping @Sendable (Int) async -> Void
     ) async throws {
         let digest = try Self.digest(text)
+        do {
+            guard try await fetch(digest, progress: progress),
+                let size = try await cache.registry.size(ofBlob: digest, in: Self.repository)
+            else {
+                throw HostFailure(
+                    .notFound,
+                    "the hub has no image \(digest); push it to its registry (docs/how-to/build-a-system.md)")
+            }
+            let bytes = ImageBytes(blob: digest, size: size, in: Self.repository, of: cache.registry)
+            try await BackgroundPriority.run { try await cache.images.verify(bytes, as: kind) }
+        } catch let error as StatusError {
+            let kinds: [StatusError.Reason: HostFailure.Kind] = [
+                .badRequest: .digestMismatch, .notAcceptable: .invalid,
+            ]
+            throw HostFailure(kinds[error.reason] ?? .network, "\(reference): \(error.message)")
+        }
+    }
+
+    /// Returns whether the image exists.
+    private func fetch(_ digest: Digest, progress: @escaping @Sendable (Int) async -> Void) async throws -> Bool {
         let item = ContentItem.blob(digest, .systems)
         if try await cache.contains(item) {
-            if try await BackgroundPriority.run({ try await isIntact(digest) }) { return }
+            if try await BackgroundPriority.run({ try await isIntact(digest) }) { return true }
             try await cache.registry.removeBlob(digest, in: Self.repository)
         }
         let fetch: @Sendable () async throws -> Bool = { try await cache.fetch(item) }
@@ -33,14 +56,7 @@ struct ImageDownloader: Sendable {
                 if let percent = await cache.percent(of: item) { await progress(percent) }
             }
         }
-        do {
-            if try await firstResult(of: [fetch, report]) { return }
-        } catch let error as StatusError {
-            let kind: HostFailure.Kind = error.reason == .badRequest ? .digestMismatch : .network
-            throw HostFailure(kind, "\(reference): \(error.message)")
-        }
-        throw HostFailure(
-            .notFound, "the hub has no image \(digest); push it to its registry (docs/how-to/prepare-hosts.md)")
+        return try await firstResult(of: [fetch, report])
     }
 
     /// Whether an image has not been damaged since its download. After a power cut, the disk may be unable to read a

@@ -3,7 +3,7 @@ import Effects
 import HostStateMachine
 import Logging
 
-/// Runs the steps of a distribution or of the user's stages, one after the other.
+/// Runs the steps of a distribution, one after the other.
 struct StepRunner: Sendable {
     let effects: HostEffects
     let conditions: ConditionChecker
@@ -54,7 +54,6 @@ struct StepRunner: Sendable {
             case .writeFile(let file):
                 try await effects.files.makeDirectory(file.path.parentDirectory, mode: 0o755)
                 try await effects.files.writeDurably(file.path, file.content, mode: UInt16(file.mode))
-                if let owner = file.owner { try await command(["chown", owner, file.path]) }
             case .concatenate(let paths, let target):
                 var content: [UInt8] = []
                 for path in paths { content += try await effects.files.read(path, limit: 1 << 20) }
@@ -69,9 +68,6 @@ struct StepRunner: Sendable {
             case .restartService(let name): try await effects.services.restart(name)
             case .waitFor(let condition, let timeout): try await wait(for: condition, timeout)
             case .confirmVersion(let program, let version): try await confirm(version, of: program)
-            case .setHostname(let name): try await command(["hostnamectl", "set-hostname", name])
-            case .ensureUser(let user): try await UserAccounts(effects: effects).ensure(user)
-            case .authorizeKeys(let user, let keys): try await UserAccounts(effects: effects).authorize(keys, for: user)
             }
         }
     }

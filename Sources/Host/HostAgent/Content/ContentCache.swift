@@ -24,6 +24,7 @@ actor ContentCache {
     private static let abandonAfter = Duration.seconds(360)
 
     nonisolated let registry: Registry
+    nonisolated let images: HostImages
     private let fetcher: ContentFetcher
     private let time: any TimeSource
     private let logger: Logger
@@ -38,6 +39,7 @@ actor ContentCache {
 
     init(_ fetcher: ContentFetcher, time: any TimeSource, logger: Logger) {
         registry = fetcher.registry
+        images = fetcher.images
         self.fetcher = fetcher
         self.time = time
         self.logger = logger

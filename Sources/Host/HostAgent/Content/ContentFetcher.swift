@@ -1,17 +1,19 @@
 import ContentStore
 import CorbelAPI
 import Effects
+import ImageFormat
 import OCI
 import Registry
 import Synchronization
 
 /// Copies an item from its ``ContentSources`` into the host's registry, which verifies it and resumes an interrupted
-/// blob at its offset.
+/// blob at its offset. Of an image file, it fetches only the chunks that the host lacks.
 struct ContentFetcher: Sendable {
     /// The size in bytes of the chunks that are written, each of which is flushed.
     private static let chunkSize = 1 << 20
 
     let registry: Registry
+    let images: HostImages
     let sources: @Sendable () async -> ContentSources
     /// Returns how many bytes images may still take on the disk.
     let room: @Sendable () async throws -> Int64
@@ -62,13 +64,20 @@ struct ContentFetcher: Sendable {
         let size = try await sources.find(item) { source, origin -> Int64? in
             guard let size = try await source.size(ofBlob: digest, in: origin) else { return nil }
             let blob = Descriptor(mediaType: .bytes, digest: digest, size: size)
+            let bytes = ImageBytes(blob: digest, size: size, in: origin, of: source)
+            let image = area == .systems ? try await images.admit(bytes, as: nil) : nil
             do {
                 try await registry.writeBlob(blob, in: area.repository) { offset in
                     // Layer content is small, and may be what repairs a full disk.
                     if area != .layers, let error = try await lackOfRoom(for: size - offset, of: item) {
                         return ByteStream { $0.finish(throwing: error) }
                     }
-                    let chunks = try await source.readBlob(digest, in: origin, from: offset)
+                    let chunks: ByteStream
+                    if let image, let delta = try await images.delta(to: image, cachedIn: registry, area) {
+                        chunks = delta.bytes(from: offset) { try await source.readBlob(digest, in: origin, range: $0) }
+                    } else {
+                        chunks = try await source.readBlob(digest, in: origin, from: offset)
+                    }
                     return Self.gathering(chunks) { await progress(Int((offset + $0) * 100 / max(1, size))) }
                 }
             } catch let error as StatusError where error.reason == .requestEntityTooLarge {

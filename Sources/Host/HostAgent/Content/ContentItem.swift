@@ -22,8 +22,8 @@ enum ContentItem: Sendable, Hashable, CustomStringConvertible {
         self = .image(repository, image.manifest)
     }
 
-    /// Creates the item of a system image; `nil` if the digest is invalid.
-    init?(system digest: String) {
+    /// Creates the item of a system image or a Kubernetes image, which share an area; `nil` if the digest is invalid.
+    init?(hostImage digest: String) {
         guard let digest = Digest(digest) else { return nil }
         self = .blob(digest, .systems)
     }

@@ -16,6 +16,8 @@ struct ContentKeeper: Sendable {
     /// Returns the revisions that the host has reported as complete, perhaps before it restarted.
     let reported: @Sendable () async -> [String]
     let report: @Sendable (ContentStatus) async -> Void
+    /// Whether even content outside the plan has to be kept, unless the disk is full.
+    var keepsAll: @Sendable () async throws -> Bool = { false }
     let time: any TimeSource
     let logger: Logger
 
@@ -51,7 +53,7 @@ struct ContentKeeper: Sendable {
                 pending = failed.filter(plan.steps.contains)
                 status.revisions = status.revisions.filter { name in plan.needed.contains { $0.name == name } }
                 hasMadeRoom = try await cache.removeAll(except: plan.items, ifIdleFor: .zero)
-            } else if pending.isEmpty {
+            } else if pending.isEmpty, try await !keepsAll() {
                 // Not before, or the layers of an image that is half fetched would be removed.
                 _ = try await cache.removeAll(except: plan.items, ifIdleFor: Self.idleTime)
             }

@@ -2,8 +2,8 @@
 struct ContentPlan: Sendable, Hashable {
     /// Items that are fetched together.
     struct Step: Sendable, Hashable {
-        /// The revision that the host reports once it has the items; `nil` for a system image. Each host fetches the
-        /// system of an update in its own task, so no update has to wait for that.
+        /// The revision that the host reports once it has the items; `nil` for a system image or a Kubernetes image.
+        /// Each host fetches those in its own task, so no update has to wait for them.
         var revision: String?
         var items: [ContentItem]
     }
@@ -12,16 +12,18 @@ struct ContentPlan: Sendable, Hashable {
     var previous: [SiteContent.Revision] = []
     /// The system image that the host's task downloads.
     var ownSystem: ContentItem?
+    /// The Kubernetes images that the host runs and that its task downloads. They take no additional space.
+    var ownKubernetes: [ContentItem] = []
 
     /// What to fetch, the most urgent first.
     var steps: [Step] {
         let revisions = needed + previous
         return revisions.map { Step(revision: $0.name, items: $0.items) }
-            + revisions.compactMap(\.system).map { Step(items: [$0]) }
+            + revisions.flatMap(\.hostImages).map { Step(items: [$0]) }
     }
 
     /// What not to remove.
-    var items: Set<ContentItem> { Set(steps.flatMap(\.items) + [ownSystem].compactMap(\.self)) }
+    var items: Set<ContentItem> { Set(steps.flatMap(\.items) + [ownSystem].compactMap(\.self) + ownKubernetes) }
 
     /// Returns the layer content and the container images of some revisions.
     func items(of revisions: [String]) -> Set<ContentItem> {

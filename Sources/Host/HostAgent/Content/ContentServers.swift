@@ -3,6 +3,7 @@ import CorbelAPI
 import Distributions
 import Effects
 import HTTPServer
+import HostStateMachine
 import Logging
 import PKI
 
@@ -20,6 +21,8 @@ struct ContentServers: Sendable {
     let site: SiteContentReader
     let effects: HostEffects
     let logger: Logger
+    /// Returns whether this host reaches the hub, for its neighbours' ``HubProbe``.
+    var reachability: @Sendable () async -> HealthSignal = { .unknown }
 
     /// Serves containerd until it is cancelled.
     func serveMirror() async throws {
@@ -41,8 +44,9 @@ struct ContentServers: Sendable {
     private func serve(_ configuration: HTTPServer.Configuration, to audience: ContentHandler.Audience) async throws {
         var configuration = configuration
         configuration.bodyLimit = 1 << 10
+        let content = ContentHandler(cache: cache, audience: audience, time: effects.time)
         try await HTTPServer(
-            configuration, handler: ContentHandler(cache: cache, audience: audience, time: effects.time),
+            configuration, handler: HubProbe.Handler(others: content, reachability: reachability),
             authenticator: PeerAuthenticator(namespace: registration.namespace), logger: logger
         ).run()
     }

@@ -11,6 +11,10 @@ struct SiteContent: Sendable, Hashable {
         /// The content of the layers, and their container images.
         var items: [ContentItem] = []
         var system: ContentItem?
+        var kubernetes: ContentItem?
+
+        /// The images that hosts download in their tasks.
+        var hostImages: [ContentItem] { [system, kubernetes].compactMap(\.self) }
     }
 
     /// The targets of approved updates, then the current revision.
@@ -49,7 +53,7 @@ struct SiteContent: Sendable, Hashable {
     func allows(_ host: String, toRead item: ContentItem, isCached: Bool) -> Bool {
         guard let role = roles[host] else { return false }
         guard role != .controlPlane, case .blob(_, let area) = item else { return true }
-        return area != .layers && (isCached || (needed + previous).contains { $0.system == item })
+        return area != .layers && (isCached || (needed + previous).contains { $0.hostImages.contains(item) })
     }
 
     private static func unique(_ names: [String]) -> [String] {
@@ -62,6 +66,8 @@ extension SiteContent.Revision {
     init(_ revision: ClusterRevision) {
         let layers = revision.layerContents.compactMap { Digest($0.digest) }.map { ContentItem.blob($0, .layers) }
         let images = Set(revision.layers.flatMap(\.images)).sorted().compactMap { ContentItem(image: $0) }
-        self.init(name: revision.name, items: layers + images, system: ContentItem(system: revision.hostState.osDigest))
+        self.init(
+            name: revision.name, items: layers + images, system: ContentItem(hostImage: revision.hostState.osDigest),
+            kubernetes: revision.kubernetesDigest.flatMap { ContentItem(hostImage: $0) })
     }
 }

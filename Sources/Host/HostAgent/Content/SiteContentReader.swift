@@ -1,5 +1,6 @@
 import ClusterControllers
 import CorbelAPI
+import HostStateMachine
 import ResourceClient
 
 /// Reads the ``SiteContent`` of a control-plane host's cluster: at the hub before the pivot, and at the site after it.
@@ -17,18 +18,24 @@ actor SiteContentReader {
     /// Returns what this host has to keep; `nil` if it is in a cluster whose owner has not responded yet.
     func plan() async throws -> ContentPlan? {
         guard let machine = await link.machine else {
-            return await access.directory.servers().isEmpty ? ContentPlan() : nil
+            guard await access.directory.servers().isEmpty else { return nil }
+            // An interrupted download of a standalone task has to survive.
+            let wanted = await access.hub.standaloneSpec?.task?.target?.osDigest
+            let isRunning = await link.report?.running?.osDigest == wanted
+            return ContentPlan(ownSystem: isRunning ? nil : wanted.flatMap { ContentItem(hostImage: $0) })
         }
         let target = machine.task?.target?.osDigest
-        let own = target == machine.running?.osDigest ? nil : target.flatMap { ContentItem(system: $0) }
+        let own = target == machine.running?.osDigest ? nil : target.flatMap { ContentItem(hostImage: $0) }
+        let digests = [machine.running?.kubernetesDigest, machine.task?.target?.kubernetesDigest].compactMap(\.self)
+        let kubernetes = digests.compactMap { ContentItem(hostImage: $0) }
         guard machine.role == .controlPlane, try await access.isControlPlaneHost() else {
             last = nil
-            return ContentPlan(ownSystem: own)
+            return ContentPlan(ownSystem: own, ownKubernetes: kubernetes)
         }
         var site = try await read()
         // The copy of a system can wait until this host's datastore member has started and caught up.
         if !machine.hasBootstrapped { for index in site.needed.indices { site.needed[index].system = nil } }
-        return ContentPlan(needed: site.needed, previous: site.previous, ownSystem: own)
+        return ContentPlan(needed: site.needed, previous: site.previous, ownSystem: own, ownKubernetes: kubernetes)
     }
 
     /// Whether a host may read an item. A refusal is checked again, since the host or its task may be seconds old.

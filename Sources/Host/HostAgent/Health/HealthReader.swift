@@ -47,6 +47,8 @@ struct HealthReader: Sendable {
         observation.health.nodeServiceName = distribution.nodeService
         observation.health.datastoreName = distribution.datastore.name
         observation.health.agent = .healthy
+        let stages = BootStages(files: effects.files, dataDirectory: record.directory)
+        observation.health.stages = await signal { try await stages.health() }
         // An error from `ip` is no reason to roll back a system.
         observation.health.network = await network ?? .healthy
         observation.health.nodeService = await nodeService

@@ -2,13 +2,13 @@ import Effects
 import HostStateMachine
 import Logging
 
-/// The import of the container images that ship with a system. `corbel-images.service` imports those of the booted
-/// system, and the agent those of the next one.
+/// The import of the container images that ship with a Kubernetes image or a system. `corbel-images.service` imports
+/// those of the active ones, and the agent those of the next.
 struct ImageImport: Sendable {
     private static let service = "corbel-images"
     private static let program = "/usr/lib/corbel/import-images"
     /// How long an import may take, as in the service's unit. Several gigabytes take long on a slow disk.
-    private static let timeout = Duration.seconds(3600)
+    static let timeout = Duration.seconds(3600)
 
     let effects: HostEffects
     let logger: Logger
@@ -38,6 +38,16 @@ struct ImageImport: Sendable {
         } catch {
             // systemd may respond late or not at all while the machine starts, or while the import keeps the disk busy.
             return (error as? EffectError)?.code == .notFound
+        }
+    }
+
+    /// Imports the images of a Kubernetes image that is not active yet, unless containerd has them.
+    func importFrom(_ image: KubernetesImages.Mounted) async throws {
+        let command = Command(Self.program, ["--next", image.archives], timeout: Self.timeout)
+        let result = try await effects.commands.run(command)
+        guard result.isSuccess else {
+            throw HostFailure(
+                .commandFailed, "cannot import the container images of the new Kubernetes: \(result.failureReason)")
         }
     }
 

@@ -1,5 +1,6 @@
 import CorbelAPI
 import Effects
+import HostStateMachine
 import KubeClient
 import Logging
 import PKI
@@ -18,6 +19,8 @@ actor HubLink {
     /// Whether the record is on the disk.
     private var isSaved = true
     private var key: PrivateKey?
+    /// The project in which the host waits for approval; `nil` if it does not.
+    private var pendingProject: String?
     private var authenticatedClient: (any HTTPClient)?
     /// The key that signs the hub's revisions; `nil` until a hub has sent it.
     private(set) var revisionKey: SignatureVerifier?
@@ -30,16 +33,19 @@ actor HubLink {
     /// The users' requests that came with the last heartbeat, by kind; `nil` if there are none. See
     /// ``HostRequestHandler``.
     private(set) var requests: JSONValue?
+    /// The site's proxy and CAs, which apply only to the hub, not to the site's own servers.
+    private var site = SiteProperties()
+    /// The resource version of the EdgeHost after each heartbeat, for one reader.
+    nonisolated let hostVersions: AsyncStream<String>
+    private let versionContinuation: AsyncStream<String>.Continuation
+    /// Whether the hub accepted the last heartbeat.
+    private(set) var reachability = HealthSignal.unknown
+    /// What the hub last wanted of the host outside any cluster; `nil` until it has accepted a heartbeat.
+    private(set) var standaloneSpec: HostSpec?
 
     init(_ configuration: AgentConfiguration, effects: HostEffects, logger: Logger) {
         self.init(
-            configuration, files: effects.files, time: effects.time,
-            httpClient: { identity in
-                // Only the hub is reached through the proxy, not the site's own servers.
-                var identity = identity
-                identity.proxy = configuration.proxy
-                return try effects.httpClient(identity)
-            }, logger: logger)
+            configuration, files: effects.files, time: effects.time, httpClient: effects.httpClient, logger: logger)
     }
 
     init(
@@ -51,13 +57,20 @@ actor HubLink {
         self.time = time
         self.logger = logger
         makeHTTPClient = httpClient
+        (hostVersions, versionContinuation) = AsyncStream<String>.makeStream(bufferingPolicy: .bufferingNewest(1))
         store = HostIdentityStore(directory: configuration.dataDirectory, files: files)
     }
 
     // MARK: Registration
 
     /// Registers the host, retrying until the hub has issued a certificate.
-    func register() async throws -> HostRegistrationRecord {
+    ///
+    /// - Parameters:
+    ///   - labels: The labels that the host asks for if the hub creates its EdgeHost.
+    ///   - report: Receives the status after each attempt that does not succeed.
+    func register(
+        labels: [String: String] = [:], report: @Sendable (RegistrationStatus) async -> Void = { _ in }
+    ) async throws -> HostRegistrationRecord {
         if let record { return record }
         if let known = try await store.registration() {
             for path in store.damagedFiles(of: known) {
@@ -68,27 +81,46 @@ actor HubLink {
             return try await adopt(known)
         }
         var failures = 0
+        var state: RegistrationStatus.State?
         while true {
+            let token = try await token()
+            let previous = state
             do {
-                if let fresh = try await requestCertificate(in: configuration.namespace, token: try await token()) {
+                if let fresh = try await requestCertificate(in: configuration.namespace, token: token, labels: labels) {
                     try await store.save(fresh)
                     await deleteToken()
                     return try await adopt(fresh)
                 }
-                failures = 0
+                (failures, state) = (0, .unapproved)
             } catch let error as StatusError {
-                failures = min(failures + 1, 6)
-                logger.warning("cannot register", metadata: ["error": "\(error.message(byClock: time.now))"])
+                (failures, pendingProject) = (min(failures + 1, 6), nil)
+                state = .failed(error.reason, message: error.message)
+                // The log goes to the screen too, where repetitions would scroll the status away.
+                logger.log(
+                    level: state == previous ? .debug : .warning, "cannot register",
+                    metadata: ["error": "\(error.message(byClock: time.now))"])
+            }
+            // A damaged key is one of the errors that were just logged.
+            if let state, let code = try? await pairingCode() {
+                await report(
+                    RegistrationStatus(
+                        state: state, name: configuration.name, project: pendingProject ?? configuration.namespace,
+                        address: configuration.address, hubURL: configuration.hubURL, code: code,
+                        hasToken: token != nil))
             }
             try await time.sleep(for: .seconds(1 << failures))
         }
+    }
+
+    private func pairingCode() async throws -> PairingCode {
+        PairingCode(ofKey: try await store.key(logger: logger).publicKeyDigest)
     }
 
     private func adopt(_ fresh: HostRegistrationRecord) async throws -> HostRegistrationRecord {
         key = try await store.key(logger: logger)
         revisionKey = try await knownRevisionKey()
         record = fresh
-        authenticatedClient = try makeHTTPClient(try identity(trusting: try await caBundle()))
+        try await use(site)
         return fresh
     }
 
@@ -130,7 +162,7 @@ actor HubLink {
     ///
     /// - Parameter certificate: The host's certificate from an earlier registration.
     private func requestCertificate(
-        in namespace: String, token: String?, certificate: PEM? = nil
+        in namespace: String, token: String?, certificate: PEM? = nil, labels: [String: String] = [:]
     ) async throws -> HostRegistrationRecord? {
         let key = try await store.key(logger: logger)
         var body: JSONValue = [
@@ -140,16 +172,22 @@ actor HubLink {
                 try SigningRequest(CertificateSubject(commonName: configuration.name), key: key).pem.text),
         ]
         body["token"] = token.map { .string($0) }
+        body["inventory"] = (try? await files.hardware())?.json
+        if !labels.isEmpty { body["labels"] = JSONValue(labels) }
         // An empty certificate would get a parse error instead of the hub's instructions.
         if let certificate, !certificate.text.isEmpty { body["certificate"] = .string(certificate.text) }
-        let anonymous = try makeHTTPClient(ClientIdentity(caBundle: try await caBundle()))
+        let anonymous = try makeHTTPClient(ClientIdentity(caBundle: try await caBundle()).routed(to: server, by: site))
         let response = try await post("hosts", body, through: anonymous)
         if response["state"]?.stringValue == "Unapproved" {
-            var metadata: Logger.Metadata = ["keyDigest": .string(try key.publicKeyDigest)]
-            metadata["detail"] = response["message"]?.stringValue.map { .string($0) }
-            logger.notice("waiting for approval", metadata: metadata)
+            let project = response["namespace"]?.stringValue ?? namespace
+            let code = PairingCode(ofKey: try key.publicKeyDigest)
+            logger.log(
+                level: pendingProject == nil ? .notice : .debug, "waiting for approval",
+                metadata: ["project": "\(project)", "pairingCode": "\(code)"])
+            pendingProject = project
             return nil
         }
+        pendingProject = nil
         try await saveRevisionKey(in: response)
         return try Self.record(in: response)
     }
@@ -205,6 +243,45 @@ actor HubLink {
         return json
     }
 
+    // MARK: Site properties
+
+    /// The DNS name or the IP address of the hub.
+    private var server: String { ProxyURL(configuration.hubURL)?.host ?? "" }
+
+    /// Makes new connections to the hub, with the proxy and the CAs of these properties.
+    func use(_ properties: SiteProperties) async throws {
+        site = properties
+        guard record != nil else { return }
+        authenticatedClient = try makeHTTPClient(try await newIdentity(for: properties))
+    }
+
+    private func newIdentity(for properties: SiteProperties) async throws -> ClientIdentity {
+        var identity = try self.identity(trusting: try await caBundle()).routed(to: server, by: properties)
+        identity.sharesConnections = false
+        return identity
+    }
+
+    /// Returns why a heartbeat fails over a new connection with these properties; `nil` if it succeeds.
+    func failureToConnect(with properties: SiteProperties) async throws -> String? {
+        var identity = try await newIdentity(for: properties)
+        identity.retriesConnections = false
+        do {
+            _ = try await post("heartbeat", [:], through: try makeHTTPClient(identity), timeout: .seconds(10))
+            return nil
+        } catch let error as StatusError {
+            // NIOSSL compares an IP address in a certificate with the peer of the socket, which is the proxy.
+            let needsName = identity.proxy != nil && IPAddress(server) != nil
+            return error.message + (needsName ? "; through a proxy, the hub's URL must contain a DNS name" : "")
+        }
+    }
+
+    /// Reports the outcome of the last assignment, and returns the current one; `nil` if the hub cannot complete it.
+    func siteAssignment(reporting outcome: SiteOutcome, address: String) async throws -> SiteAssignment? {
+        let body: JSONValue = ["outcome": outcome.json, "address": .string(address)]
+        let response = try await post("site", body, through: registeredHTTPClient)
+        return response["assignment"].map { SiteAssignment(json: $0) }
+    }
+
     // MARK: A registered host
 
     /// The address of the hub, such as `https://hub:7443`.
@@ -256,11 +333,16 @@ actor HubLink {
                 logger.warning("cannot renew or save the certificate", metadata: ["error": "\(error.message)"])
             }
             do {
-                requests = try await post("heartbeat", [:], through: registeredHTTPClient)["requests"]
+                let response = try await post("heartbeat", [:], through: registeredHTTPClient)
+                requests = response["requests"]
+                standaloneSpec = HostSpec(task: response["task"].flatMap(HostTask.init(json:)))
+                reachability = .healthy
+                if let version = response["resourceVersion"]?.stringValue { versionContinuation.yield(version) }
                 closedConnections = 0
             } catch let error as StatusError {
                 // The requests may expire before the hub is reachable again.
                 requests = nil
+                reachability = .failing(error.message)
                 logger.debug("cannot send a heartbeat", metadata: ["error": "\(error.message)"])
                 closedConnections = error.connectionFailure == .closed ? closedConnections + 1 : 0
                 isCertificateRejected = error.reason == .unauthorized || closedConnections > 1

@@ -45,20 +45,23 @@ struct InventoryReporter: Sendable {
         return patch
     }
 
-    /// Memory and processors are omitted on a machine without `/proc`.
     private func inventory() async throws -> HostInventory {
-        var inventory = HostInventory()
-        inventory.memoryBytes = try await effects.files.memory("MemTotal")
-        let processors = try await lines("/proc/cpuinfo").count { $0.hasPrefix("processor") }
-        if processors > 0 { inventory.processors = processors }
+        var inventory = try await effects.files.hardware()
         inventory.slotBytes = try await effects.slots.inactiveSlotCapacity()
         inventory.imageRoomBytes = try await record.imageRoom() / Self.roomStep * Self.roomStep
         return inventory
     }
+}
 
-    private func lines(_ path: String) async throws -> [Substring] {
-        guard try await effects.files.exists(path) else { return [] }
-        return String(decoding: try await effects.files.read(path, limit: 4 << 20), as: UTF8.self).split(
-            separator: "\n")
+extension FileReader {
+    /// Returns the machine's memory and processors, which are omitted on a machine without `/proc`.
+    func hardware() async throws -> HostInventory {
+        var inventory = HostInventory()
+        inventory.memoryBytes = try await memory("MemTotal")
+        guard try await exists("/proc/cpuinfo") else { return inventory }
+        let lines = String(decoding: try await read("/proc/cpuinfo", limit: 4 << 20), as: UTF8.self)
+        let processors = lines.split(separator: "\n").count { $0.hasPrefix("processor") }
+        if processors > 0 { inventory.processors = processors }
+        return inventory
     }
 }

@@ -37,6 +37,7 @@ actor MachineLink {
     private(set) var report: HostReport?
     /// The host's health at the last check; `nil` before the first one.
     private var verdict: HealthVerdict?
+    private var stageFailure: String?
     /// The state of the host's datastore member; `nil` if it is unreachable.
     private var datastore: DatastoreStatus?
     private var hasDatastoreMember: Bool?
@@ -153,6 +154,7 @@ actor MachineLink {
     func record(_ observation: HostObservation) {
         // The site's controllers watch system pods themselves, and a restart of one is no fault of the machine.
         verdict = HealthVerdict.evaluate(observation.health, requiringSystemPods: false)
+        stageFailure = if case .failing(let message) = observation.health.stages { message } else { nil }
         hasDatastoreMember = observation.hasDatastoreMember ?? hasDatastoreMember
         failedDatastoreChecks = observation.health.datastoreMember == .healthy ? 0 : failedDatastoreChecks + 1
         // A disk that stalls for a moment fails one check, so only the second in a row changes the state.
@@ -218,6 +220,7 @@ actor MachineLink {
                 message: isReady ? "" : verdict?.description ?? ""), now: time.now)
         writeDatastore(into: &updated)
         updated.apiServer = apiServer
+        updated.stageFailure = stageFailure
         if let cpu = resources.cpu { updated.resources.cpu = cpu }
         if let memory = resources.memory { updated.resources.memory = memory }
         if let disk = resources.disk { updated.resources.disk = disk }

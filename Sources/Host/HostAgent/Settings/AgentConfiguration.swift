@@ -1,7 +1,6 @@
 import APIMachinery
 public import CorbelAPI
 import Distributions
-public import Effects
 
 /// The configuration of an agent, a JSON file that is written when the agent is installed.
 ///
@@ -18,8 +17,6 @@ public struct AgentConfiguration: Sendable, Hashable {
     public var hubURL: String
     /// The PEM file with the hub's CA.
     public var caFile: String
-    /// The HTTP proxy for connections to the hub only; `nil` if there is none.
-    public var proxy: SocketEndpoint?
     /// Whether users may connect to the site's API servers through the hub.
     public var acceptsConnections: Bool
     /// The file with the registration token; `nil` for a host that was announced by hand.
@@ -40,7 +37,7 @@ public struct AgentConfiguration: Sendable, Hashable {
         "heartbeatSeconds", "healthSeconds", "logLevel", "host",
     ]
 
-    private static let hubFields = ["url", "caFile", "proxy", "connections"]
+    private static let hubFields = ["url", "caFile", "connections"]
 
     /// - Throws: `invalid`, naming every field that is wrong.
     public init(json: JSONValue) throws {
@@ -81,7 +78,6 @@ public struct AgentConfiguration: Sendable, Hashable {
         dataDirectory = text(["dataDirectory"])
         hubURL = text(["hub", "url"])
         caFile = text(["hub", "caFile"])
-        proxy = Self.proxy(json["hub", "proxy"], &problems)
         acceptsConnections = json["hub", "connections"]?.boolValue ?? true
         if let given = json["hub", "connections"], given.boolValue == nil {
             problems.append(.invalid("hub.connections", given, "must be true or false"))
@@ -102,21 +98,5 @@ public struct AgentConfiguration: Sendable, Hashable {
         guard problems.isEmpty else {
             throw StatusError.invalid(GroupKind("", "AgentConfiguration"), self.name, problems)
         }
-    }
-
-    /// - Parameter value: `http://host:port`.
-    private static func proxy(_ value: JSONValue?, _ problems: inout [FieldError]) -> SocketEndpoint? {
-        guard let value else { return nil }
-        let text = value.stringValue ?? ""
-        if text.contains("@") {
-            // Leave out the value, which contains a password: everyone who may read the journal sees the error.
-            problems.append(.forbidden("hub.proxy", "proxies that require a password are not supported"))
-            return nil
-        }
-        guard let endpoint = SocketEndpoint(proxy: text) else {
-            problems.append(.invalid("hub.proxy", value, "must be http://host:port"))
-            return nil
-        }
-        return endpoint
     }
 }

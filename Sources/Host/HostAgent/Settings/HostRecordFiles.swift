@@ -7,6 +7,7 @@ import HostStateMachine
 ///
 ///     journal            what the host was doing
 ///     content/           the registry of ``ContentCache``
+///     trusted-keys/      the public keys of ``HostImages``, which the agent only reads
 ///     settings.json      the settings of the bootstrap Secret and the Kubernetes layer, for the host's current
 ///                        revision and the one before; see ``SettingsHistory``
 ///     next-settings.json the same for the target revision of a task
@@ -26,6 +27,7 @@ struct HostRecordFiles: Sendable {
 
     private var journalPath: String { directory + "/journal" }
     var contentDirectory: String { directory + "/content" }
+    var trustedKeyDirectory: String { directory + "/trusted-keys" }
     private var settingsPath: String { directory + "/settings.json" }
     private var nextSettingsPath: String { directory + "/next-settings.json" }
     private var memberCountPath: String { directory + "/datastore-members" }

@@ -11,9 +11,9 @@ struct NodeSettings: Sendable {
     var specification: NodeSpecification
     /// Whether the host initializes the cluster.
     var isFirst: Bool
-    /// The step that authorizes the administrator's SSH keys; empty if there are none.
-    var administratorSteps: [HostStep]
-    var stages: HostStages
+    /// The SSH keys that may log in as root.
+    var administratorKeys: [String]
+    var stages: StageDocuments
     /// The material for joining the cluster; `nil` for the first host and in a local copy.
     var join: JoinMaterial?
 }
@@ -85,11 +85,69 @@ struct SettingsReader: Sendable {
         if (try? await record.nextSettings()) != next { try await record.save(nextSettings: next) }
     }
 
+    /// Returns the stages of a state without making its settings the current ones; none for a host without a cluster.
+    func stages(for state: HostState) async throws -> StageDocuments {
+        if state.kubernetesVersion.isEmpty { return StageDocuments() }
+        if let fresh = try await fetch(state) { return Self.stages(in: fresh) }
+        if let next = try await record.nextSettings(), next["revision"]?.stringValue == state.revision {
+            return Self.stages(in: next)
+        }
+        guard let copy = SettingsHistory(json: try await record.settings())[state.revision] else {
+            throw HostFailure(.unavailable, "the settings of revision \(state.revision) are not available")
+        }
+        return Self.stages(in: copy)
+    }
+
+    private static func stages(in settings: JSONValue) -> StageDocuments {
+        StageDocuments(profile: settings["osValues", "stages"], userData: settings["userData"])
+    }
+
     /// Returns the settings that the host last had, for its stages and for a reset: their `hostCA` is empty.
     func lastNode() async throws -> NodeSettings? {
         guard let json = try await record.settings() else { return nil }
         let version = json["kubernetesVersion"]?.stringValue ?? ""
         return try nodeSettings(json, kubernetesVersion: version, hostCA: "")
+    }
+
+    /// The settings that change without a new revision.
+    private static let userDataKeys = ["userData", "sshAuthorizedKeys"]
+
+    private static func userData(in settings: JSONValue) -> JSONValue {
+        .object((settings.objectValue ?? [:]).compactMapValues { userDataKeys.contains($0) ? $1 : nil })
+    }
+
+    /// Returns the user data and SSH keys that the host last had; `nil` if it belongs to no cluster.
+    func savedUserData() async throws -> JSONValue? { try await record.settings().map(Self.userData) }
+
+    /// Returns the current user data and SSH keys; `nil` if the host has no cluster, or cannot read them.
+    func fetchUserData() async throws -> JSONValue? {
+        guard let cluster = try await record.settings()?["cluster"]?.stringValue, let owner = await owner() else {
+            return nil
+        }
+        let name = ObjectName.bootstrapSecret(ObjectName.machine(configuration.name, of: cluster))
+        do {
+            let secret = try await owner.client.get(Secret.key(namespace: owner.namespace, name: name))
+            return Self.userData(in: try Self.settings(in: Secret(secret)))
+        } catch let error as StatusError where error.isTransient || error.reason == .notFound {
+            return nil
+        }
+    }
+
+    /// Saves the result of ``fetchUserData()`` in all local copies, so that no rollback brings back a removed key.
+    func save(userData: JSONValue) async throws {
+        func update(_ settings: inout JSONValue) {
+            for key in Self.userDataKeys { settings[key] = userData[key] }
+            guard var before = settings["before"] else { return }
+            update(&before)
+            settings["before"] = before
+        }
+        if var next = try? await record.nextSettings() {
+            update(&next)
+            try await record.save(nextSettings: next)
+        }
+        guard var settings = try await record.settings() else { return }
+        update(&settings)
+        try await record.save(settings: settings)
     }
 
     /// Returns the settings from the owner; `nil` if they cannot be read, in which case the local copy is used.
@@ -108,19 +166,24 @@ struct SettingsReader: Sendable {
         }
     }
 
-    private static func settings(_ revision: ClusterRevision, _ secret: Secret) throws -> JSONValue {
+    private static func settings(in secret: Secret) throws -> JSONValue {
         guard let bytes = secret.encodedData["value"].flatMap(Base64.decode) else {
             throw StatusError(.invalid, "the bootstrap Secret \(secret.name) has no entry `value` in base64")
         }
         var settings = try JSONValue(parsing: bytes)
+        for entry in ["join", "userData"] {
+            settings[entry] = try secret.encodedData[entry].flatMap(Base64.decode).map { try JSONValue(parsing: $0) }
+        }
+        return settings
+    }
+
+    private static func settings(_ revision: ClusterRevision, _ secret: Secret) throws -> JSONValue {
+        var settings = try Self.settings(in: secret)
         // Copy the raw value: the typed field would read an unknown distribution as the default.
         settings["distribution"] = revision.json[path: ClusterRevision.fields.distribution.path]
         settings["kubernetesVersion"] = .string(revision.kubernetesVersion)
         settings["values"] = revision.kubernetesValues
         settings["osValues"] = revision.osValues
-        for entry in ["join", "userData"] {
-            settings[entry] = try secret.encodedData[entry].flatMap(Base64.decode).map { try JSONValue(parsing: $0) }
-        }
         return settings
     }
 
@@ -154,14 +217,10 @@ struct SettingsReader: Sendable {
             balancerPort: configuration.balancerPort, podCIDR: network.podCIDR, serviceCIDR: network.serviceCIDR,
             labels: json["labels"]?.stringMap ?? [:], taints: json["taints"]?.arrayValue,
             hostCA: hostCA, values: json["values"] ?? .object([:]))
-        let keys = json["sshAuthorizedKeys"]?.stringList ?? []
-        let administratorSteps =
-            keys.isEmpty ? [] : [HostStep("add the administrator's keys", .authorizeKeys(user: "root", keys: keys))]
         return NodeSettings(
             distribution: distribution, specification: specification,
             isFirst: json["mode"].flatMap(HostConfig.Mode.decodeField) == .initialize,
-            administratorSteps: administratorSteps,
-            stages: HostStages(profile: json["osValues", "stages"], userData: json["userData"]),
+            administratorKeys: json["sshAuthorizedKeys"]?.stringList ?? [], stages: Self.stages(in: json),
             join: try json["join"].map { try JoinMaterial(json: $0) })
     }
 }

@@ -1,3 +1,4 @@
+import CorbelAPI
 import Effects
 
 /// The results of the `/readyz` probes, which select the balancer's backends.
@@ -28,5 +29,18 @@ struct APIServerReadiness: Sendable {
         let first = servers.filter(ready.contains)
         guard !first.isEmpty else { return servers }
         return first + servers.filter { !ready.contains($0) && failures[$0, default: 0] < Self.failureThreshold }
+    }
+
+    /// Returns the addresses that a DNS name of the servers should have, sorted. A server is added once it is ready,
+    /// and removed once it has reached the threshold. The result is never empty if there is a server: clients would
+    /// remember that the name does not exist.
+    ///
+    /// - Parameter published: The addresses that the name has.
+    func addresses(among servers: [SocketEndpoint], published: [IPAddress]) -> [IPAddress] {
+        let kept = backends(among: servers).filter { server in
+            ready.contains(server) || published.contains { $0 == IPAddress(server.host) }
+        }
+        return (kept.isEmpty ? servers : kept).compactMap { IPAddress($0.host) }
+            .sorted { $0.bytes.lexicographicallyPrecedes($1.bytes) }
     }
 }

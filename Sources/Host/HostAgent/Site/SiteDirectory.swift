@@ -56,6 +56,12 @@ actor SiteDirectory {
         return readiness.backends(among: all.dropFirst() + [ownServer])
     }
 
+    /// Returns the addresses that the endpoint's DNS name should have; empty only if no API server is known.
+    func addresses(published: [IPAddress]) async -> [IPAddress] {
+        let all = await servers()
+        return readiness.addresses(among: all, published: published)
+    }
+
     /// Records one round of probes: for each server, whether it is ready.
     func record(_ probes: [SocketEndpoint: Bool]) { readiness.record(probes) }
 

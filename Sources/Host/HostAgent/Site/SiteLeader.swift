@@ -67,7 +67,10 @@ struct SiteLeader: Sendable {
         let dryRunner = DryRunner(
             hubURL: await hub.url, httpClient: { await hub.httpClient() }, site: site, time: effects.time,
             logger: logger)
-        try await runTogether([runner.run, { try await runLink(site) }, publisher.run, dryRunner.run])
+        let endpoint = EndpointPublisher(
+            host: EdgeHost.key(namespace: registration.namespace, name: registration.name), site: site,
+            hub: { await hub.client() }, directory: access.directory, effects: effects, logger: logger)
+        try await runTogether([runner.run, { try await runLink(site) }, publisher.run, dryRunner.run, endpoint.run])
     }
 
     /// Exchanges with the hub whenever the link is up, until it is cancelled.

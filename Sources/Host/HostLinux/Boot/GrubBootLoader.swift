@@ -1,7 +1,8 @@
 public import Effects
+import HostDisk
 import HostStateMachine
 
-/// GRUB with the two copies of the boot variables that `packaging/boot/grub.cfg` reads: the files `boot-0.env` and
+/// GRUB with the two copies of the boot variables that `grub.cfg` reads: the files `boot-0.env` and
 /// `boot-1.env` in a directory of the EFI system partition.
 ///
 /// The files are written in place, because a boot loader does not replay a file system's journal, and would still see

@@ -1,6 +1,7 @@
 import CorbelAPI
 import Digests
 import Effects
+import HostDisk
 
 /// Writes an image to a device, followed by its label.
 ///

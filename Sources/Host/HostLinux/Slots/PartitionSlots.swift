@@ -1,5 +1,6 @@
 public import CorbelAPI
 public import Effects
+import HostDisk
 import Synchronization
 
 /// Two slots, each a partition or a preallocated file, with the image at its start and two copies of a label that
@@ -33,22 +34,27 @@ public final class PartitionSlots: SlotStore {
     }
 
     public func content(of slot: Slot) async throws -> SlotState {
+        try await reading(slot) { try await SlotLabels(reading: $0).state }
+    }
+
+    public func read(_ range: Range<Int64>, of slot: Slot) async throws -> [UInt8] {
+        try await reading(slot) { try await $0.read(at: range.lowerBound, count: range.count) }
+    }
+
+    public func inactiveSlotCapacity() async throws -> Int64? {
+        try await reading(bootedSlot().other) { SlotLabels.capacity(of: $0) }
+    }
+
+    private func reading<Value>(_ slot: Slot, _ body: (any BlockDevice) async throws -> Value) async throws -> Value {
         let device = try await open(slot, for: .reading)
-        let result: Result<SlotState, any Error>
+        let result: Result<Value, any Error>
         do {
-            result = .success(try await SlotLabels(reading: device).state)
+            result = .success(try await body(device))
         } catch {
             result = .failure(error)
         }
         await device.close()
         return try result.get()
-    }
-
-    public func inactiveSlotCapacity() async throws -> Int64? {
-        let device = try await open(bootedSlot().other, for: .reading)
-        let capacity = SlotLabels.capacity(of: device)
-        await device.close()
-        return capacity
     }
 
     public func openInactiveSlot(for image: SlotImage) async throws -> any SlotWriter {

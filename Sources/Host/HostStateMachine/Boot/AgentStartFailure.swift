@@ -7,7 +7,8 @@ public import CorbelAPI
 ///     on trial         | below `gracePeriod`   | keeps running, and the agent tries again
 ///     on trial         | `gracePeriod` or more | restarts, until no tries are left and the boot loader falls back
 public struct AgentStartFailure: Sendable, Hashable {
-    /// How long after a boot the agent may fail to start, since a disk that it needs may appear late.
+    /// How long after a boot the agent may fail to start, since a disk that it needs may appear late. A task with a
+    /// shorter validation timeout shortens it, but not below a minute.
     public static let gracePeriod = Duration.seconds(600)
 
     /// The time since this boot.
@@ -26,7 +27,11 @@ public struct AgentStartFailure: Sendable, Hashable {
         self.journal = journal
     }
 
-    public var restartsMachine: Bool { uptime >= Self.gracePeriod && isOnTrial }
+    public var restartsMachine: Bool { uptime >= min(Self.gracePeriod, max(.seconds(60), timeout)) && isOnTrial }
+
+    private var timeout: Duration {
+        HostJournal.replay(journal ?? []).record.current?.task.validateTimeout ?? Self.gracePeriod
+    }
 
     private var isOnTrial: Bool {
         let variables = bootBlocks.current

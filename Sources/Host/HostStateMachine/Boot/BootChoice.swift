@@ -1,6 +1,6 @@
 public import CorbelAPI
 
-/// The slot that the boot loader chooses from the boot variables. GRUB's script (`packaging/boot/grub.cfg`) and the
+/// The slot that the boot loader chooses from the boot variables. GRUB's script (`grub.cfg`) and the
 /// simulated boot loaders follow the same rules.
 ///
 ///     the first slot in order              | then

@@ -23,6 +23,8 @@ public struct HealthReport: Sendable, Hashable {
     public var network: HealthSignal
     /// Whether the agent's own services run.
     public var agent: HealthSignal
+    /// Whether the user's stages have succeeded: those of this boot, and the last run of `reconcile`.
+    public var stages = HealthSignal.healthy
     /// Whether the distribution's service that runs the node's pods is active. This needs no API server.
     public var nodeService: HealthSignal
     /// Whether the host's Node is Ready. Only a responding API server can tell.
@@ -42,6 +44,11 @@ public struct HealthReport: Sendable, Hashable {
     public var quorum: HealthSignal
     /// Whether any API server of the cluster is ready.
     public var apiServer: HealthSignal
+
+    /// Whether the hub accepted the last heartbeat.
+    public var hub = HealthSignal.unknown
+    /// Whether another host of the site reaches the hub; `nil` if none has told.
+    public var neighbourReachesHub: Bool?
 
     /// The name of ``nodeService`` in messages.
     public var nodeServiceName = "node service"

@@ -3,7 +3,7 @@
 /// does not count against the image.
 ///
 ///     signal                                     | failing means
-///     network, agent, node service               | the host
+///     network, agent, stages, node service       | the host
 ///     own datastore member; quorum healthy       | the host
 ///     own datastore member; quorum not healthy   | the cluster: a member cannot be healthy without a leader
 ///     node, probes; API server and quorum up     | the host
@@ -11,6 +11,11 @@
 ///     node, only for lack of a pod network       | the cluster if that is required, else nothing
 ///     system pods                                | the cluster if they are required, else nothing
 ///     quorum (members only), API server          | the cluster
+///     hub, if required; a neighbour reaches it   | the host
+///     hub, if required; the neighbours do not    | nothing: a site works without its hub
+///     hub, if required; no neighbour tells       | the cluster, until the previous system shows otherwise
+///
+/// Without Kubernetes, only the host's network, its agent, its stages and the hub count.
 ///
 /// On the host with the only datastore member, every failure is the host's, except for the pod network and system pods.
 /// A failing signal outweighs an unknown one. A host failure outweighs a cluster failure, since a host without a
@@ -33,18 +38,23 @@ public enum HealthVerdict: Sendable, Hashable {
 
     public static func evaluate(
         _ report: HealthReport, requiringPodNetwork: Bool = true,
-        requiringSystemPods: Bool = true
+        requiringSystemPods: Bool = true, requiringKubernetes: Bool = true, requiringHub: Bool = false
     ) -> HealthVerdict {
         var report = report
         if report.awaitsPodNetwork, !requiringPodNetwork { report.node = .healthy }
         if !requiringSystemPods { report.systemPods = .healthy }
-        let signals = Signals(report)
+        var signals = Signals(report)
+        if requiringKubernetes { signals.addKubernetes(report) }
+        if requiringHub { signals.addHub(report) }
         let hostFindings = signals.findings(of: .host)
         if !hostFindings.isEmpty { return .hostFailing(hostFindings) }
         let clusterFindings = signals.findings(of: .cluster)
         if !clusterFindings.isEmpty { return .clusterFailing(clusterFindings) }
         return signals.unknown.isEmpty ? .healthy : .unknown(signals.unknown)
     }
+
+    /// The subject of the finding about the hub.
+    static let hubSubject = "hub"
 
     /// Whether the host itself is known to be healthy, whatever the cluster's state.
     var isHostHealthy: Bool {
@@ -77,15 +87,28 @@ private struct Signals {
     private var entries: [(subject: String, signal: HealthSignal, cause: Cause)] = []
 
     init(_ report: HealthReport) {
+        entries = [
+            ("network", report.network, .host), ("agent", report.agent, .host), ("stages", report.stages, .host),
+        ]
+    }
+
+    mutating func addHub(_ report: HealthReport) {
+        switch (report.neighbourReachesHub, report.hub) {
+        case (false?, _): break
+        case (true?, .failing(let detail)):
+            let signal = HealthSignal.failing("a neighbour reaches it, but not this host: \(detail)")
+            entries.append((HealthVerdict.hubSubject, signal, .host))
+        default: entries.append((HealthVerdict.hubSubject, report.hub, .cluster))
+        }
+    }
+
+    mutating func addKubernetes(_ report: HealthReport) {
         let isMember = report.datastoreMember != nil
         let isCluster = isMember && report.datastoreMembers <= 1
         let hasQuorum = !isMember || report.quorum == .healthy
         let causeOfDependents: Cause = isCluster || (hasQuorum && report.apiServer == .healthy) ? .host : .cluster
         let causeOfShared: Cause = isCluster ? .host : .cluster
-        entries = [
-            ("network", report.network, .host), ("agent", report.agent, .host),
-            (report.nodeServiceName, report.nodeService, .host),
-        ]
+        entries.append((report.nodeServiceName, report.nodeService, .host))
         if let member = report.datastoreMember {
             entries.append(("\(report.datastoreName) member", member, isCluster || hasQuorum ? .host : .cluster))
             entries.append(("\(report.datastoreName) quorum", report.quorum, causeOfShared))

@@ -3,9 +3,11 @@ public import CorbelAPI
 /// A change to a host that the Kubernetes distribution turns into a sequence of steps.
 public enum HostProcedure: Sendable, Hashable {
     case bootstrap(HostState)
-    /// Upgrades with the programs of the booted system, or with those of the new slot before that is booted.
+    /// Upgrades with the programs of the target before it becomes active, if it has another Kubernetes image or
+    /// `fromNewSlot` is set. Otherwise upgrades with the active programs.
     case upgradeKubernetes(from: HostState, to: HostState, fromNewSlot: Bool = false)
-    /// Rolls back as far as possible. ``HostResult/cannotBeUndone`` lists what remains.
+    /// Activates the previous Kubernetes image, and rolls back as far as possible.
+    /// ``HostResult/cannotBeUndone`` lists what remains.
     case undoUpgrade(from: HostState, to: HostState)
 }
 
@@ -17,6 +19,12 @@ public enum ConfigurationOccasion: Sendable, Hashable {
     /// A task applies the configuration or rolls back to it. Fails as `invalid` if the booted system has a different
     /// Kubernetes version. If `restartsNode` is false, a later step restarts the node service.
     case task(restartsNode: Bool)
+}
+
+/// A moment before or after the writing of the spare slot, at which the user's stages run. A host that joins a cluster
+/// runs the install stages, and any other the upgrade stages.
+public enum SlotOccasion: Sendable, Hashable {
+    case beforeInstall, afterInstall, beforeUpgrade, afterUpgrade
 }
 
 /// An action for the agent. Actions may be repeated after a crash, so each is idempotent.
@@ -33,6 +41,16 @@ public struct HostAction: Sendable, Hashable, Identifiable {
         /// Imports the container images of the slot that is not booted. If a Kubernetes version is given, first fails
         /// as invalid unless the slot has that version.
         case prepareSlot(kubernetesVersion: String?)
+        /// Downloads a Kubernetes image like `downloadImage`, and keeps it. Images that no slot names are removed,
+        /// apart from the one with the digest `keeping`.
+        case downloadKubernetes(reference: String, digest: String, keeping: String?)
+        /// Imports the container images of a downloaded Kubernetes image. First fails as invalid unless that has this
+        /// version.
+        case prepareKubernetes(digest: String, version: String)
+        /// Names the Kubernetes image that a slot activates when it boots.
+        case selectKubernetes(digest: String, for: Slot)
+        /// Runs the state's stages for an occasion. After the writing, also makes them those of the spare slot.
+        case runStages(SlotOccasion, of: HostState)
         case setBootVariables(BootWrite)
         /// Commits the booted slot with a single durable write.
         case commit(BootWrite)
@@ -40,8 +58,8 @@ public struct HostAction: Sendable, Hashable, Identifiable {
         /// member may still be starting. See ``DatastoreDowntimeCheck``.
         case confirmQuorum
         case reboot
-        /// Renders the files derived from the state's revision and the booted slot, and makes the running services
-        /// use them.
+        /// Activates the state's Kubernetes image, renders the files derived from its revision and the booted slot,
+        /// and makes the running services use them.
         case applyConfiguration(HostState, at: ConfigurationOccasion)
         /// Restarts these services in order, or the distribution's node service if the list is empty.
         case restartServices([String])

@@ -22,13 +22,17 @@ public struct HostResult: Sendable, Hashable {
     public var cannotBeUndone: [String]
     /// The certificates after the action, if it may have changed them.
     public var certificates: CertificateCheck?
+    /// Whether a joining host has stages that only a boot can run. The action is repeated after the reboot.
+    public var needsReboot: Bool
 
     public init(
-        snapshot: SnapshotResult? = nil, cannotBeUndone: [String] = [], certificates: CertificateCheck? = nil
+        snapshot: SnapshotResult? = nil, cannotBeUndone: [String] = [], certificates: CertificateCheck? = nil,
+        needsReboot: Bool = false
     ) {
         self.snapshot = snapshot
         self.cannotBeUndone = cannotBeUndone
         self.certificates = certificates
+        self.needsReboot = needsReboot
     }
 }
 
@@ -52,6 +56,8 @@ public enum HostEvent: Sendable, Hashable {
     /// The agent has started. Of all events before this one, only the newest spec is kept.
     case started(HostFacts)
     case specChanged(HostSpec)
+    /// The hub has assigned or withdrawn a standalone task. A cluster's spec takes precedence.
+    case standaloneSpecChanged(HostSpec)
     /// The progress of a long action, in per cent.
     case progressed(HostAction.ID, percent: Int)
     case finished(HostAction.ID, HostResult)

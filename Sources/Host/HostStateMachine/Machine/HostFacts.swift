@@ -11,6 +11,8 @@ public struct HostFacts: Sendable, Hashable {
     public var journal: [UInt8]?
     /// Whether the host has a datastore member.
     public var hasDatastoreMember: Bool
+    /// How the previous boot ended. It counts only if the boot loader has fallen back from a trial.
+    public var failedBoot = FailedBoot.neverStarted
 
     public init(
         booted: Slot, bootID: String, slots: HostSlots, bootBlocks: BootBlocks, journal: [UInt8]?,

@@ -10,6 +10,8 @@ public struct HostFailure: Error, Sendable, Hashable {
         /// The cluster is unavailable: its API server is unreachable, or the datastore has no quorum.
         case unavailable
         case commandFailed
+        /// A step of the user's stages has failed.
+        case stageFailed
         case io
         /// The request is invalid. Retrying would not help.
         case invalid
@@ -26,6 +28,7 @@ public struct HostFailure: Error, Sendable, Hashable {
             case .timeout: .timeout
             case .unavailable: .unavailable
             case .commandFailed: .commandFailed
+            case .stageFailed: .stageFailed
             case .io: .io
             case .invalid: .invalid
             case .notFound: .notFound
@@ -36,7 +39,7 @@ public struct HostFailure: Error, Sendable, Hashable {
         var isTransient: Bool {
             switch self {
             case .network, .timeout, .unavailable, .commandFailed, .io, .digestMismatch: true
-            case .noSpace, .invalid, .notFound, .cancelled: false
+            case .noSpace, .stageFailed, .invalid, .notFound, .cancelled: false
             }
         }
 
@@ -45,7 +48,7 @@ public struct HostFailure: Error, Sendable, Hashable {
         var cause: HostTaskStatus.Cause {
             switch self {
             case .network, .unavailable, .notFound, .invalid, .cancelled: .cluster
-            case .noSpace, .digestMismatch, .timeout, .commandFailed, .io: .host
+            case .noSpace, .digestMismatch, .timeout, .commandFailed, .stageFailed, .io: .host
             }
         }
     }

@@ -14,17 +14,22 @@ public struct HostReport: Sendable, Hashable {
     /// The Kubernetes certificate that expires first; `nil` until the certificates have been checked.
     public var certificates: HostCertificates?
 
-    /// Writes the report into the status and leaves all other fields as they are.
-    public func write(into machine: inout HostMachine) {
-        if let task { machine.taskStatus = task }
-        if let running { machine.running = running }
-        machine.failedImages = failedImages
-        machine.slots = SlotStatus {
+    /// The slots, as the API shows them.
+    public var slotStatus: SlotStatus {
+        SlotStatus {
             $0.booted = booted
             $0.committed = committed
             $0.a = slots.a?.status
             $0.b = slots.b?.status
         }
+    }
+
+    /// Writes the report into the status and leaves all other fields as they are.
+    public func write(into machine: inout HostMachine) {
+        if let task { machine.taskStatus = task }
+        if let running { machine.running = running }
+        machine.failedImages = failedImages
+        machine.slots = slotStatus
         machine.epoch = fencingToken.epoch
         machine.leaseTransitions = fencingToken.leaseTransitions
         machine.bootID = bootID

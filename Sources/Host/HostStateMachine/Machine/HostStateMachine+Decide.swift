@@ -27,12 +27,16 @@ extension HostStateMachine {
     private mutating func effects(of progress: TaskProgress) -> Effects? {
         switch progress.step {
         case .prepared:
-            guard progress.task.gate == .proceed else { return nil }
+            // Without the hub, a standalone task could not be validated.
+            guard progress.task.gate == .proceed, reachesHub || !progress.task.isStandalone else { return nil }
             isUnchangedSinceGate = true
             advance()
             return nil
         case .validating: return effectsOfValidation(progress)
         case .returning: return effectsOfReturning(progress)
+        case .settling where progress.reason == .hubUnreachable && progress.cause == .cluster:
+            settleAfterUnreachableHub(progress)
+            return nil
         case .settling:
             if health.isHealthy(for: configuration.settlePeriod) { advance() }
             return nil
@@ -42,15 +46,11 @@ extension HostStateMachine {
 
     private mutating func operations(of progress: TaskProgress) -> [HostAction.Operation] {
         switch progress.step {
-        case .downloading: download(progress)
+        case .downloading: downloadKubernetes(progress) + download(progress)
         case .writing: write(progress)
-        case .importing:
-            [
-                .prepareSlot(
-                    kubernetesVersion: progress.changesKubernetes ? progress.task.target?.kubernetesVersion : nil)
-            ]
+        case .importing: importImages(progress) + slotStages(of: progress, isWritten: true)
         case .snapshotting: snapshot(before: progress.task)
-        case .rebooting: reboot(into: progress.newSlot)
+        case .rebooting: selectKubernetes(progress) + reboot(into: progress.newSlot)
         case .rebootingBack: quorumCheck + [.reboot]
         case .applying: apply(progress)
         case .configuring:
@@ -65,8 +65,32 @@ extension HostStateMachine {
     }
 
     private func download(_ progress: TaskProgress) -> [HostAction.Operation] {
-        guard let target = progress.task.target else { return [] }
+        guard let target = progress.task.target, progress.newSlot != nil else { return [] }
         return [.downloadImage(reference: target.osImage, digest: target.osDigest)]
+    }
+
+    private func downloadKubernetes(_ progress: TaskProgress) -> [HostAction.Operation] {
+        guard progress.changesKubernetesImage, let image = progress.task.target?.kubernetesImage,
+            let digest = progress.task.target?.kubernetesDigest
+        else { return [] }
+        return [.downloadKubernetes(reference: image, digest: digest, keeping: progress.previous?.kubernetesDigest)]
+    }
+
+    private func importImages(_ progress: TaskProgress) -> [HostAction.Operation] {
+        // A host that has not joined may have no container runtime yet. It imports the images with their activation.
+        if progress.task.type == .bootstrap || progress.task.isStandalone { return [] }
+        guard let target = progress.task.target else { return [] }
+        guard let digest = target.kubernetesDigest else {
+            return [.prepareSlot(kubernetesVersion: progress.changesKubernetes ? target.kubernetesVersion : nil)]
+        }
+        return [.prepareKubernetes(digest: digest, version: target.kubernetesVersion)]
+    }
+
+    /// Not before the reboot: until then, the boot loader may fall back to that slot, whose kubelet must not be newer
+    /// than the control plane.
+    private func selectKubernetes(_ progress: TaskProgress) -> [HostAction.Operation] {
+        guard let slot = progress.newSlot, let digest = progress.task.target?.kubernetesDigest else { return [] }
+        return [.selectKubernetes(digest: digest, for: slot)]
     }
 
     /// Returns the snapshot before an upgrade. Each attempt is a separate task: the first saves the datastore as it was
@@ -82,7 +106,7 @@ extension HostStateMachine {
         self.world?.slots[spare.slot] = nil
         // The cached image may be corrupt, so a retry verifies or downloads it again.
         let repeatedDownload = retry.attempts > 0 ? download(progress) : []
-        return repeatedDownload + close(spare, in: world)
+        return repeatedDownload + slotStages(of: progress, isWritten: false) + close(spare, in: world)
             + [.writeSlot(spare, digest: target.osDigest, version: target.osVersion)]
     }
 
@@ -116,8 +140,8 @@ extension HostStateMachine {
         case (.bootstrap, let target?): return [.runSteps(.bootstrap(target))]
         case (.upgradeKubernetes, let target?), (.reboot, let target?), (.repave, let target?):
             guard let previous = progress.previous else { return [] }
-            let upgrade = HostProcedure.upgradeKubernetes(
-                from: previous, to: target, fromNewSlot: progress.isUpgradingFromNewSlot)
+            let fromNewSlot = progress.isUpgradingFromNewSlot && target.kubernetesImage == nil
+            let upgrade = HostProcedure.upgradeKubernetes(from: previous, to: target, fromNewSlot: fromNewSlot)
             return quorumCheck + [.runSteps(upgrade)]
         case (.removeDatastoreMember, _):
             return [.removeDatastoreMember(task.parameters.member ?? "", of: task.parameters.host)]
@@ -207,9 +231,10 @@ extension HostStateMachine {
         // A new system starts with the target's settings, which the step applies.
         case .applying where progress.newSlot == world?.booted: return nil
         // The previous configuration would undo an upgrade that has started.
-        case .applying where progress.isUpgradingFromNewSlot: return nil
+        case .applying where progress.isUpgradingFromNewSlot || progress.isUpgradingFromNewImage: return nil
         case .downloading, .writing, .importing, .prepared, .snapshotting, .applying: return running(progress.previous)
-        case .restarting, .validating: return progress.isReconstructed ? nil : progress.task.target
+        case .restarting, .validating:
+            return progress.isReconstructed || progress.task.isStandalone ? nil : progress.task.target
         case .restartingBack, .settling: return running(progress.previous)
         case .rebooting, .configuring, .undoing, .configuringBack, .rebootingBack, .returning: return nil
         }

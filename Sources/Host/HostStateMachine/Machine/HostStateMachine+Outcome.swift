@@ -51,6 +51,7 @@ extension HostStateMachine {
                 world?.slots[slot] = SlotContent(version: target.osVersion, digest: target.osDigest)
             }
             advance()
+        case .applying where result.needsReboot: enter(.rebooting, progress)
         case .snapshotting, .applying, .undoing:
             record.current?.cannotBeUndone += result.cannotBeUndone
             if let snapshot = result.snapshot { record.current?.result = snapshot }
@@ -91,6 +92,10 @@ extension HostStateMachine {
         case .step: stepFailed(failure, of: action)
         case .commit where isExhausted:
             rollBack(.host, .commitFailed, "cannot commit the slot: \(failure.message)")
+        case .configuration where failure.kind == .stageFailed:
+            // The stage runs last, so everything else is rendered.
+            succeeded(.configuration, HostResult())
+            stageOfBootFailed(failure.message)
         case .configuration where isExhausted:
             retry = Retry()
             if failure.kind == .unavailable || configurationPostponedUntil != nil { return postponeConfiguration() }
@@ -117,6 +122,7 @@ extension HostStateMachine {
 
     private mutating func stepFailed(_ failure: HostFailure, of action: HostAction) {
         guard let progress = record.current else { return }
+        if failure.kind == .stageFailed, progress.outlastsFailedStage { return succeeded(.step, HostResult()) }
         // A reset cannot be rolled back, so it is retried forever too.
         let isUnlimited =
             progress.task.type == .reset || progress.step.isUnlimited && !cannotArm(progress, failing: action)
@@ -169,7 +175,7 @@ extension HostStateMachine {
         retry = Retry()
         if progress.step.isRollingBack {
             // A host must not stay in a new slot without a task, since nothing would ever commit that slot or leave it.
-            if world?.isOnTrial == true {
+            if world?.isOnTrial == true || progress.mayBeBrokenByBoot {
                 record.current?.cannotBeUndone.append(failure.message)
                 return advance()
             }
@@ -208,6 +214,7 @@ extension HostStateMachine {
         case .settling: next.clock = ValidationClock(bootID: next.bootID, uptime: moment.uptime)
         default: next.clock = nil
         }
+        if step == .rebooting { next.awaitsHub = next.newSlot != nil && reachesHub }
         if step == .validating || step == .settling { health = HealthTracker() }
         set(next)
     }
@@ -244,7 +251,7 @@ extension HostStateMachine {
         if record.committed != committed { persist(.committed(committed)) }
         if progress.newSlot != nil, let digest = progress.task.target?.osDigest { clearFailedImage(digest) }
         if progress.task.type == .reset { return leave(progress) }
-        guard let target = progress.task.target else {
+        guard let target = progress.task.target, !progress.task.isStandalone else {
             return finish(.done, progress, cause: nil, reason: nil, message: "")
         }
         let running = JournalEntry.running(progress.isReconstructed ? nil : withBootedSystem(target))
@@ -263,6 +270,8 @@ extension HostStateMachine {
     private mutating func leave(_ progress: TaskProgress) {
         mayRestoreRunningState = false
         certificates = CertificateTracker()
+        // The hub may not have been able to withdraw its task, which would hide the end of the reset from the cluster.
+        standaloneSpec = nil
         // The fencing token is about to be cleared. Drop a stale task from the former site, which would otherwise
         // become acceptable.
         if let task = spec?.task, FencingToken(of: task) < record.fencingToken { spec = nil }

@@ -85,10 +85,12 @@ extension HostStateMachine {
     /// it names neither the host nor the phase.
     private func activity(of progress: TaskProgress) -> String {
         switch progress.step {
-        case .downloading: "fetching the OS image"
+        case .downloading where !progress.changesKubernetesImage: "fetching the OS image"
+        case .downloading: "fetching the \(progress.newSlot == nil ? "Kubernetes image" : "Kubernetes and OS images")"
         case .writing: "copying the OS image to the spare slot"
+        case .importing where progress.task.type == .bootstrap: "preparing the new system"
         case .importing: "importing container images"
-        case .prepared: "waiting for its turn"
+        case .prepared: progress.task.isStandalone ? "waiting for the hub" : "waiting for its turn"
         case .snapshotting: "saving a datastore snapshot before the upgrade"
         case .applying: progress.task.activity
         case .rebooting:

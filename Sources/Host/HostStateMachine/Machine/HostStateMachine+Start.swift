@@ -29,6 +29,7 @@ extension HostStateMachine {
         batch = nil
         retry = Retry()
         health = HealthTracker()
+        (reachesHub, failedBoot) = (false, facts.failedBoot)
         certificates = CertificateTracker()
         (isConfigured, configurationPostponedUntil, hasFailedBootVariables) = (false, nil, false)
         (lastReport, scheduled, percent, cancelled) = (nil, nil, nil, nil)
@@ -195,8 +196,10 @@ extension HostStateMachine {
     }
 
     private mutating func bootLoaderFellBack(_ progress: TaskProgress) {
-        rollBack(
-            .host, .bootFailed, "the boot loader fell back from slot \(progress.newSlot?.rawValue ?? "")")
+        // Only the agent of the new system takes a task past its reboot.
+        let cause = failedBoot == .neverStarted && progress.step != .rebooting ? .restarted : failedBoot
+        let slot = progress.newSlot?.rawValue ?? ""
+        rollBack(.host, .bootFailed, "the boot loader fell back from slot \(slot): \(cause.text)")
     }
 
     /// Whether the new slot contains the complete image of the task.

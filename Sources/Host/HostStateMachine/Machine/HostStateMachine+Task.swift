@@ -37,14 +37,14 @@ extension HostStateMachine {
 
     /// Whether `id` is the task that finished last. A task counts as new if it is assigned again after another one, or
     /// after it was superseded.
-    private func hasEnded(_ id: String) -> Bool {
+    func hasEnded(_ id: String) -> Bool {
         guard let last = record.finished.last, last.id == id else { return false }
         return last.reason != .superseded
     }
 
     private mutating func switchTo(_ task: HostTask) -> [HostAction.Operation] {
         let token = FencingToken(of: task)
-        guard token >= record.fencingToken else {
+        guard token >= record.fencingToken || task.isStandalone else {
             refuse(task, .staleFencingToken, staleMessage(token))
             return []
         }
@@ -159,10 +159,11 @@ extension HostStateMachine {
             task: confirmingMembership(task, in: world), step: .prepared, previous: record.running,
             newSlot: changesSlot ? world.spare?.slot : nil,
             bootID: world.bootID)
-        if changesSlot, task.type == .repave { progress.step = .importing }
+        if changesSlot { progress.step = .importing }
         // A slot that has failed, or that the boot loader fell back from, is written again, even with the same image.
         let hasFailed = progress.newSlot.map { world.variables[$0].isFailed } ?? false
         if changesSlot, !holdsImage(progress) || hasFailed || world.hasFallenBack { progress.step = .downloading }
+        if progress.changesKubernetesImage { progress.step = .downloading }
         enter(progress.step, progress)
     }
 
@@ -219,10 +220,16 @@ extension HostStateMachine {
 
     /// Returns the problem with a task, naming the field; `nil` if the task is valid.
     private func problem(with task: HostTask) -> String? {
-        switch task.type {
+        if let image = task.target?.kubernetesImage, task.target?.kubernetesDigest == nil {
+            return "spec.task.target.kubernetesImage: \"\(image)\" does not end in `@sha256:` and 64 hexadecimal digits"
+        }
+        return switch task.type {
         case .removeDatastoreMember: missing("parameters.member", task.parameters.member)
         case .snapshotDatastore: missing("parameters.snapshot", task.parameters.snapshot)
         case .moveDatastoreLeader, .reset: nil
+        case .repave where task.isStandalone:
+            record.running?.kubernetesVersion.isEmpty ?? true
+                ? problem(withImageOf: task) : "spec.task.parameters.standalone: the host is a member of a cluster"
         case .repave, .bootstrap:
             problem(withImageOf: task) ?? missing("target.kubernetesVersion", task.target?.kubernetesVersion)
         case .upgradeKubernetes:
@@ -254,6 +261,8 @@ extension TaskProgress {
     /// retried automatically.
     var blamesImage: Bool {
         if task.type == .bootstrap, reason == .commandFailed { return false }
+        // The user corrects the stage, and keeps the image.
+        if reason == .stageFailed { return false }
         let diskFailures: [HostTaskStatus.Reason?] = [
             .noSpace, .bootLoaderCannotWrite,
             .bootVariablesNotWritable,
@@ -262,5 +271,5 @@ extension TaskProgress {
     }
 
     /// Whether the task was created for a trial that was missing from the journal.
-    var isReconstructed: Bool { task.target?.revision.isEmpty ?? false }
+    var isReconstructed: Bool { !task.isStandalone && task.target?.revision.isEmpty == true }
 }

@@ -17,7 +17,12 @@ extension HostStateMachine {
     }
 
     mutating func observe(_ report: HealthReport) {
+        reachesHub = report.hub == .healthy
+        if reachesHub, world?.isOnTrial == true { record.current?.awaitsHub = false }
         guard let progress = record.current else { return }
+        var report = report
+        if !progress.isValidatingBoot { report.stages = .healthy }
+        if case .failing(let message) = report.stages, batch == nil { return stageOfBootFailed(message) }
         // Only a joining host becomes a datastore member. At any other time, the report may predate a reset.
         if report.datastoreMember != nil, progress.task.type == .bootstrap, !progress.step.isRollingBack {
             world?.hasDatastoreMember = true
@@ -29,7 +34,8 @@ extension HostStateMachine {
         let ignoresSystemPods = spec?.task?.parameters.ignoresSystemPods == true
         let verdict = HealthVerdict.evaluate(
             report, requiringPodNetwork: !isJoining,
-            requiringSystemPods: !isJoining && !ignoresSystemPods)
+            requiringSystemPods: !isJoining && !ignoresSystemPods, requiringKubernetes: progress.runsKubernetes,
+            requiringHub: progress.awaitsHub && !progress.step.isRollingBack)
         let isHealthy = progress.step == .settling ? verdict.isHostHealthy : verdict == .healthy
         health.verdict = verdict
         health.checked = moment.uptime
@@ -52,7 +58,8 @@ extension HostStateMachine {
     /// Rolls back a task that has exceeded its deadline, or that waits for a cluster that the host is leaving. A
     /// currently healthy host may finish its settle period, unless the health checks have stalled.
     mutating func enforceDeadlines() {
-        guard let progress = record.current, let clock = progress.clock else { return }
+        guard let progress = record.current else { return }
+        guard let clock = progress.clock else { return enforceBootstrapDeadline(progress) }
         let isOverLimit = clock.elapsed >= progress.task.validateLimit
         if isOverLimit, moment.uptime - health.checked >= configuration.trialPeriod { health.verdict = nil }
         guard health.verdict != .healthy else { return }
@@ -61,6 +68,9 @@ extension HostStateMachine {
         case .hostFailing(let findings):
             guard isOverLimit || clock.charged >= progress.task.validateTimeout else { return }
             rollBack(.host, .notHealthy, "not healthy in time: \(findings.text)")
+        case .clusterFailing(let findings) where findings.map(\.subject) == [HealthVerdict.hubSubject]:
+            guard isOverLimit || isLeavingCluster else { return }
+            rollBack(.cluster, .hubUnreachable, "the new system did not reach the hub: \(findings[0].detail)")
         case .clusterFailing(let findings):
             // The cluster that a host is leaving may no longer exist.
             if isOverLimit || isLeavingCluster {
@@ -77,6 +87,16 @@ extension HostStateMachine {
         case nil:
             if isOverLimit { rollBack(.cluster, .healthUnknown, "no health check completed in time") }
         }
+    }
+
+    /// Rolls back a new system that fails even without Kubernetes. A host without a network would otherwise try to join
+    /// forever, since its cluster seems to be unavailable.
+    private mutating func enforceBootstrapDeadline(_ progress: TaskProgress) {
+        guard progress.task.type == .bootstrap, progress.step == .applying, let world, world.isOnTrial,
+            !world.hasDatastoreMember, moment.uptime >= progress.task.validateTimeout,
+            case .hostFailing(let findings) = health.verdict
+        else { return }
+        rollBack(.host, .notHealthy, "not healthy in time: \(findings.text)")
     }
 
     private mutating func enforceSettlingDeadline(_ progress: TaskProgress, _ clock: ValidationClock) {

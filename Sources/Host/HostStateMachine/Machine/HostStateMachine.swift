@@ -7,13 +7,14 @@ public import CorbelAPI
 /// what comes next.
 ///
 ///     step            | effect                                  | finished             | failed permanently
-///     downloading     | downloadImage                           | writing              | Failed
-///     writing         | boot variables close the slot, writeSlot| next                 | Failed
-///     importing       | prepareSlot                             | prepared             | Failed
+///     downloading     | downloadKubernetes, downloadImage       | next                 | Failed
+///     writing         | runStages, close the slot, writeSlot    | next                 | Failed
+///     importing       | prepareKubernetes/prepareSlot, runStages| prepared             | Failed
 ///     prepared        | none: waits for the gate                | next in sequence    |
 ///     snapshotting    | snapshotDatastore                       | next                 | Failed
 ///     applying        | the procedure or task of the type       | next                 | rollback
-///     rebooting       | boot variables arm the new slot,        |                      | returning, cause Host
+///     rebooting       | selectKubernetes,                       |                      | retried forever
+///                     | boot variables arm the new slot,        |                      | returning, cause Host
 ///                     | reboot                                  | (start, new slot)    | retried forever
 ///       started, new slot      |                                | next                 |
 ///       started, old slot      |                                |                      | returning, cause Host
@@ -37,7 +38,8 @@ public import CorbelAPI
 ///     cluster failing           | wait, extends       | wait, extends    | rollback, Cluster
 ///     unknown                   | wait                | wait             | rollback, Cluster
 ///
-/// A host that is leaving its cluster rolls back as soon as the cluster fails.
+/// A host that is leaving its cluster rolls back as soon as the cluster fails. A new system has to reach the hub once
+/// if the previous one did just before the reboot; see ``HealthVerdict``.
 ///
 /// Independently of the task, and before its next step, the host itself renews Kubernetes certificates that are about
 /// to expire because no task has renewed them.
@@ -56,6 +58,9 @@ public struct HostStateMachine: Sendable {
         /// How long a new slot must be continuously healthy before it is committed. Some systems fail soon after they
         /// first look healthy.
         public var trialPeriod: Duration = .seconds(60)
+        /// How soon after a rollback the previous system has to reach the hub to show that the hub was not down: three
+        /// heartbeats.
+        public var hubGracePeriod: Duration = .seconds(75)
         /// How often the validation clock is written to the journal.
         public var checkpointInterval: Duration = .seconds(30)
         /// How many times the boot loader may start a new slot before the agent in it has started. More than one, so
@@ -92,10 +97,15 @@ public struct HostStateMachine: Sendable {
     public internal(set) var record = HostRecord()
     var world: World?
     var spec: HostSpec?
+    /// What the hub wants of a host without a cluster; `nil` until it has responded.
+    var standaloneSpec: HostSpec?
     var moment = HostMoment(uptime: .zero, now: Timestamp(microseconds: 0))
 
     // State of this run of the agent only.
     var health = HealthTracker()
+    /// Whether the hub accepted the last heartbeat.
+    var reachesHub = false
+    var failedBoot = FailedBoot.neverStarted
     var retry = Retry()
     /// Whether the task has changed nothing since its gate opened.
     var isUnchangedSinceGate = false
@@ -165,6 +175,7 @@ public struct HostStateMachine: Sendable {
         }
         advanceClock()
         process(event)
+        followStandaloneSpec()
         let cancellations = reconcileSpec()
         if batch.map({ $0.purpose == .record }) ?? true { enforceDeadlines() }
         let effects = batch == nil && !retry.isWaiting(at: moment.uptime) ? decide() : nil
@@ -175,6 +186,7 @@ public struct HostStateMachine: Sendable {
         switch event {
         case .started: break
         case .specChanged(let spec): self.spec = spec
+        case .standaloneSpecChanged(let spec): standaloneSpec = spec
         case .progressed(let id, let percent): if batch?.lastID == id { self.percent = min(max(percent, 0), 100) }
         case .finished(let id, let result): finished(id, result)
         case .failed(let id, let failure): failed(id, failure)

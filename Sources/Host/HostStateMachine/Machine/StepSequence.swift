@@ -7,8 +7,11 @@ import CorbelAPI
 ///                             | prepared [snapshotting] [applying]  | configuringBack settling
 ///                             | rebooting configuring validating    |
 ///     Repave, image is booted | prepared configuring validating     | configuringBack settling
-///     Bootstrap, other image  | downloading writing prepared        | undoing returning
-///                             | rebooting applying validating       |
+///     Repave, standalone      | downloading writing importing       | returning
+///                             | prepared rebooting validating       |
+///     Bootstrap, other image  | downloading writing importing       | undoing returning
+///                             | prepared rebooting applying         |
+///                             | validating                          |
 ///     Bootstrap               | prepared applying validating        | undoing
 ///       of an existing member |                                     | [returning]
 ///     UpgradeKubernetes       | prepared [snapshotting] applying    | undoing configuringBack settling
@@ -21,37 +24,47 @@ import CorbelAPI
 ///     RenewCertificates       | prepared applying validating        |
 ///     datastore tasks, Reset  | prepared applying                   |
 ///
+/// Any task whose target has another Kubernetes image starts with `downloading` and, unless it is a `Bootstrap`,
+/// `importing`. `configuring` activates that image, and `undoing` or `configuringBack` the previous one. A repave whose
+/// system is booted then also takes `applying` and `undoing` if the version changes.
+///
+/// If the `applying` of a `Bootstrap` finds stages that only a boot can run, `rebooting` follows, and then `applying`
+/// again.
+///
 /// Datastore members take `snapshotting` before the Kubernetes minor version changes. A repave or a reboot takes
 /// `applying` if Kubernetes changes with it: the control plane is upgraded before the new kubelet starts, as the
 /// version skew policy requires. `undoing` a `Bootstrap` wipes the host, so a host whose datastore member belongs to
 /// its cluster skips it and retries the task. A failure in `snapshotting` or earlier has changed nothing and needs no
 /// rollback. A repave that fails in `applying` is still in its committed slot, and its rollback starts with `undoing`.
 /// After a failure in `rebooting`, the rollback starts with `returning`. A host that was not bootstrapped skips
-/// `settling`.
+/// `settling`, unless it has to find out there why its new system did not reach the hub.
 struct StepSequence {
     var progress: TaskProgress
     var hasDatastoreMember: Bool
 
     /// The step after the current one; `nil` at the end.
     var next: TaskProgress.Step? {
+        if progress.task.type == .bootstrap, progress.step == .rebooting { return .applying }
         let steps = progress.step.isRollingBack ? back : forward
         guard let index = steps.firstIndex(of: progress.step), index + 1 < steps.count else { return nil }
         return steps[index + 1]
     }
 
     var forward: [TaskProgress.Step] {
-        guard progress.newSlot != nil else { return [.prepared] + forwardAfterGate }
-        // A host that has not joined may have no container runtime yet. Its new system imports the images at boot.
-        let importing: [TaskProgress.Step] = progress.task.type == .repave ? [.importing] : []
-        return [.downloading, .writing] + importing + [.prepared] + forwardAfterGate
+        guard progress.newSlot != nil || progress.changesKubernetesImage else { return [.prepared] + forwardAfterGate }
+        let writing: [TaskProgress.Step] = progress.newSlot == nil ? [] : [.writing]
+        let importing: [TaskProgress.Step] = progress.task.type == .bootstrap && writing.isEmpty ? [] : [.importing]
+        return [.downloading] + writing + importing + [.prepared] + forwardAfterGate
     }
 
     private var forwardAfterGate: [TaskProgress.Step] {
         let snapshot: [TaskProgress.Step] = hasDatastoreMember && progress.changesKubernetesMinor ? [.snapshotting] : []
         let upgrade: [TaskProgress.Step] = progress.changesKubernetes ? snapshot + [.applying] : []
         switch progress.task.type {
+        case .repave where progress.task.isStandalone:
+            return (progress.newSlot == nil ? [] : [.rebooting]) + [.validating]
         case .repave where progress.newSlot != nil: return upgrade + [.rebooting, .configuring, .validating]
-        case .repave: return [.configuring, .validating]
+        case .repave: return (progress.changesKubernetesImage ? upgrade : []) + [.configuring, .validating]
         case .bootstrap: return (progress.newSlot == nil ? [] : [.rebooting]) + [.applying, .validating]
         case .upgradeKubernetes: return snapshot + [.applying, .configuring, .validating]
         case .reboot: return upgrade + [.configuring, .rebooting, .validating]
@@ -71,8 +84,9 @@ struct StepSequence {
         case .repave where progress.newSlot != nil: [.returning] + undoing + configuringBack + settling
         case .bootstrap:
             (progress.mayBeOnlyDatastoreMember ? [] : [.undoing]) + (progress.newSlot == nil ? [] : [.returning])
+                + testingHub
         case .upgradeKubernetes: [.undoing] + configuringBack + settling
-        case .repave: configuringBack + settling
+        case .repave: (progress.changesKubernetesImage ? undoing : []) + configuringBack + settling
         case .reboot: undoing + configuringBack + [.rebootingBack] + settling
         case .restartServices: configuringBack + [.restartingBack] + settling
         case .reloadConfiguration: configuringBack
@@ -91,6 +105,7 @@ struct StepSequence {
     }
 
     private var undoing: [TaskProgress.Step] { progress.changesKubernetes ? [.undoing] : [] }
-    private var settling: [TaskProgress.Step] { progress.wasBootstrapped ? [.settling] : [] }
+    private var settling: [TaskProgress.Step] { progress.wasBootstrapped ? [.settling] : testingHub }
+    private var testingHub: [TaskProgress.Step] { progress.reason == .hubUnreachable ? [.settling] : [] }
     private var configuringBack: [TaskProgress.Step] { progress.previous == nil ? [] : [.configuringBack] }
 }

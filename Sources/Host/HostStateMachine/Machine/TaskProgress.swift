@@ -5,7 +5,8 @@ public struct TaskProgress: Sendable, Hashable {
     /// A step of a task. The `StepSequence` defines which steps each task type takes, and in which order.
     public enum Step: String, Sendable, Hashable, CaseIterable {
         case downloading, writing
-        /// Checks the new slot, and imports its container images.
+        /// Checks the version of the next Kubernetes, and imports its container images. Runs the stages that follow the
+        /// writing of a slot.
         case importing
         /// Waits for the gate. Earlier steps disrupt nothing and can be abandoned; once past the gate, a task runs to
         /// its end.
@@ -50,6 +51,8 @@ public struct TaskProgress: Sendable, Hashable {
     /// How many times in a row the new slot has been started without staying up.
     public var boots: Int
     public var clock: ValidationClock?
+    /// Whether the previous system reached the hub just before the reboot, and the new one has not reached it yet.
+    public var awaitsHub = false
     /// The cause of the rollback.
     public var cause: HostTaskStatus.Cause?
     public var reason: HostTaskStatus.Reason?
@@ -71,6 +74,12 @@ public struct TaskProgress: Sendable, Hashable {
     /// Whether Kubernetes ran before the task.
     var wasBootstrapped: Bool { previous.map { !$0.kubernetesVersion.isEmpty } ?? false }
 
+    /// Whether Kubernetes is expected to run in the current step.
+    var runsKubernetes: Bool {
+        if task.type == .bootstrap { return step == .validating }
+        return !task.isStandalone && (step != .settling || wasBootstrapped)
+    }
+
     /// Whether a host with a `Bootstrap` task already has a datastore member that belongs to its cluster, and may be
     /// the only one.
     var mayBeOnlyDatastoreMember: Bool { task.type == .bootstrap && task.parameters.isClusterInitialized }
@@ -85,6 +94,14 @@ public struct TaskProgress: Sendable, Hashable {
 
     /// Whether the current step upgrades Kubernetes with the programs of the new slot, which has not been booted yet.
     var isUpgradingFromNewSlot: Bool { step == .applying && task.type == .repave }
+
+    /// Whether the current step upgrades Kubernetes with the programs of an image that is not active yet.
+    var isUpgradingFromNewImage: Bool { step == .applying && task.type != .bootstrap && changesKubernetesImage }
+
+    /// Whether the target has a Kubernetes image that the host did not run before.
+    var changesKubernetesImage: Bool {
+        task.target?.kubernetesDigest.map { $0 != previous?.kubernetesDigest } ?? false
+    }
 
     /// Whether the current step precedes the first boot of the new slot.
     var isBeforeTrial: Bool {

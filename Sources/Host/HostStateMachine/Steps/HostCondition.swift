@@ -29,6 +29,4 @@ public enum HostCondition: Sendable, Hashable {
     case certificateIsValid([String], longerThan: Duration)
     /// `sh -c` exits with status 0.
     case shell(String)
-    /// `NAME` in os-release matches the regular expression.
-    case osName(matches: String)
 }

@@ -4,18 +4,15 @@ public struct HostFile: Sendable, Hashable {
     public var content: [UInt8]
     /// Permission bits, such as `0o600`.
     public var mode: Int
-    /// `user` or `user:group`; `nil` means root.
-    public var owner: String?
 
-    public init(path: String, content: [UInt8], mode: Int = 0o644, owner: String? = nil) {
+    public init(path: String, content: [UInt8], mode: Int = 0o644) {
         self.path = path
         self.content = content
         self.mode = mode
-        self.owner = owner
     }
 
-    public init(path: String, text: String, mode: Int = 0o644, owner: String? = nil) {
-        self.init(path: path, content: Array(text.utf8), mode: mode, owner: owner)
+    public init(path: String, text: String, mode: Int = 0o644) {
+        self.init(path: path, content: Array(text.utf8), mode: mode)
     }
 
     public var text: String { String(decoding: content, as: UTF8.self) }

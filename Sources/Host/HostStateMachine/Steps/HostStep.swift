@@ -23,9 +23,6 @@ public struct HostStep: Sendable, Hashable {
         /// Fails as invalid, naming both versions, unless the program has this version; see
         /// ``HostCondition/hasVersion(program:version:)``.
         case confirmVersion(of: String, String)
-        case setHostname(String)
-        case ensureUser(UserAccount)
-        case authorizeKeys(user: String, keys: [String])
     }
 
     /// A human-readable name, also used in logs.

@@ -31,7 +31,7 @@ struct HostPage: Page {
                 if let cluster = host.consumerCluster {
                     HTML.definition("Cluster") { HTML.link(ConsolePath.cluster(host.namespace, cluster), cluster) }
                 }
-                for (name, value) in details { HTML.definition(name) { value } }
+                for (name, value) in Self.details(of: host) { HTML.definition(name) { value } }
                 if let condition = host.condition(.reachable), let since = condition.lastTransitionTime {
                     HTML.definition(condition.status == .isTrue ? "Reachable since" : "Unreachable since") {
                         HTML.ago(since, now: now)
@@ -41,7 +41,8 @@ struct HostPage: Page {
         }
     }
 
-    private var details: [(String, String)] {
+    /// Returns what a host has reported about itself, as names and values.
+    static func details(of host: EdgeHost) -> [(String, String)] {
         let (os, inventory) = (host.os, host.inventory)
         func size(_ bytes: Int64?) -> String? { bytes.map { ByteCount.text($0) } }
         let all: [(String, String?)] = [
@@ -63,12 +64,12 @@ struct HostPage: Page {
             HTML("h2") { "This host requires approval" }
             if let key {
                 HTML("p") {
-                    "Compare this key with the one on the machine's own console. If they differ, it is another machine."
+                    "Compare this code with the one on the machine's screen. If they differ, it is another machine."
                 }
-                HTML("p") { HTML("code") { key } }
-                HTML.button("The keys match: approve", "\(ConsolePath.host(host))/approve", [("key", key)])
+                HTML("p") { HTML("code") { PairingCode(ofKey: key).description } }
+                HTML.button("The codes match: approve", "\(ConsolePath.host(host))/approve", [("key", key)])
             } else {
-                HTML("p") { "The host has not registered yet, so there is no key to compare." }
+                HTML("p") { "The host has not registered yet, so there is no code to compare." }
             }
         }
     }

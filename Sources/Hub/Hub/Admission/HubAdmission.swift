@@ -14,7 +14,7 @@ enum HubAdmission {
             access.admission, SiteAccessAdmission(authorizer: access.authorizer),
             ProfileAdmission(), PackRegistryAdmission(authorizer: access.authorizer),
             ClusterAdmission(), TimeZoneAdmission(files: files), PoolAdmission(), NetworkAdmission(),
-            EndpointAdmission(client: client),
+            EndpointAdmission(client: client), SitePropertiesAdmission(client: client, authorizer: access.authorizer),
             HostNameAdmission(), HostDeletionAdmission(client: client, time: time), ProjectAdmission(client: client),
             UnreadFieldAdmission(),
             RestoredAdmission(), ReportAdmission(),

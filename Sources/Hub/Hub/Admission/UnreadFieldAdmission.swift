@@ -18,7 +18,7 @@ struct UnreadFieldAdmission: AdmissionPlugin {
     ]
 
     let kinds: Set<GroupKind>? = Set(UnreadFieldAdmission.unread.keys).union([
-        EdgeCluster.groupKind, ClusterProfile.groupKind, EtcdSnapshot.groupKind,
+        ClusterProfile.groupKind, EtcdSnapshot.groupKind,
     ])
 
     func admit(_ request: AdmissionRequest) throws -> Unstructured {
@@ -42,14 +42,6 @@ struct UnreadFieldAdmission: AdmissionPlugin {
 
     private func otherWarnings(_ request: AdmissionRequest) -> [String] {
         switch request.object.groupKind {
-        case EdgeCluster.groupKind:
-            guard let old = request.old.map({ EdgeCluster($0) }), old.phase != .pending,
-                Set(old.sshAuthorizedKeys) != Set(EdgeCluster(request.object).sshAuthorizedKeys)
-            else { return [] }
-            return [
-                "spec.sshAuthorizedKeys: applies only to hosts that join from now on; the others keep their keys, "
-                    + "including removed ones"
-            ]
         case ClusterProfile.groupKind:
             guard request.old?.spec != request.object.spec else { return [] }
             return ClusterProfile(request.object).variables.enumerated().filter { $0.element.isHidden }.map {

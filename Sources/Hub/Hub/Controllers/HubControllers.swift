@@ -44,7 +44,7 @@ struct HubControllers: Sendable {
                 time: time, random: random, name: "corbel", logger: logger, wakes: background.wakes)
             let forecasts = rehearser.map {
                 ForecastService(
-                    client: client, rehearser: $0, imageBytes: registry.size(ofImageOf:),
+                    client: client, rehearser: $0, imageBytes: registry.size(ofImage:in:),
                     embedded: resolver.layers.embedded, checkContent: resolver.check(_:of:), time: time, logger: logger)
             }
             let images = ImageArrivals(client: client, checker: resolver.checker, time: time, logger: logger)
@@ -57,6 +57,7 @@ struct HubControllers: Sendable {
     private func reconcilers(_ term: LeadershipTerm, _ resolver: BackgroundResolver) -> [any Reconciler] {
         Reconcilers.hub(resolver: resolver, readYAML: Self.readYAML)
             + Reconcilers.bootstrap(term: term) + ProfileProtectionReconciler.all
+            + [HostSystemReconciler(), HostSiteReconciler()]
     }
 
     private static func readYAML(_ text: String) throws(YAMLSyntaxError) -> JSONValue {

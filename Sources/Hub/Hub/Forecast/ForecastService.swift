@@ -12,8 +12,8 @@ import Revisions
 struct ForecastService: Sendable {
     let client: any ResourceClient
     let rehearser: any UpdateRehearser
-    /// Returns the size of a revision's system image in bytes; `nil` if the hub does not have it.
-    let imageBytes: @Sendable (ClusterRevision) async throws -> Int64?
+    /// Returns the size of a system image or a Kubernetes image in bytes; `nil` if the hub does not have it.
+    let imageBytes: @Sendable (_ reference: String, _ project: String) async throws -> Int64?
     /// Returns a revision with the objects of its layers.
     let embedded: @Sendable (ClusterRevision) async throws -> ClusterRevision
     /// Checks the objects and container images of a cluster's next revision.
@@ -94,7 +94,8 @@ struct ForecastService: Sendable {
         let names = Set((origins + history.map(\.toRevision)).compactMap(\.self)).sorted()
         let revisions = try await client.find(ClusterRevision.self, namespace: update.namespace, names: names)
         let target = revisions.first { $0.name == update.toRevision }
-        let image = await imageSize(of: target)
+        let image = await imageSize(of: target?.osImage, in: update.namespace)
+        let kubernetes = await imageSize(of: target?.kubernetesImage, in: update.namespace)
         // The other revisions matter only for the preflight checks, which read no objects.
         let rehearsed = Set(origins + [update.toRevision])
         var withObjects: [ClusterRevision] = []
@@ -111,15 +112,16 @@ struct ForecastService: Sendable {
             of: update, cluster: cluster, revisions: withObjects, history: history, imageBytes: image.bytes)
         switch proposal {
         case .failure(let failure): return .refused(failure)
-        case .success(let change):
+        case .success(var change):
+            change.kubernetesImageBytes = kubernetes.bytes
             let outcome = try await rehearsal(of: change, for: update)
             guard case .forecast(let forecast)? = outcome else { return outcome }
             let hosts = try await client.find(
                 EdgeHost.self, namespace: update.namespace, names: update.plan.hosts.map(\.name))
             let preflight = Preflight(
                 of: change.plan, to: change.to, cluster: change.cluster, hosts: hosts, updates: history,
-                revisions: revisions, imageBytes: image.bytes, lacksImage: image.isMissing, content: content,
-                now: time.now)
+                revisions: revisions, imageBytes: image.bytes, lacksImage: image.isMissing,
+                lacksKubernetesImage: kubernetes.isMissing, content: content, now: time.now)
             return .forecast(preflight.completing(ForecastRecord(json: forecast)).json)
         }
     }
@@ -136,10 +138,10 @@ struct ForecastService: Sendable {
     }
 
     /// Returns the size of an image, and whether it is known to be missing. An error leaves the size unknown.
-    private func imageSize(of revision: ClusterRevision?) async -> (bytes: Int64?, isMissing: Bool) {
-        guard let revision, let image = ImageDigest.of(reference: revision.osImage) else { return (nil, false) }
+    private func imageSize(of reference: String?, in project: String) async -> (bytes: Int64?, isMissing: Bool) {
+        guard let reference, let image = ImageDigest.of(reference: reference) else { return (nil, false) }
         do {
-            let bytes = try await imageBytes(revision)
+            let bytes = try await imageBytes(reference, project)
             return (bytes, bytes == nil)
         } catch {
             logger.warning(

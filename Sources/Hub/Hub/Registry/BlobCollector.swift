@@ -59,7 +59,9 @@ public struct BlobCollector: Sendable {
     }
 
     private func roots(in project: String) async throws -> Set<Digest> {
-        var roots: Set<Digest> = []
+        // Hosts write their own status, so only the spec counts.
+        let systems = try await client.list(EdgeHost.self, namespace: project).compactMap { $0.system?.json }
+        var roots = Set(systems.flatMap(Self.digests(in:)))
         for kind in Self.kinds {
             var options = ListOptions(namespace: project)
             options.limit = 100

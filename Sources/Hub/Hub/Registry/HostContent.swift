@@ -8,8 +8,8 @@ import ResourceClient
 import Revisions
 import Synchronization
 
-/// Decides what a host may pull: the system images and container images of its cluster's revisions, and for a
-/// control-plane host also the content of their layers.
+/// Decides what a host may pull: the system, Kubernetes and container images of its cluster's revisions, and for a
+/// control-plane host also the content of their layers. A host that is in no cluster may pull the image of its task.
 final class HostContent: Sendable {
     /// An image in the registry.
     private struct Image: Hashable {
@@ -42,16 +42,20 @@ final class HostContent: Sendable {
         }
         guard let host = HostIdentity(user), host.namespace == requested.repository.project,
             let edgeHost = try await client.find(EdgeHost.self, namespace: host.namespace, name: host.name),
-            edgeHost.isAuthorized(as: user), let consumer = edgeHost.consumerCluster,
+            edgeHost.isAuthorized(as: user)
+        else { return false }
+        if edgeHost.assignedTask?.target?.osDigest == requested.reference.description { return true }
+        guard let consumer = edgeHost.consumerCluster,
             let cluster = try await client.find(EdgeCluster.self, namespace: host.namespace, name: consumer)
         else { return false }
         let name = requested.reference.description
         // Before the pivot, a host completes its task even if the cluster's spec has changed since.
         let machine = try await client.find(
             HostMachine.self, namespace: host.namespace, name: ObjectName.machine(host.name, of: cluster.name))
-        if let machine, machine.hostName == host.name, machine.task?.target?.osDigest == name { return true }
+        let target = machine?.hostName == host.name ? machine?.task?.target : nil
+        if target?.osDigest == name || target?.kubernetesDigest == name { return true }
         let isUsed = try await history(of: cluster) { revision in
-            if ImageDigest.of(reference: revision.osImage) == name { return true }
+            if ImageDigest.of(reference: revision.osImage) == name || revision.kubernetesDigest == name { return true }
             if revision.hasLayerContent(name) { return cluster.isOfControlPlane(host.name) }
             return try await images(of: revision, contain: requested)
         }

@@ -183,7 +183,7 @@ struct HubResolver: PlanningService {
     }
 
     private static func outcome(_ resolution: Resolution, of input: ResolutionInput) -> Outcome {
-        let tags = input.results.filter { if case .systemImageDigest = $0.key { true } else { false } }
+        let tags = input.results.filter { $0.key.resolvesTag }
         let hasFailure = input.results.values.contains { if case .failure = $0 { true } else { false } }
         return Outcome(
             resolution: resolution, tags: tags, isVolatile: !tags.isEmpty || hasFailure || !input.missingPacks.isEmpty)

@@ -53,7 +53,9 @@ struct RequestFulfiller: Sendable {
             case .chart(let chart): return try await render(ChartKey(project: project, request: chart))
             case .manifest(let blob):
                 return .text(String(decoding: try await registry.bytes(of: blob, in: project), as: UTF8.self))
-            case .systemImageDigest(let reference): return try await digest(ofSystemImage: reference, in: project)
+            case .systemImageDigest(let reference): return try await digest(of: reference, .systemImage, in: project)
+            case .kubernetesImageDigest(let reference):
+                return try await digest(of: reference, .kubernetesImage, in: project)
             }
         } catch let error as StatusError where [.notFound, .requestEntityTooLarge].contains(error.reason) {
             return .failure("\(error.message); push the pack again with `corbel pack push`")
@@ -83,16 +85,17 @@ struct RequestFulfiller: Sendable {
         return rendering.result
     }
 
-    /// Returns the digest of the file, which is the only layer of a system image.
-    private func digest(ofSystemImage reference: String, in project: String) async throws -> ResolutionResult {
+    /// Returns the digest of the file, which is the only layer of a system image or a Kubernetes image.
+    private func digest(of reference: String, _ type: MediaType, in project: String) async throws -> ResolutionResult {
+        let noun = type == .systemImage ? "system image" : "Kubernetes image"
         guard let image = ImageReference(reference), let mirror = image.mirror(in: project) else {
             return .failure("\(reference) is not the name of an image")
         }
         guard let manifest = try await registry.manifest(image.manifest, in: mirror) else {
-            return .failure("the project \(project) has no system image \(reference): add it with `corbel image push`")
+            return .failure("the project \(project) has no \(noun) \(reference): add it with `corbel image push`")
         }
-        guard manifest.descriptor.artifactType == .systemImage, let file = manifest.layers.first else {
-            return .failure("\(reference) is not a system image of Corbel")
+        guard manifest.descriptor.artifactType == type, let file = manifest.layers.first else {
+            return .failure("\(reference) is not a \(noun) of Corbel")
         }
         return .text(file.digest.description)
     }

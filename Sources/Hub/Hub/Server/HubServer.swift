@@ -296,6 +296,7 @@ public struct HubServer: Sendable {
             registry: .hub, authorizer: access.authorizer,
             plugins: HubAdmission.plugins(access, signer: signer, hostBudget, files: files, time: time)
                 + [NewProjectAdmission(registry: registry, client: access.reader), PackAdmission(registry: registry)]
+                + [HostSystemAdmission(client: access.reader, registry: registry)]
                 + plugins,
             version: configuration.version,
             tokenReviewer: { [authenticator = access.authenticator] in try await authenticator.user(ofToken: $0) },

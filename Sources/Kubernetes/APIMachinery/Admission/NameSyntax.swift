@@ -56,6 +56,14 @@ public enum NameSyntax {
         return text.isEmpty || isLabelText(text[...]) ? nil : labelTextRule
     }
 
+    /// The number of labels that a host may give itself when it registers.
+    public static let hostLabelLimit = 32
+
+    /// Checks for a label that a host may give itself. Keys with a prefix belong to programs and to their users.
+    public static func hostLabelProblem(_ key: String, _ value: String) -> String? {
+        key.contains("/") ? "its key must have no prefix" : qualifiedNameProblem(key) ?? labelValueProblem(value)
+    }
+
     private static let labelTextRule =
         "must consist of letters, digits, '-', '_' and '.', and start and end with a letter or digit (such as my.value)"
 

@@ -78,7 +78,7 @@ extension ResourceDefinition.PrinterColumn {
             guard let field = fields.first else { return nil }
             path = jsonPath(field)
         case .count, .ratio, .seconds, .trueConditions, .joined, .subjects, .name, .reference, .ageOfFirst, .texts,
-            .hostState, .readyHosts:
+            .hostState, .hostSystem, .readyHosts:
             return nil
         }
         var form: JSONValue = ["name": .string(name), "type": .string(type), "jsonPath": .string(path)]

@@ -102,6 +102,7 @@ public struct TablePrinter: Sendable {
         case .texts(let texts):
             .string(texts.compactMap { first(of: $0, in: object)?.stringValue }.joined(separator: ", "))
         case .hostState: .string(EdgeHost(json: object.json).state.rawValue)
+        case .hostSystem: EdgeHost(json: object.json).systemSummary.map { .string($0) } ?? .null
         case .readyHosts: .string(readyHosts(of: EdgeCluster(json: object.json)))
         }
     }

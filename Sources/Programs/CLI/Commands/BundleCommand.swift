@@ -181,12 +181,14 @@ struct BundleCommand: ParsableCommand {
 }
 
 extension CommandContext {
-    fileprivate func key<Key>(_ path: String, kind: String, parse: (PEM) throws -> Key) async throws -> Key {
+    /// Reads a key of the kind that signs bundles and images.
+    func key<Key>(_ path: String, kind: String, parse: (PEM) throws -> Key) async throws -> Key {
         let pem = PEM(bytes: try await files.read(absolute(path), limit: 1 << 20))
         guard let key = try? parse(pem) else {
             throw UserFacingError(
                 "\(path) is not an Ed25519 \(kind) key in PEM format",
-                hint: "--key takes the private key, and --public-key the public one; see `corbel bundle --help`")
+                hint: "`openssl genpkey -algorithm ed25519` prints a private key, and `openssl pkey -in FILE -pubout` "
+                    + "its public one")
         }
         return key
     }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import CorbelAPI
 import Effects
+import Kubeconfig
 
 /// `corbel console`.
 struct ConsoleAddress: TerminalCommand {

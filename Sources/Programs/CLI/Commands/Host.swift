@@ -12,18 +12,20 @@ struct Host: ParsableCommand {
         abstract: "List, approve, inspect, restart, maintain and revoke hosts.",
         discussion: """
             A host that registers with a token is approved automatically, unless the token was created with \
-            --no-approve. A host without a token is rejected until an EdgeHost with its name exists, and then requires \
-            approval too.
+            --no-approve. A host without a token is approved by the name and the pairing code on its screen.
 
               corbel token create --no-approve
               corbel host list
-              corbel host approve host-1 --key 3f5a…
+              corbel host approve host-1 --code 3f5a-91c2-07be-44d1-a8e0
               corbel host logs host-1
               corbel host restart host-1
               corbel host maintain host-1
+              corbel host set-system host-1 debian:1.0.0
               corbel host revoke host-1
             """,
-        subcommands: [List.self, ApproveHost.self, Logs.self, Restart.self, Maintain.self, RevokeHost.self])
+        subcommands: [
+            List.self, ApproveHost.self, Logs.self, Restart.self, Maintain.self, SetSystem.self, RevokeHost.self,
+        ])
 
     struct List: TerminalCommand {
         static let configuration = CommandConfiguration(
@@ -40,11 +42,12 @@ struct Host: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "approve", abstract: "Approve a host, and wait until it has its certificate.",
             discussion: """
-                Before you approve a host, compare the digest of its key with the one that its console shows. With \
-                --key, the approval is for that key only.
+                The machine's screen shows its name and its pairing code. With --code, the approval is for that \
+                machine only, which needs no token and need not have connected yet. Only a host that has presented a \
+                token or a certificate of this hub can be approved without it.
 
-                  corbel host approve host-1
-                  corbel host approve host-1 --key 3f5a… --no-wait
+                  corbel host approve host-1 --code 3f5a-91c2-07be-44d1-a8e0
+                  corbel host approve host-2 --no-wait
                 """)
 
         @OptionGroup var options: GlobalOptions
@@ -53,19 +56,22 @@ struct Host: ParsableCommand {
         @Argument(help: ArgumentHelp("The host.", valueName: "host"))
         var name: String
 
-        @Option(help: "The digest of the host's public key, or at least its first eight digits.")
-        var key: String?
+        @Option(help: "The pairing code on the machine's screen.")
+        var code: String?
 
         func run(in context: CommandContext) async throws -> Int32 {
             try await context.connected(options) { connection in
                 let client = connection.client
-                let approval = HostApproval(expectedKey: key)
+                let approval = try HostApproval(code: code)
                 let hostKey = EdgeHost.key(namespace: connection.namespace, name: name)
+                if try await !client.exists(hostKey) {
+                    _ = try await client.create(approval.newHost(hostKey), by: ObjectApplier.fieldManager)
+                }
                 let approved = try await client.amend(hostKey) { try approval.patch(EdgeHost($0)) }
                 let host = EdgeHost(approved)
-                let digest = host.publicKeyDigest
-                context.progress.event(
-                    digest.map { "approved the key \($0)" } ?? "approved \(name) with any key that it registers with")
+                if let digest = host.signingRequestDigest {
+                    context.progress.event("approved the pairing code \(PairingCode(ofKey: digest))")
+                }
                 let final = waiting.doesNotWait ? host : try await wait(hostKey, client, context)
                 context.terminal.writeResult(
                     options.output.render(final.withoutManagedFields, text: "edgehost.corbel.dev/\(name) approved\n"))

@@ -8,8 +8,10 @@ import Reports
 /// `corbel image`: the system images and container images of a project.
 struct ImageCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "image", abstract: "Add system images and container images to the hub's registry.",
-        subcommands: [Push.self])
+        commandName: "image", abstract: "Build systems and installers, and add images to the hub's registry.",
+        subcommands: [
+            Build.self, Kubernetes.self, ISO.self, SiteUserData.self, Disk.self, DiskParts.self, Push.self, Diff.self,
+        ])
 
     /// The platform of the images that are taken from other registries, unless others are named.
     static let defaultPlatform = "linux/amd64"
@@ -18,9 +20,9 @@ struct ImageCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Add an image to the project's mirror, and print its name with its digest.",
             discussion: """
-                A system image, under the name that the profile has in options.system.uri:
+                A system image or a Kubernetes image that was built with --no-push. Its name is in the file:
 
-                  corbel image push system-1.0.0.img corbel/system:1.0.0
+                  corbel image push debian-1.0.0.img
 
                 An OCI layout, as a directory or a tar archive:
 
@@ -35,10 +37,10 @@ struct ImageCommand: ParsableCommand {
 
         @OptionGroup var options: GlobalOptions
 
-        @Argument(help: "A system image, an OCI layout, or an image with its tag or digest.", completion: .file())
+        @Argument(help: "An image file, an OCI layout, or an image with its tag or digest.", completion: .file())
         var source: String
 
-        @Argument(help: "The name by which clusters use the image. (default: its name in the layout or the registry)")
+        @Argument(help: "The name by which clusters use the image. (default: its name in the file or the registry)")
         var reference: String?
 
         @Option(

@@ -2,6 +2,7 @@ import ArgumentParser
 import Effects
 import Planning
 import Reports
+import SimulationRunner
 import Simulator
 
 /// `corbel plan`.

@@ -4,6 +4,7 @@ import EffectsLinux
 import Hub
 import Reports
 import Revisions
+import SimulationRunner
 import Simulator
 
 /// `corbel rehearse`: runs one rehearsal for the hub's `ProgramRehearser`, from standard input to standard output.

@@ -2,6 +2,7 @@ import ArgumentParser
 import CorbelAPI
 import Effects
 import Reports
+import SimulationRunner
 import Simulator
 
 /// `corbel sim`: runs simulated worlds, and reports invariant violations.
@@ -81,15 +82,10 @@ struct SimCommand: TerminalCommand {
 
     private func runCampaign(_ range: ClosedRange<UInt64>, _ context: CommandContext) async throws -> SimulationReport {
         let checkpoint = self.checkpoint.map { SimulationCheckpoint(path: context.absolute($0), files: context.files) }
-        let previous = try await checkpoint?.read(world: world, first: range.lowerBound) ?? SimulationReport()
-        let done = UInt64(previous.runs)
-        guard done <= range.upperBound - range.lowerBound else { return previous }
-        if done > 0 { context.progress.event("continuing with seed \(range.lowerBound + done)") }
         let campaign = SimulationCampaign(
-            seeds: (range.lowerBound + done)...range.upperBound, world: world, runsTwice: twice,
-            limit: limit?.duration, time: context.time, progress: { context.progress.event($0) },
-            save: { try await checkpoint?.write($0, world: world, first: range.lowerBound) })
-        return try await campaign.run(after: previous)
+            seeds: range, world: world, runsTwice: twice, limit: limit?.duration, checkpoint: checkpoint,
+            time: context.time, progress: { context.progress.event($0) })
+        return try await campaign.run()
     }
 
     /// Returns the script if a single run is requested.

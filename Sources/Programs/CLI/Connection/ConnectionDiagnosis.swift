@@ -1,5 +1,5 @@
-import APIMachinery
 import CorbelAPI
+import Kubeconfig
 import Reports
 
 /// Explains connection failures, with a specific message for each cause.
@@ -28,7 +28,8 @@ enum ConnectionDiagnosis {
                 "the certificate of \(server) is for another name, or not from the kubeconfig's CA",
                 "use the server's current admin.kubeconfig, or add the name with `corbel serve --tls-san`"
             )
-        case .expiredCertificate: ("\(server) rejected the client certificate: it has expired", renewalHint)
+        case .expiredCertificate:
+            ("\(server) rejected the client certificate: it has expired", KubeconfigLoader.renewalHint)
         case .closed:
             (
                 "\(server) closed the connection without responding",
@@ -45,18 +46,5 @@ enum ConnectionDiagnosis {
                 "check that the server is running and that this machine can reach it"
             )
         }
-    }
-
-    /// How to get a new client certificate.
-    static let renewalHint =
-        "restart `corbel serve`, which writes a new admin.kubeconfig; for a site, run `corbel kubeconfig`"
-
-    /// Returns an error if the client certificate has expired.
-    static func problem(ofCertificateUntil end: Timestamp, context: String, now: Timestamp) -> UserFacingError? {
-        guard end < now else { return nil }
-        let age = HumanDuration.text(now - end)
-        return .connection(
-            "the client certificate of the context \"\(context)\" expired \(age) ago, at \(end)",
-            hint: renewalHint)
     }
 }

@@ -1,6 +1,7 @@
 import APIMachinery
 import CorbelAPI
 import Effects
+import Kubeconfig
 import Reports
 
 /// Checks of the server and of the client's credentials.
@@ -28,7 +29,7 @@ enum ServerChecks {
         guard let end else { return .ok(name, "the kubeconfig has no client certificate") }
         let remaining = HumanDuration.text(end - now)
         if end - now < warningThreshold {
-            return .warning(name, "it expires in \(remaining), at \(end)", hint: ConnectionDiagnosis.renewalHint)
+            return .warning(name, "it expires in \(remaining), at \(end)", hint: KubeconfigLoader.renewalHint)
         }
         return .ok(name, "it expires in \(remaining)")
     }

@@ -68,5 +68,5 @@ extension CommandContext {
         entry.kind != .directory && [".yaml", ".yml", ".json"].contains { entry.name.hasSuffix($0) }
     }
 
-    private static func title(of path: String) -> String { path == "-" ? "standard input" : path }
+    static func title(of path: String) -> String { path == "-" ? "standard input" : path }
 }

@@ -4,6 +4,7 @@ import CorbelAPI
 import Effects
 import EffectsLinux
 import Helm
+import Kubeconfig
 import OCI
 import Packs
 import Planning
@@ -54,7 +55,8 @@ extension CommandContext {
             try await PackDraft.pull(
                 image.manifest.description, of: image.repository, from: source, commands: SubprocessRunner())
         }
-        guard let server = try? await kubeconfig(hub.kubeconfig).context(hub.context).server, image.isServed(by: server)
+        guard let server = try? await kubeconfigs.load(hub.kubeconfig).context(hub.context).server,
+            image.isServed(by: server)
         else { return try await pull(from: try await upstreamRegistries()(image)) }
         return try await connected(hub) { try await pull(from: $0.registry) }
     }

@@ -16,13 +16,6 @@ extension UserFacingError {
         }
     }
 
-    /// Returns a failure to connect to a server.
-    static func connection(_ message: String, hint: String) -> UserFacingError {
-        var failure = UserFacingError(message, hint: hint)
-        failure.isAboutConnection = true
-        return failure
-    }
-
     static let interrupted = UserFacingError(
         "interrupted",
         hint: "changes that the server has accepted continue; run `corbel explain NAME` to see their progress")

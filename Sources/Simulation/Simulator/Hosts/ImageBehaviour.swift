@@ -1,3 +1,5 @@
+import HostStateMachine
+
 /// How an operating-system image behaves on a host.
 enum ImageBehaviour: String, CaseIterable {
     case good
@@ -7,6 +9,12 @@ enum ImageBehaviour: String, CaseIterable {
     case hangs
     /// The agent starts, and the machine resets 45 seconds later, on every boot.
     case crashes
+    /// Its agent does not run; the system's first program resets the machine after the validation timeout.
+    case lacksAgent
+    /// It has no driver for the network card.
+    case lacksNetwork
+    /// It reaches its site, but not the hub.
+    case losesHub
     /// The kubelet does not run. Unlike on a real host, etcd and the API server still do.
     case unhealthy
     /// The Node becomes Ready, but kube-proxy crashes, as it does if the kernel lacks a module.
@@ -17,7 +25,18 @@ enum ImageBehaviour: String, CaseIterable {
         switch self {
         case .panics: .seconds(30)
         case .hangs: .seconds(120)
-        case .good, .crashes, .unhealthy, .breaksSystemPods: nil
+        case .lacksAgent: .seconds(600)
+        case .good, .crashes, .lacksNetwork, .losesHub, .unhealthy, .breaksSystemPods: nil
+        }
+    }
+
+    /// What the next boot can find out about this one, if the machine resets.
+    var failedBoot: FailedBoot {
+        switch self {
+        case .panics: .neverStarted
+        case .hangs: .watchdog
+        case .lacksAgent: .withoutAgent
+        case .good, .crashes, .lacksNetwork, .losesHub, .unhealthy, .breaksSystemPods: .restarted
         }
     }
 
@@ -28,6 +47,9 @@ enum ImageBehaviour: String, CaseIterable {
         case .panics: "system that panics"
         case .hangs: "system that hangs"
         case .crashes: "system that crashes"
+        case .lacksAgent: "system without an agent"
+        case .lacksNetwork: "system without a network"
+        case .losesHub: "system that cannot reach the hub"
         case .unhealthy: "system that stays unhealthy"
         case .breaksSystemPods: "system that breaks system pods"
         }

@@ -21,6 +21,9 @@ struct SimulatedMachine: Sendable {
     /// Incremented on every boot and shutdown, which invalidates the events scheduled for an earlier boot.
     var boots = 0
     var bootedSlot = Slot.a
+    /// How the system of this boot behaves, and how the previous boot ended.
+    var bootedBehaviour = ImageBehaviour.good
+    var failedBoot = FailedBoot.neverStarted
     var bootedAt = Timestamp(microseconds: 0)
     /// The boot loader's last write before it started the slot, and the blocks that it was applied to.
     var bootWrite: (write: BootWrite, before: BootBlocks)?

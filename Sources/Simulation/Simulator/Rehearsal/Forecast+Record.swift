@@ -23,6 +23,7 @@ extension Forecast {
         record.faultScenarios = trials.map(\.record)
         record.durationSource = durations.source
         record.steps = durations.records
+        record.kubernetesImageBytes = kubernetesImageBytes
         if let imageBytes {
             record.imageBytes = imageBytes
             record.fetchingHosts = fetchingHosts

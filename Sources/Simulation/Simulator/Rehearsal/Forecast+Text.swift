@@ -14,6 +14,9 @@ extension Forecast {
             let (each, all) = (ByteCount.text(imageBytes), ByteCount.text(imageBytes * Int64(fetchingHosts)))
             lines.append("  \(fetchingHosts) hosts download \(each) each, \(all) in total")
         }
+        if let kubernetesImageBytes {
+            lines.append("  each host downloads a Kubernetes image of \(ByteCount.text(kubernetesImageBytes))")
+        }
         for host in hosts {
             let startText =
                 host.start.map { "from \($0.typical.goNotation)" } ?? (completes ? "not disrupted" : "not reached")

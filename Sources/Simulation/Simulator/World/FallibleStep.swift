@@ -13,8 +13,8 @@ enum FallibleStep: String, Sendable, Hashable, CaseIterable {
     /// Returns the step that `operation` performs; `nil` if no failure is injected into it.
     init?(_ operation: HostAction.Operation) {
         switch operation {
-        case .downloadImage: self = .download
-        case .writeSlot, .prepareSlot: self = .write
+        case .downloadImage, .downloadKubernetes: self = .download
+        case .writeSlot, .prepareSlot, .prepareKubernetes, .selectKubernetes: self = .write
         case .setBootVariables: self = .variables
         case .commit: self = .commit
         case .reboot: self = .reboot
@@ -27,7 +27,7 @@ enum FallibleStep: String, Sendable, Hashable, CaseIterable {
         case .moveDatastoreLeader: self = .leadership
         case .renewCertificates: self = .renewal
         case .writeJournal, .rewriteJournal, .confirmQuorum, .removeDatastoreMember, .resetHost, .forgetSite,
-            .report, .scheduleTick, .cancel:
+            .runStages, .report, .scheduleTick, .cancel:
             return nil
         }
     }

@@ -2,7 +2,8 @@ import CorbelAPI
 import Revisions
 
 /// A fake resolver that derives revisions from a cluster's variables. `os` is the version of the operating system,
-/// `kubernetes` that of Kubernetes, and `web` a value of an add-on layer.
+/// `kubernetes` that of Kubernetes, and `web` a value of an add-on layer. With a `kubernetesBuild`, Kubernetes is an
+/// image of its own.
 ///
 /// Three more are host settings with different impacts: `boot` reboots hosts, `kubelet` restarts their services, and
 /// `reconcile` reloads their configuration.
@@ -26,6 +27,10 @@ struct SimulatedProfiles: RevisionResolver {
         systemValues["stages", "reconcile"] = variables["reconcile"]
         var kubernetesValues: JSONValue = [:]
         kubernetesValues["cluster", "config"] = variables["kubelet"]
+        let kubernetesImage = variables["kubernetesBuild"]?.stringValue.map { build in
+            "registry/kubernetes:\(kubernetes)@\(Self.digest(ofSystem: "\(kubernetes)+\(build)"))"
+        }
+        if let kubernetesImage { kubernetesValues["options", "kubernetes", "uri"] = .string(kubernetesImage) }
         let layers = [
             layer("os", .os, version: system, values: systemValues),
             layer("k8s", .k8s, version: kubernetes, values: kubernetesValues),
@@ -37,6 +42,7 @@ struct SimulatedProfiles: RevisionResolver {
         revision.clusterName = input.cluster.name
         revision.distribution = .kubeadm
         revision.kubernetesVersion = kubernetes
+        revision.kubernetesImage = kubernetesImage
         revision.osPack = "edge-os"
         revision.osVersion = system
         revision.osImage = "registry/os:\(system)@\(Self.digest(ofSystem: system))"

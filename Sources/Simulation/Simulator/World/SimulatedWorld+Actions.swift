@@ -57,6 +57,13 @@ extension SimulatedWorld {
         case .writeSlot: configuration.durations[.write, of: machines[host].name].range
         // The observed duration of `.write` already includes this step.
         case .prepareSlot: .milliseconds(100)...(.seconds(1))
+        // With a new system, the observed durations of its steps include those for Kubernetes.
+        case .downloadKubernetes where replacesSystem(host), .prepareKubernetes where replacesSystem(host),
+            .selectKubernetes:
+            .milliseconds(100)...(.seconds(1))
+        case .downloadKubernetes: configuration.durations[.download, of: machines[host].name].range
+        case .prepareKubernetes: configuration.durations[.write, of: machines[host].name].range
+        case .runStages: .milliseconds(2)...(.milliseconds(50))
         case .reboot: Self.shutdown
         case .applyConfiguration: .milliseconds(100)...(.seconds(2))
         case .restartServices: .seconds(1)...(.seconds(3))
@@ -94,7 +101,7 @@ extension SimulatedWorld {
             return HostFailure(.noSpace, "the disk is full")
         }
         switch operation {
-        case .downloadImage:
+        case .downloadImage, .downloadKubernetes:
             let isUp = now >= registryIsDownUntil && !isCutOffFromHub(host)
             return isUp ? nil : HostFailure(.network, "the registry is unreachable")
         case .prepareSlot where !hasNewSystem(host),
@@ -122,6 +129,8 @@ extension SimulatedWorld {
         }
     }
 
+    private func replacesSystem(_ host: Int) -> Bool { machines[host].agent.seen?.task?.type == .repave }
+
     private func hasNewSystem(_ host: Int) -> Bool {
         machines[host].disk.digest(of: machines[host].bootedSlot.other) != nil
     }
@@ -138,6 +147,7 @@ extension SimulatedWorld {
     private static func needsRoom(_ operation: HostAction.Operation) -> Bool {
         switch operation {
         case .writeJournal, .rewriteJournal, .downloadImage, .prepareSlot, .snapshotDatastore: true
+        case .downloadKubernetes, .prepareKubernetes, .selectKubernetes: true
         default: false
         }
     }

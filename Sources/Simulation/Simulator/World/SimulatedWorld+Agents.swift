@@ -125,7 +125,8 @@ extension SimulatedWorld {
         guard machines[host].agents == agent, machines[host].agentIsUp else { return }
         watchCertificates(of: host)
         let isUrgent = machines[host].agent.stateMachine.wantsHealth
-        if isUrgent || machines[host].disk.isMember { feed(host, .health(health(of: host))) }
+        let lacksNetwork = machines[host].bootedBehaviour == .lacksNetwork
+        if isUrgent || machines[host].disk.isMember || lacksNetwork { feed(host, .health(health(of: host))) }
         let interval = isUrgent ? Self.healthCheckInterval : Self.idleHealthCheckInterval
         schedule(.agentChecksHealth(host, agent: agent), in: interval)
     }
@@ -135,6 +136,9 @@ extension SimulatedWorld {
         var report = HealthReport(network: .healthy, agent: .healthy)
         (report.nodeServiceName, report.datastoreName) = ("kubelet", "etcd")
         report.nodeService = isAvailable(host) && kubeletIsHealthy(host) ? .healthy : .failing("it is inactive")
+        if machines[host].bootedBehaviour == .lacksNetwork { report.network = .failing("no interface has its address") }
+        report.hub = canReach(.hub, to: host) ? .healthy : .failing("it is unreachable")
+        if report.hub != .healthy { report.neighbourReachesHub = neighbourReachesHub(of: host) }
         let canReachSite = canReachSite(host)
         report.apiServer = canReachSite ? .healthy : .failing("it is unreachable")
         if canReachSite {
@@ -152,6 +156,14 @@ extension SimulatedWorld {
             report.datastoreMembers = sites[site].etcd.members.count
         }
         return report
+    }
+
+    /// Whether another control-plane host reaches the hub; `nil` if none responds.
+    private func neighbourReachesHub(of host: Int) -> Bool? {
+        let neighbours = sites[machines[host].site].hosts.filter {
+            $0 != host && machines[$0].disk.hasDatastoreMember && machines[$0].agentIsUp && !isCutOffAtSite($0)
+        }
+        return neighbours.isEmpty || isCutOffAtSite(host) ? nil : neighbours.contains { canReach(.hub, to: $0) }
     }
 
     // MARK: The site's leader

@@ -23,6 +23,8 @@ extension SimulatedWorld {
         machines[host].bootedAt = now
         let boot = machines[host].boots
         let behaviour = behaviour(on: host)
+        machines[host].failedBoot = machines[host].bootedBehaviour.failedBoot
+        machines[host].bootedBehaviour = behaviour
         log("\(machines[host].name) boots slot \(choice.slot.rawValue), boot \(boot), \(behaviour.rawValue)")
         observe(.booted(host: host))
         if let fault = behaviour.fault { coverage.record(fault, during: phase(of: machines[host].site)) }
@@ -134,9 +136,10 @@ extension SimulatedWorld {
         machines[host].agentIsUp = true
         machines[host].agent.stateMachine = HostStateMachine(configuration: configuration.hosts)
         let disk = machines[host].disk
-        let facts = HostFacts(
+        var facts = HostFacts(
             booted: machines[host].bootedSlot, bootID: bootID(of: host), slots: disk.slots, bootBlocks: disk.blocks,
             journal: disk.journal, hasDatastoreMember: disk.hasDatastoreMember)
+        facts.failedBoot = machines[host].failedBoot
         log("\(machines[host].name)'s agent starts")
         feed(host, .started(facts))
         if let check = certificates(of: host) { feed(host, .certificates(check)) }

@@ -236,8 +236,14 @@ struct SimulatedWorld: Sendable {
     }
 
     /// Whether a host is cut off from the other hosts of its site.
-    func isCutOffAtSite(_ host: Int) -> Bool { now < machines[host].cutOffFromSiteUntil }
-    func isCutOffFromHub(_ host: Int) -> Bool { now < machines[host].cutOffFromHubUntil }
+    func isCutOffAtSite(_ host: Int) -> Bool {
+        now < machines[host].cutOffFromSiteUntil || machines[host].bootedBehaviour == .lacksNetwork
+    }
+
+    func isCutOffFromHub(_ host: Int) -> Bool {
+        let behaviour = machines[host].bootedBehaviour
+        return now < machines[host].cutOffFromHubUntil || behaviour == .lacksNetwork || behaviour == .losesHub
+    }
 
     /// Whether the host's etcd member is alive and can be reached.
     func memberIsAlive(_ host: Int) -> Bool {

@@ -1,4 +1,5 @@
 import APIServer
+import ContentStore
 import CorbelAPI
 import Effects
 import EffectsLinux
@@ -6,6 +7,7 @@ import Hub
 import KubeClient
 import Logging
 import Networking
+import OCI
 import RegistryClient
 import ResourceClient
 import ResourceStore
@@ -118,6 +120,12 @@ struct TestHub: Sendable {
         if let user { http = ImpersonatingHTTPClient(administrator, user: user, groups: []) }
         return PlanningClient(
             server: url, http: http, registry: RegistryClient(url: url, http: http), time: SystemClock())
+    }
+
+    /// Stores a blob in the default project, and returns its digest.
+    func pushSystemImage() async throws -> String {
+        let registry = RegistryClient(url: url, http: administrator)
+        return try await registry.writeBlob([1], as: .systemImage, in: .content(of: "default")).digest.description
     }
 
     /// Runs `corbel` in the hub's directory, where its kubeconfig is.

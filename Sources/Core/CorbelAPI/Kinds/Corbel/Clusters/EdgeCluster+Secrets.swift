@@ -22,9 +22,20 @@ extension EdgeCluster {
     /// The Secrets with the secret values of the cluster's layers.
     public var layerSecretNames: [String] { self.layersWithSecrets.map { ObjectName.layerSecret($0, of: name) } }
 
-    /// The Secrets that are copied to the site, because its layers and hosts are built from them.
+    /// The Secret with the key that updates the endpoint's DNS name.
+    public var dnsKeySecretName: String? { self.network?.dynamicDNS?.keyFrom?.name }
+
+    /// The Secrets of users that control-plane hosts receive as they are.
+    public var siteSecretNames: [String] { variableSecretNames + [dnsKeySecretName].compactMap(\.self) }
+
+    /// All Secrets that the spec names.
+    public var referencedSecretNames: [String] {
+        siteSecretNames + [userDataSecretName, self.siteProperties.proxy?.credentialsFrom?.name].compactMap(\.self)
+    }
+
+    /// The Secrets that are copied to the site, which needs them without the hub.
     public var copiedSecretNames: Set<String> {
         let userData = userDataSecretName == nil ? [] : [Self.userDataDocumentName(name)]
-        return Set(variableSecretNames + layerSecretNames + userData)
+        return Set(siteSecretNames + layerSecretNames + userData)
     }
 }

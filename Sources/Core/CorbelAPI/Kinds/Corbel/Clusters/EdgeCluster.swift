@@ -19,6 +19,10 @@ public struct EdgeCluster: TypedResource, JSONView {
                 + "update.", .omitEmpty)
         public let network = Field<NetworkSpec?>(
             "spec.network", "The address ranges and the API endpoint of the cluster.")
+        public let siteProperties = Field<SiteProperties>(
+            "spec.site",
+            "The proxy, CAs, time servers and DNS of the cluster's hosts. Interfaces are set on each EdgeHost.",
+            .omitEmpty)
         public let updatePolicy = Field<UpdatePolicy>("spec.update", "How updates are rolled out.", .omitEmpty)
         private let certificateSpec = FieldSchema(
             "spec.certificates", "How the Kubernetes certificates on control-plane hosts are renewed.")
@@ -30,7 +34,7 @@ public struct EdgeCluster: TypedResource, JSONView {
             "Requests a renewal: from this time on, every host renews its certificates once.")
         public let sshAuthorizedKeys = Field<[String]>(
             "spec.sshAuthorizedKeys",
-            "The SSH keys of the hosts' administrator, in the format of cloud-init. A host gets them when it joins.",
+            "The public SSH keys that can log in to the hosts as root. A key that is removed loses its access.",
             .set, .omitEmpty)
         public let userDataFrom = Field<SecretName?>(
             "spec.userDataFrom", "A Secret whose key `userData` contains cloud-init user data for every host.")
@@ -104,6 +108,8 @@ public struct EdgeCluster: TypedResource, JSONView {
             "status.layers", "The readiness of each layer.", .extensible, .count(0...4096), .siteToHub)
         public let site = Field<SiteAddress?>(
             "status.site", "How to reach the site's API servers.", .extensible, .siteToHub)
+        public let dynamicDNSStatus = Field<DynamicDNS.Status?>(
+            "status.dynamicDNS", "The result of the last update of the endpoint's name.", .extensible, .siteToHub)
         public let health = Field<HealthStatus?>(
             "status.health", "The health of the cluster and the reasons for it.", .extensible, .siteToHub)
 

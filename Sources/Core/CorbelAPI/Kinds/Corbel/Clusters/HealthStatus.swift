@@ -63,6 +63,10 @@ public struct HealthStatus: NestedObject {
         case nodeNotReady = "NodeNotReady"
         /// A host's boot loader has fallen back to the previous slot.
         case systemRolledBack = "SystemRolledBack"
+        /// A step of a stage has failed on a host.
+        case stageFailed = "StageFailed"
+        /// The DNS name of the API endpoint cannot be updated.
+        case dnsUpdateFailed = "DNSUpdateFailed"
         /// A host is short of CPU, memory or disk space.
         case resourceThreshold = "ResourceThreshold"
         /// The datastore has no quorum.

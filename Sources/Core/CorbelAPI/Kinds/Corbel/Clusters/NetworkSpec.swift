@@ -11,8 +11,11 @@ public struct NetworkSpec: NestedObject {
         public let controlPlaneEndpoint = Field<APIEndpoint?>(
             "controlPlaneEndpoint",
             "The endpoint at which clients reach the API server, whichever hosts are up: a free address in the site's "
-                + "network, which the site's leader announces, or a name that is managed elsewhere. Cannot be updated "
-                + "once provisioning has started.")
+                + "network, which the site's leader announces, or a name, which `dynamicDNS` may keep up to date. "
+                + "Cannot be updated once provisioning has started.")
+        public let dynamicDNS = Field<DynamicDNS?>(
+            "dynamicDNS",
+            "The name server at which the site's leader points the endpoint's name to the ready control-plane hosts.")
     }
 
     public static let fields = Fields()

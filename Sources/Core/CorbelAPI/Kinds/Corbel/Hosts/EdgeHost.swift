@@ -9,7 +9,9 @@ public struct EdgeHost: TypedResource, JSONView {
         public let isApproved = Field<Bool>(
             "spec.approved", "Whether the host is approved to join clusters.", default: false)
         public let signingRequestDigest = Field<String?>(
-            "spec.signingRequestDigest", "The SHA-256 digest of the approved public key, in hexadecimal.", .sha256Hex)
+            "spec.signingRequestDigest",
+            "The SHA-256 digest of the approved public key in hexadecimal, or the host's pairing code without dashes.",
+            .pattern("^[0-9a-f]{\(PairingCode.length),64}$", "\(PairingCode.length) to 64 hexadecimal digits"))
         public let consumer = Field<Consumer?>(
             "spec.consumerRef", "The EdgeCluster that has claimed the host.", .extensible)
         public let isInMaintenance = Field<Bool>(
@@ -17,8 +19,17 @@ public struct EdgeHost: TypedResource, JSONView {
             "Whether the host is in maintenance and left alone: it joins no cluster, no update reaches it, and no "
                 + "spare replaces it.",
             default: false)
+        public let system = Field<HostSystem?>(
+            "spec.system",
+            "The operating system that the host installs while it is no member of a cluster. The condition UpToDate "
+                + "shows the result.")
         public let isRevoked = Field<Bool>(
             "spec.revoked", "Whether the host's certificates are refused.", default: false)
+        public let site = Field<SiteProperties>(
+            "spec.site",
+            "The host's proxy, CAs, time servers, DNS and interfaces. Each property replaces that of its cluster and "
+                + "of its own user data.",
+            .omitEmpty)
 
         private let status = FieldSchema("status", "The observed state of the host.")
         private let conditions = FieldSchema.conditions
@@ -26,6 +37,16 @@ public struct EdgeHost: TypedResource, JSONView {
         public let agentVersion = Field<String?>("status.agentVersion", "The version of the agent.")
         public let bootID = Field<String?>("status.bootID", "An ID that changes with every boot.")
         public let os = Field<BootedSystem>("status.os", "The booted operating system.", .extensible, .omitEmpty)
+        public let slots = Field<SlotStatus?>("status.slots", "The operating-system slots.")
+        public let assignedTask = Field<HostTask?>(
+            "status.assignedTask", "The task that installs `spec.system`. Set by the hub.")
+        public let observedRetries = Field<Int>(
+            "status.observedRetries", "The value of `spec.system.retries` when that task was assigned.")
+        public let taskStatus = Field<HostTaskStatus?>("status.task", "The progress of that task.")
+        public let siteInputsHash = Field<String?>(
+            "status.siteInputsHash",
+            "Changes with the cluster's `spec.site` and with the proxy's Secret, so that the host notices. Set by the "
+                + "hub.")
         public let inventory = Field<HostInventory>(
             "status.inventory", "The resources of the host.", .extensible, .omitEmpty)
         public let publicKeyDigest = Field<String?>(
@@ -52,6 +73,7 @@ public struct EdgeHost: TypedResource, JSONView {
             .init("Cluster", field: Consumer.fields.name, in: fields.consumer),
             .init("OS", field: BootedSystem.fields.version, in: fields.os),
             .init("Slot", field: BootedSystem.fields.slot, in: fields.os),
+            .init("System", .hostSystem, "The system that is set for the host, and the state of its installation."),
             .init("Address", field: fields.address),
             .age,
             .init("Agent", field: fields.agentVersion, wide: true),
@@ -99,6 +121,12 @@ public struct EdgeHost: TypedResource, JSONView {
         if !self.isApproved { return .unapproved }
         if self.isInMaintenance { return .maintenance }
         return consumerCluster == nil ? .ready : .inUse
+    }
+
+    /// `spec.system` and the state of its installation, such as `edge-os:2.1.0 (Downloading)`; `nil` unless it applies.
+    public var systemSummary: String? {
+        guard let system = self.system, let condition = condition(.upToDate) else { return nil }
+        return "\(system.title) (\(condition.reason))"
     }
 
     /// The prefix of the user names under which hosts authenticate with their certificates.

@@ -16,6 +16,9 @@ public struct ClusterRevision: TypedResource, JSONView {
             "spec.distribution", "The Kubernetes distribution.", ifAbsent: .kubeadm, .required)
         public let kubernetesVersion = Field<String>(
             "spec.kubernetesVersion", "The Kubernetes version, without a leading v.", .semanticVersion, .required)
+        public let kubernetesImage = Field<String?>(
+            "spec.kubernetesImage",
+            "The resolved value of `options.kubernetes.uri`. Absent if the operating system contains Kubernetes.")
         private let os = FieldSchema("spec.os", "The operating system.", .required)
         public let osPack = Field<String>("spec.os.pack", "The name of the operating-system pack.", .required)
         public let osVersion = Field<String>("spec.os.version", "The version of the operating-system pack.", .required)
@@ -68,6 +71,9 @@ public struct ClusterRevision: TypedResource, JSONView {
     }
 
     public func layer(_ type: LayerType) -> RevisionLayer? { self.layers.first { $0.type == type } }
+
+    /// The digest of the Kubernetes image; `nil` without one.
+    public var kubernetesDigest: String? { self.kubernetesImage.flatMap { ImageDigest.of(reference: $0) } }
 
     /// The effective values of the operating-system layer.
     public var osValues: JSONValue { layer(.os)?.values ?? [:] }

@@ -33,6 +33,8 @@ public struct ForecastRecord: NestedObject {
         public let imageBytes = Field<Int64?>("fetch.imageBytes", "The size of the image in bytes.")
         public let fetchingHosts = Field<Int?>("fetch.hosts", "The number of hosts that download the image.")
         public let fetchedBytes = Field<Int64?>("fetch.totalBytes", "The size of all downloads in bytes.")
+        public let kubernetesImageBytes = Field<Int64?>(
+            "kubernetesImageBytes", "The size in bytes of the Kubernetes image, if hosts download one.")
     }
 
     public static let fields = Fields()

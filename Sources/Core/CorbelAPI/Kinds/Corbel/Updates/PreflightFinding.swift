@@ -54,8 +54,10 @@ public struct PreflightFinding: NestedObject {
         case quorumAtRisk = "QuorumAtRisk"
         /// A new cluster has three or more control-plane hosts, but no `controlPlaneEndpoint`.
         case endpointMissing = "EndpointMissing"
-        /// A host has to download an image that the hub does not have.
+        /// A host has to download a system image that the hub does not have.
         case imageMissing = "ImageMissing"
+        /// The same for the Kubernetes image.
+        case kubernetesImageMissing = "KubernetesImageMissing"
         /// The image does not fit into a host's slot, or into its space for downloads.
         case diskTooSmall = "DiskTooSmall"
         /// A host's disk is almost full.

@@ -32,6 +32,8 @@ public struct HostMachine: TypedResource, JSONView {
             "status.failedImages",
             "The digests of images that failed on this host. They are retried only at an operator's request.", .set,
             .count(0...10_000))
+        public let stageFailure = Field<String?>(
+            "status.stageFailure", "Why a stage of this boot, or the last run of `reconcile`, has failed.")
         public let datastore = Field<DatastoreStatus?>(
             "status.datastore", "The host's member of the datastore.", .extensible)
         public let apiServer = Field<APIServerAddress?>(

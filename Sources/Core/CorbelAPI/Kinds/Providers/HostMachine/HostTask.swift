@@ -84,6 +84,10 @@ public struct HostTask: JSONView, FieldValue {
     /// The range of ``validateLimit`` in whole seconds.
     public static let validateLimitSeconds = 1...604_800
 
+    /// Whether the task installs a system on a host that is no member of a cluster. Such a task has no fencing token,
+    /// and needs no Kubernetes.
+    public var isStandalone: Bool { self.type == .repave && self.parameters.isStandalone }
+
     /// `timeoutSeconds` as a duration.
     public var validateTimeout: Duration {
         get { .seconds(self.timeoutSeconds) }

@@ -47,8 +47,12 @@ extension HostTaskStatus {
         case notHealthy = "NotHealthy"
         /// The cluster did not become healthy in time.
         case clusterNotHealthy = "ClusterNotHealthy"
+        /// The new system did not reach the hub, although the previous one did.
+        case hubUnreachable = "HubUnreachable"
         /// The host's health was still unknown at the hard limit.
         case healthUnknown = "HealthUnknown"
+        /// A step of a stage has failed that is not optional.
+        case stageFailed = "StageFailed"
         /// The host is unhealthy after the rollback too.
         case unhealthyAfterRevert = "UnhealthyAfterRevert"
 

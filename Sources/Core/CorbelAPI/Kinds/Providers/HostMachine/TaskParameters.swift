@@ -11,6 +11,9 @@ public struct TaskParameters: NestedObject {
             "retryFailedImage",
             "Bootstrap and updates: whether to install the image even if it has failed on this host before.",
             .omitEmpty)
+        public let isStandalone = Field<Bool>(
+            "standalone", "Repave: whether the host is no member of a cluster, and the task is from its EdgeHost.",
+            .omitEmpty)
         public let ignoresSystemPods = Field<Bool>(
             "ignoreSystemPods", "Updates: whether the host counts as healthy while its system pods are not ready.",
             .omitEmpty)

@@ -1,0 +1,54 @@
+import CorbelAPI
+import Digests
+public import Effects
+public import OCI
+public import PKI
+
+extension ImageFile {
+    /// Appends the trailer to a file system that `mksquashfs` has made with ``squashFSOptions``.
+    ///
+    /// - Parameter key: Signs the image; with `nil`, only hosts without trusted keys accept it.
+    /// - Returns: The digest of the whole file.
+    /// - Throws: `notAcceptable` if name and version do not fit into the header, or the file is too large for an index.
+    @discardableResult
+    public static func seal(
+        at path: String, header: ImageHeader, key: Signer?, files: any FileStore
+    ) async throws -> Digest {
+        let fileSystem = try await ImageBytes(path: path, files: files)
+        var (hash, chunker) = (SHA256Digest(), Chunker())
+        try await fileSystem.forEachBlock(in: 0..<fileSystem.size) { block in
+            hash.update(block)
+            chunker.add(block)
+        }
+        var index = chunker.finish().encoded
+        guard index.count <= ChunkIndex.sizeLimit else {
+            throw StatusError(.notAcceptable, "\(path) has \(fileSystem.size) bytes, which is too large for an image")
+        }
+        let excess = (Int(fileSystem.size) + index.count + footerSize) % alignment
+        index += [UInt8](repeating: 0, count: (alignment - excess) % alignment)
+
+        var json = header.json
+        json["fileSystemBytes"] = JSONValue(fileSystem.size)
+        json["fileSystemDigest"] = .string(hash.prefixed)
+        json["indexDigest"] = .string(SHA256Digest.prefixed(of: index))
+        if let verifier = try key?.verifier {
+            json["signer"] = .string(verifier.keyID)
+            json["signerKey"] = .string(try verifier.pem.text)
+        }
+        let trailer = try index + footer(with: json.encoded, signedBy: key)
+        try await files.append(path, trailer, mode: 0o644)
+        hash.update(trailer)
+        guard let digest = Digest(hash.prefixed) else { preconditionFailure("SHA-256 yields a valid digest") }
+        return digest
+    }
+
+    private static func footer(with json: [UInt8], signedBy key: Signer?) throws -> [UInt8] {
+        guard json.count <= headerSize else {
+            throw StatusError(
+                .notAcceptable, "the image's name and version are \(json.count - headerSize) bytes too long")
+        }
+        let header = json + [UInt8](repeating: UInt8(ascii: " "), count: headerSize - json.count)
+        let signature = try key?.sign(magic + header) ?? [UInt8](repeating: 0, count: signatureSize)
+        return header + signature + magic
+    }
+}

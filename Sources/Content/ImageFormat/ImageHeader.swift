@@ -1,0 +1,61 @@
+import CorbelAPI
+
+/// What an image file contains, and for which machines.
+public struct ImageHeader: Sendable, Hashable {
+    public enum Kind: String, Sendable, Hashable {
+        /// An operating system, which is written to a slot.
+        case system
+        /// Kubernetes, as a system extension.
+        case kubernetes
+    }
+
+    /// The architecture that this program runs on.
+    public static var localArchitecture: String {
+        #if arch(arm64)
+            "arm64"
+        #else
+            "amd64"
+        #endif
+    }
+
+    public var kind: Kind
+    public var name: String
+    public var version: String
+    /// The architecture as OCI names it, such as `amd64`.
+    public var architecture: String
+
+    public init(kind: Kind, name: String, version: String, architecture: String = ImageHeader.localArchitecture) {
+        self.kind = kind
+        self.name = name
+        self.version = version
+        self.architecture = architecture
+    }
+
+    /// Throws the `StatusError` `notAcceptable` unless the image is of this kind, and for this architecture.
+    public func require(kind: Kind, architecture: String) throws {
+        guard kind != self.kind || architecture != self.architecture else { return }
+        throw StatusError(
+            .notAcceptable,
+            "\(name):\(version) is a \(self.kind.rawValue) image for \(self.architecture), "
+                + "but a \(kind.rawValue) image for \(architecture) is needed: name another image")
+    }
+}
+
+extension ImageHeader {
+    init?(json: JSONValue) {
+        guard let kind = json["kind"]?.stringValue.flatMap({ Kind(rawValue: $0) }),
+            let name = json["name"]?.stringValue, let version = json["version"]?.stringValue,
+            let architecture = json["architecture"]?.stringValue,
+            // These are shown in terminals before anything is verified.
+            (name + version + architecture).utf8.allSatisfy({ (0x20...0x7E).contains($0) })
+        else { return nil }
+        self.init(kind: kind, name: name, version: version, architecture: architecture)
+    }
+
+    var json: JSONValue {
+        [
+            "kind": .string(kind.rawValue), "name": .string(name), "version": .string(version),
+            "architecture": .string(architecture),
+        ]
+    }
+}

@@ -1,0 +1,166 @@
+// These checks also keep line breaks and quotes out of the configuration files into which the values are written.
+extension SiteProperties {
+    /// Returns the errors that the schema does not find. None repeats the URL of a proxy, which may contain a password.
+    ///
+    /// - Parameters:
+    ///   - path: The path of the properties, such as `spec.site`.
+    ///   - allowsCredentials: Whether credentials are in the URL of the proxy, as on a host, instead of in a Secret.
+    public func problems(at path: String, allowsCredentials: Bool) -> [FieldError] {
+        var problems = self.proxy?.problems(at: "\(path).proxy", allowsCredentials: allowsCredentials) ?? []
+        for (index, text) in self.caCertificates.enumerated() where Self.certificates(in: text) == nil {
+            let detail = "must be certificates in PEM format, from -----BEGIN CERTIFICATE----- to the END line"
+            // The value is left out: it may be a private key.
+            problems.append(FieldError(.invalid, "\(path).caCertificates[\(index)]", detail))
+        }
+        problems += ValueSyntax.server.problems(in: self.ntpServers, at: "\(path).ntpServers")
+        problems += ValueSyntax.address.problems(in: self.nameservers, at: "\(path).nameservers")
+        problems += ValueSyntax.domain.problems(in: self.searchDomains, at: "\(path).searchDomains")
+        for (index, interface) in self.interfaces.enumerated() {
+            let field = "\(path).interfaces[\(index)]"
+            problems += interface.problems(at: field) + linkProblems(of: interface, at: field)
+        }
+        return problems
+    }
+
+    /// Returns each certificate of a text in PEM format (RFC 7468); `nil` if the text contains anything else, or a
+    /// certificate does not have the length that its encoding states.
+    public static func certificates(in text: String) -> [String]? {
+        let compact = text.filter { !$0.isWhitespace }
+        let (begin, end) = ("-----BEGINCERTIFICATE-----", "-----ENDCERTIFICATE-----")
+        guard compact.hasPrefix(begin), compact.hasSuffix(end) else { return nil }
+        var certificates: [String] = []
+        for block in compact.dropFirst(begin.count).dropLast(end.count).split(separator: end + begin) {
+            guard let bytes = Base64.decode(String(block)), bytes.count > 4, bytes[0] == 0x30, bytes[1] == 0x82,
+                Int(bytes[2]) * 256 + Int(bytes[3]) == bytes.count - 4
+            else { return nil }
+            let lines = stride(from: 0, to: bytes.count, by: 48).map { Base64.encode(Array(bytes[$0...].prefix(48))) }
+            certificates.append(
+                "-----BEGIN CERTIFICATE-----\n\(lines.joined(separator: "\n"))\n-----END CERTIFICATE-----\n")
+        }
+        return certificates.isEmpty ? nil : certificates
+    }
+
+    /// Each certificate of `caCertificates` by itself.
+    public var certificates: [String] { self.caCertificates.flatMap { Self.certificates(in: $0) ?? [] } }
+
+    /// Returns the errors in how an interface refers to others.
+    private func linkProblems(of interface: SiteInterface, at path: String) -> [FieldError] {
+        var problems: [FieldError] = []
+        let others = self.interfaces.filter { $0.name != interface.name }
+        let bondedPorts = others.flatMap { $0.bond?.ports ?? [] }
+        for (index, port) in (interface.bond?.ports ?? []).enumerated()
+        where bondedPorts.contains(port) || self.interfaces.contains(where: { $0.name == port }) {
+            let detail = "must be a port that is in no other bond and has no entry of its own in `interfaces`"
+            problems.append(.invalid("\(path).bond.ports[\(index)]", .string(port), detail))
+        }
+        guard let vlan = interface.vlan else { return problems }
+        let vlans = self.interfaces.filter { $0.vlan != nil }.map { $0.name }
+        if (bondedPorts + vlans).contains(vlan.link) {
+            let detail = "must be a bond, or a port that is in no bond"
+            problems.append(.invalid("\(path).vlan.link", .string(vlan.link), detail))
+        }
+        if others.contains(where: { $0.vlan == vlan }) {
+            problems.append(.invalid("\(path).vlan.id", JSONValue(vlan.id), "must be unique on \(vlan.link)"))
+        }
+        return problems
+    }
+
+    /// Whether a host can keep an address: an interface has it, or no interface has a static address of its range.
+    /// A host that loses its address for another reason notices that when it tries the properties.
+    public func mayKeep(_ address: IPAddress) -> Bool {
+        if self.interfaces.contains(where: { $0.ipAddresses.contains(address) }) { return true }
+        return !self.interfaces.filter { !$0.usesDHCP }.flatMap { $0.addresses }
+            .contains { IPAddressRange($0)?.contains(address) ?? false }
+    }
+
+    /// Returns the message for a member of a cluster that would lose its address.
+    public static func fixedAddressRule(for address: String) -> String {
+        "a member of a cluster must keep its address, \(address); to change it, first remove the host from its pool"
+    }
+}
+
+extension SiteProxy {
+    fileprivate func problems(at path: String, allowsCredentials: Bool) -> [FieldError] {
+        var problems = ValueSyntax.exception.problems(in: self.noProxy, at: "\(path).noProxy")
+        for (key, text) in [("httpProxy", self.httpProxy), ("httpsProxy", self.httpsProxy)] {
+            guard let detail = text.flatMap({ problem(ofURL: $0, allowsCredentials: allowsCredentials) }) else {
+                continue
+            }
+            problems.append(FieldError(.invalid, "\(path).\(key)", detail))
+        }
+        if !isSet, json != [:] {
+            problems.append(.required("\(path).httpProxy", "the other fields have no effect without a proxy"))
+        }
+        if allowsCredentials, self.credentialsFrom != nil {
+            let detail = "user data cannot refer to a Secret; write http://user:password@host:port"
+            problems.append(.forbidden("\(path).credentialsFrom", detail))
+        }
+        return problems
+    }
+
+    private func problem(ofURL text: String, allowsCredentials: Bool) -> String? {
+        if text.contains("@"), !allowsCredentials {
+            return "must not contain credentials; put them into a Secret, and name it in credentialsFrom"
+        }
+        guard let url = ProxyURL(text) else {
+            return "must be a URL such as http://proxy.example.com:3128, with any credentials percent-encoded"
+        }
+        guard url.usesTLS, self.httpProxy?.hasPrefix("http://") != true else { return nil }
+        return "must start with http://, which the agent needs; only httpsProxy beside such an httpProxy may use TLS"
+    }
+}
+
+extension SiteInterface {
+    fileprivate func problems(at path: String) -> [FieldError] {
+        var problems = ValueSyntax.interface.problems(in: self.name, at: "\(path).name")
+        problems += ValueSyntax.prefixedAddress.problems(in: self.addresses, at: "\(path).addresses")
+        problems += ValueSyntax.address.problems(in: self.nameservers, at: "\(path).nameservers")
+        problems += ValueSyntax.interface.problems(in: self.vlan?.link, at: "\(path).vlan.link")
+        problems += ValueSyntax.interface.problems(in: self.bond?.ports ?? [], at: "\(path).bond.ports")
+        if self.vlan != nil, self.bond != nil {
+            problems.append(.forbidden("\(path).vlan", "a bond is no VLAN; add an interface whose vlan.link names it"))
+        }
+        if let gateway = self.gateway, !isReachable(gateway) {
+            let detail = "must be another IP address in the range of one of `addresses`"
+            problems.append(.invalid("\(path).gateway", .string(gateway), detail))
+        }
+        return problems
+    }
+
+    private func isReachable(_ text: String) -> Bool {
+        guard let gateway = IPAddress(text), !ipAddresses.contains(gateway) else { return false }
+        return (self.addresses + ["fe80::/10"]).contains { IPAddressRange($0)?.contains(gateway) ?? false }
+    }
+}
+
+/// A kind of value, with its description for errors.
+private struct ValueSyntax: Sendable {
+    let meaning: String
+    let isValid: @Sendable (String) -> Bool
+
+    static let address = ValueSyntax(meaning: "an IP address, such as 192.0.2.53") { IPAddress($0) != nil }
+    static let prefixedAddress = ValueSyntax(meaning: "an IP address with a prefix length, such as 192.0.2.11/24") {
+        IPAddressRange($0) != nil
+    }
+    static let domain = ValueSyntax(meaning: "a DNS name, such as example.com") {
+        $0.utf8.count <= 253 && $0.wholeMatch(of: /[-A-Za-z0-9_]+(\.[-A-Za-z0-9_]+)*/) != nil
+    }
+    static let server = ValueSyntax(meaning: "a DNS name or an IP address") {
+        ValueSyntax.domain.isValid($0) || ValueSyntax.address.isValid($0)
+    }
+    static let exception = ValueSyntax(meaning: "one domain, IP address or range, such as .example.com or 10.0.0.0/8") {
+        IPAddressRange($0) != nil || ValueSyntax.server.isValid(String($0.trimmingPrefix(/\*?\./)))
+    }
+    static let interface = ValueSyntax(meaning: "up to 15 letters, digits, '.', '_' and '-', starting with a letter") {
+        $0.wholeMatch(of: /[A-Za-z][-A-Za-z0-9._]{0,14}/) != nil
+    }
+
+    func problems(in value: String?, at path: String) -> [FieldError] {
+        guard let value, !isValid(value) else { return [] }
+        return [.invalid(path, .string(value), "must be \(meaning)")]
+    }
+
+    func problems(in values: [String], at path: String) -> [FieldError] {
+        values.enumerated().flatMap { problems(in: $1, at: "\(path)[\($0)]") }
+    }
+}

@@ -1,0 +1,149 @@
+import APIMachinery
+public import CorbelAPI
+
+/// A host's own user data: one cloud-config document with its registration, its site properties, the options of its
+/// installation, and anything else that a cloud-config may contain.
+///
+/// Corbel's keys are below `corbel`. Palette's keys below `stylus` are translated to them.
+public struct HostUserData: Sendable {
+    /// Where a host keeps its user data, as JSON.
+    public static let path = "/var/lib/corbel/user-data.json"
+
+    /// How the host registers. Any part may be missing, since a site's document only adds to the installer's.
+    public let registration: Registration
+    /// The site properties. The credentials of the proxy are in its URL.
+    public let site: SiteProperties
+    public let install: InstallOptions
+    /// The rest of the document, for ``UserData``, which validates it.
+    public let cloudConfig: JSONValue
+    /// The keys that have no effect, each as `path: reason`.
+    public let warnings: [String]
+
+    public struct Registration: Sendable, Hashable {
+        /// The hub, `https://…`.
+        public var hubURL: String?
+        /// The hub's CA in PEM format: `corbel.hub.ca`, or else the site's CAs.
+        public var ca: String?
+        public var token: String?
+        /// The project of a host without a token.
+        public var project: String?
+        /// The host's name; if `nil`, it is made of `prefix` and the machine's ID.
+        public var name: String?
+        public var prefix: String?
+        /// The labels that the EdgeHost is created with.
+        public var labels: [String: String] = [:]
+        /// The files that may contain the machine's ID, in order of preference.
+        public var idPaths: [String] = []
+    }
+
+    /// - Throws: ``StatusError`` (`Invalid`) that names each invalid key of `corbel`, `stylus` and `install` as it is
+    ///   written in the document. It repeats no token or password.
+    public init(_ document: JSONValue) throws {
+        var problems: [FieldError] = []
+        self.init(document, &problems)
+        guard problems.isEmpty else { throw StatusError.invalid(GroupKind("", "UserData"), "user-data", problems) }
+    }
+
+    /// Returns all errors and warnings of a document, with those of its ``cloudConfig``. They repeat no token or
+    /// password.
+    public static func check(_ document: JSONValue) -> (problems: [FieldError], warnings: [String]) {
+        var problems: [FieldError] = []
+        let host = HostUserData(document, &problems)
+        let rest = UserData.check(host.cloudConfig, at: "")
+        return (problems + rest.problems, host.warnings + rest.warnings)
+    }
+
+    private init(_ document: JSONValue, _ problems: inout [FieldError]) {
+        let palette = PaletteKeys(document)
+        let corbel = Self.merged(document["corbel"] ?? [:], over: palette.corbel)
+        var found = palette.problems + Self.problems(in: corbel).map(palette.renamed)
+        let site = SiteProperties(json: corbel["site"] ?? [:])
+        let siteCAs = site.caCertificates.isEmpty ? nil : site.certificates.joined()
+        self.site = site
+        registration = Registration(
+            hubURL: corbel["hub", "url"]?.stringValue, ca: corbel["hub", "ca"]?.stringValue ?? siteCAs,
+            token: corbel["hub", "token"]?.stringValue, project: corbel["project"]?.stringValue,
+            name: corbel["name"]?.stringValue, prefix: corbel["prefix"]?.stringValue,
+            labels: corbel["labels"]?.stringMap ?? [:], idPaths: corbel["idPaths"]?.stringList ?? [])
+        install = InstallOptions(document["install"] ?? [:], &found)
+        problems += found.map(Self.withoutSecret)
+        var rest = document
+        for key in ["corbel", "stylus", "install"] { rest[key] = nil }
+        if !palette.users.isEmpty { rest["users"] = .array((rest["users"]?.arrayValue ?? []) + palette.users) }
+        cloudConfig = rest
+        warnings = palette.warnings + install.warnings
+    }
+
+    /// Returns the document of a site laid over that of the installer. Objects are merged key by key. The steps of a
+    /// stage are appended to the installer's; any other value replaces the installer's.
+    public static func merging(_ site: JSONValue, over installer: JSONValue) -> JSONValue {
+        var result = installer
+        // Corbel's keys take precedence within a document, but the installer's must not hide the site's Palette keys.
+        if let own = installer["corbel"] { result["corbel"] = merged(PaletteKeys(site).corbel, over: own) }
+        result = merged(site, over: result)
+        for (stage, steps) in site["stages"]?.objectValue ?? [:] {
+            guard let first = installer["stages", stage]?.arrayValue, let second = steps.arrayValue else { continue }
+            result["stages", stage] = .array(first + second)
+        }
+        return result
+    }
+
+    /// Returns a document without its registration token.
+    public static func removingToken(from document: JSONValue) -> JSONValue {
+        var result = document
+        result["corbel", "hub", "token"] = nil
+        result["stylus", "site", "edgeHostToken"] = nil
+        return result
+    }
+
+    private static func merged(_ upper: JSONValue, over lower: JSONValue) -> JSONValue {
+        // A key without a value, as YAML allows, counts as absent.
+        if upper.isNull { return lower }
+        guard let fields = upper.objectValue, let base = lower.objectValue else { return upper }
+        return .object(base.merging(fields) { _, old, new in old.map { merged(new, over: $0) } ?? new })
+    }
+
+    // MARK: Validation
+
+    private static let schema = Schema.object(
+        "",
+        [
+            "hub": .object(
+                "",
+                [
+                    "url": Schema(.string).matching(
+                        #"^https://[-.:0-9A-Za-z\[\]]+$"#, "a URL such as https://hub.example.com:7443"),
+                    "ca": Schema(.string), "token": Schema(.string).length(1...4096),
+                ]),
+            "project": .name(""), "name": .name(""), "prefix": Schema.name("").length(1...20), "labels": .strings(""),
+            "idPaths": Schema.array("", of: Schema(.string).matching("^/.+$", "an absolute path")).items(0...8),
+            "site": SiteProperties.fieldSchema,
+        ])
+
+    /// Omits a value that may be, or contain, a token or a password: one of the wrong type, or a URL with a user.
+    private static func withoutSecret(_ problem: FieldError) -> FieldError {
+        guard problem.reason == .typeInvalid || problem.value?.encodedText.contains("@") == true else { return problem }
+        return FieldError(problem.reason, problem.field, problem.detail)
+    }
+
+    private static func problems(in corbel: JSONValue) -> [FieldError] {
+        var problems = schema.validate(corbel, old: nil, at: "corbel")
+        problems += schema.prune(corbel, at: "corbel").unknownFields.map { field in
+            let hint = field.similar.first.map { "; did you mean \($0)?" } ?? ""
+            return FieldError(.notSupported, field.path, "unknown key\(hint)")
+        }
+        if let ca = corbel["hub", "ca"]?.stringValue, SiteProperties.certificates(in: ca) == nil {
+            problems.append(FieldError(.invalid, "corbel.hub.ca", "must be the content of the hub's pki/ca.pem"))
+        }
+        let labels = corbel["labels"]?.objectValue ?? [:]
+        for (key, value) in labels {
+            guard let problem = NameSyntax.hostLabelProblem(key, value.stringValue ?? "") else { continue }
+            problems.append(.invalid("corbel.labels.\(key)", value, problem))
+        }
+        if labels.count > NameSyntax.hostLabelLimit {
+            problems.append(FieldError(.tooMany, "corbel.labels", "must have at most \(NameSyntax.hostLabelLimit)"))
+        }
+        let site = SiteProperties(json: corbel["site"] ?? [:])
+        return problems + site.problems(at: "corbel.site", allowsCredentials: true)
+    }
+}

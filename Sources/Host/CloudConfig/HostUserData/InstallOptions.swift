@@ -1,0 +1,109 @@
+import CorbelAPI
+
+/// How a host is installed: the key `install` of its user data, with the names that Kairos and Palette use.
+public struct InstallOptions: Sendable, Hashable {
+    /// What the machine does when the installation is complete.
+    public enum Ending: String, Sendable {
+        case reboot, poweroff, wait
+    }
+
+    /// What the installer does on a machine that is below the minimum hardware.
+    public enum HardwarePolicy: String, Sendable, CaseIterable {
+        case warn, refuse
+    }
+
+    /// The disk to install on, such as `/dev/sda`; `nil` for the only empty one.
+    public var device: String?
+    /// Whether a disk that contains data may be erased.
+    public var erases = false
+    public var minimumHardware = HardwarePolicy.warn
+    /// The size of each slot in bytes, a multiple of 1 MiB.
+    public var slotSize: Int64 = 8192 << 20
+    /// The arguments that the kernel of every system of this host gets.
+    public var kernelArguments = ""
+    public var ending = Ending.reboot
+    /// The keys that have no effect, each as `path: reason`.
+    public var warnings: [String] = []
+
+    private static let keys = ["device", "erase", "minimumHardware", "system", "grub_options", "reboot", "poweroff"]
+    /// The keys of Kairos and Palette that a host works without, with the reasons.
+    private static let ignoredKeys = [
+        "auto": "the installer always runs unattended",
+        "bind_mounts": "/var, /opt, /srv, /mnt, /home, /root and /etc/kubernetes are kept, and no other path can be",
+        "extra-dirs-rootfs": "create the directories in the system image",
+        "cosign": "images are verified with the host's trusted keys",
+        "verify": "images are verified with the host's trusted keys",
+        "partitions": "the data partition is ext4, and fills the disk",
+        "passive": "both slots have the size in install.system.size",
+        "recovery-system": "there is no recovery system besides the other slot",
+    ]
+    /// The keys of Kairos and Palette without which a host would not be what the user expects, with the reasons.
+    private static let refusedKeys = [
+        "extra-partitions": "the data partition takes the rest of the disk; use a directory on it, or another disk",
+        "bundles": "the system is read-only; add the software to the Containerfile of its image",
+        "encrypted_partitions": "partitions cannot be encrypted",
+        "no-format": "the installer always creates the partitions",
+    ]
+
+    /// Creates the defaults.
+    public init() {}
+
+    /// Reads the value of `install`, and adds an error for each invalid key.
+    init(_ json: JSONValue, _ errors: inout [FieldError]) {
+        guard !json.isNull else { return }
+        let install = FieldReader(json: json, path: "install")
+        install.rejectUnknownKeys(Self.keys, besides: Array(Self.ignoredKeys.keys) + Self.refusedKeys.keys, &errors)
+        for (key, value) in json.objectValue ?? [:] where ![.null, false, []].contains(value) {
+            if let reason = Self.ignoredKeys[key] { warnings.append("install.\(key): has no effect: \(reason)") }
+            if let reason = Self.refusedKeys[key] { errors.append(.forbidden("install.\(key)", reason)) }
+        }
+        readDisk(install, &errors)
+        readKernelArguments(install, &errors)
+        if let text = install.text("minimumHardware", &errors) {
+            if let policy = HardwarePolicy(rawValue: text) {
+                minimumHardware = policy
+            } else {
+                let supported = HardwarePolicy.allCases.map(\.rawValue)
+                errors.append(.notSupported("install.minimumHardware", .string(text), supported: supported))
+            }
+        }
+        switch (install.flag("reboot", &errors), install.flag("poweroff", &errors)) {
+        case (true?, true?): errors.append(.forbidden("install.poweroff", "set either this or install.reboot"))
+        case (_, true?): ending = .poweroff
+        case (false?, _): ending = .wait
+        default: break
+        }
+    }
+
+    private mutating func readDisk(_ install: FieldReader, _ errors: inout [FieldError]) {
+        if let path = install.text("device", &errors), path != "auto" {
+            device = path
+            if !path.hasPrefix("/dev/") || path.split(separator: "/").count != 2 {
+                errors.append(.invalid("install.device", .string(path), "must be auto, or a disk such as /dev/sda"))
+            }
+        }
+        erases = install.flag("erase", &errors) ?? false
+        if let system = install.child("system") {
+            system.rejectUnknownKeys(["size"], &errors)
+            if let size = system.integer("size", 16...65_536, &errors) { slotSize = Int64(size) << 20 }
+        }
+    }
+
+    private mutating func readKernelArguments(_ install: FieldReader, _ errors: inout [FieldError]) {
+        guard let options = install.child("grub_options") else { return }
+        for (key, field) in options.fields(&errors) where key != "extra_cmdline" {
+            warnings.append("\(field.path): has no effect: GRUB has no menu, and takes only extra_cmdline")
+        }
+        guard let text = options.text("extra_cmdline", &errors) else { return }
+        let words = text.split(whereSeparator: \.isWhitespace)
+        kernelArguments = words.joined(separator: " ")
+        let field = "install.grub_options.extra_cmdline"
+        let isPlain = kernelArguments.utf8.allSatisfy { (32..<127).contains($0) && !#""'\"#.utf8.contains($0) }
+        if !isPlain || kernelArguments.count > 1024 {
+            errors.append(.invalid(field, .string(text), "must be up to 1024 ASCII characters, without quotes or \\"))
+        }
+        if words.contains(where: { word in ["root=", "init=", "corbel."].contains { word.hasPrefix($0) } }) {
+            errors.append(.invalid(field, .string(text), "must not set root, init or corbel.*, which start the system"))
+        }
+    }
+}

@@ -1,0 +1,98 @@
+import CorbelAPI
+
+/// Why a host has not registered yet, as a screen of 80 columns and 25 lines for the person at the machine.
+struct RegistrationStatus: Sendable, Hashable {
+    enum State: Sendable, Hashable {
+        /// The hub knows the host's key, and waits for a user.
+        case unapproved
+        /// The hub has refused the host, or is unreachable.
+        case failed(StatusError.Reason, message: String)
+    }
+
+    // The login prompt needs the last line, and a character in the last column may wrap.
+    private static let (width, height) = (79, 24)
+    /// The width that a pairing code needs, with its label.
+    private static let minimumTextWidth = 33
+
+    var state: State
+    var name: String
+    /// The project in which the host can be approved.
+    var project: String
+    var address: String
+    var hubURL: String
+    var code: PairingCode
+    var hasToken: Bool
+
+    /// The page of the console that approves the host; `nil` if an approval would not help. Until the hub has
+    /// responded, a host with a token knows neither its project nor whether it needs an approval.
+    var approvalURL: String? {
+        if case .failed(let reason, _) = state, reason == .forbidden || hasToken && reason != .unauthorized {
+            return nil
+        }
+        return "\(hubURL)/console/hosts/\(project)/\(name)/\(code.digits)"
+    }
+
+    /// Returns the lines of the screen.
+    ///
+    /// - Parameters:
+    ///   - qrCode: The lines of the QR code of ``approvalURL``. It is left out if it does not fit.
+    ///   - now: The host's time, of which the minute is shown: a wrong clock prevents the registration.
+    func lines(qrCode: [String], now: Timestamp) -> [String] {
+        let textWidth = Self.width - 1 - (qrCode.first?.count ?? 0)
+        guard !qrCode.isEmpty, qrCode.count <= Self.height, textWidth >= Self.minimumTextWidth else {
+            return text(width: Self.width, hasQRCode: false, now: now)
+        }
+        let text = text(width: textWidth, hasQRCode: true, now: now)
+        return (0..<max(text.count, qrCode.count)).map { row in
+            let line = row < text.count ? text[row] : ""
+            guard row < qrCode.count else { return line }
+            return line + String(repeating: " ", count: textWidth + 1 - line.count) + qrCode[row]
+        }
+    }
+
+    private func text(width: Int, hasQRCode: Bool, now: Timestamp) -> [String] {
+        let facts = [
+            ("Host     ", name), ("Code     ", code.description), ("Address  ", address), ("Hub      ", hubURL),
+            ("Time     ", now.rfc3339.prefix(16).replacing("T", with: " ") + " UTC"),
+        ]
+        var lines = ["Corbel: \(title)", ""]
+        for (label, value) in facts {
+            let wrapped = Self.wrap(value, to: width - label.count)
+            lines += wrapped.enumerated().map { ($0 == 0 ? label : String(repeating: " ", count: label.count)) + $1 }
+        }
+        var paragraphs: [String] = []
+        if approvalURL != nil {
+            paragraphs.append(
+                hasQRCode ? "To approve this host, scan the QR code, or run:" : "To approve this host, run:")
+            paragraphs.append("corbel host approve \(name) -n \(project) --code \(code)")
+        }
+        // For a host without a token, the refusal says no more than the lines above.
+        if case .failed(let reason, let message) = state, hasToken || reason != .unauthorized {
+            paragraphs.append(message)
+        }
+        return Array((lines + paragraphs.flatMap { [""] + Self.wrap($0, to: width) }).prefix(Self.height))
+    }
+
+    private var title: String {
+        switch state {
+        case .unapproved, .failed(.unauthorized, _): "waiting for approval"
+        case .failed(.conflict, _), .failed(.forbidden, _), .failed(.badRequest, _): "refused by the hub"
+        case .failed: "cannot reach the hub"
+        }
+    }
+
+    /// Breaks a text into lines, between words where possible. The text may come from the network, so it loses
+    /// everything that a terminal or agetty would interpret.
+    private static func wrap(_ text: String, to width: Int) -> [String] {
+        let words = text.utf8.split { !(0x21...0x7E).contains($0) || $0 == UInt8(ascii: "\\") }
+        var lines: [String] = []
+        for word in words.map({ String(decoding: $0, as: UTF8.self) }) {
+            if let last = lines.last, last.count + 1 + word.count <= width {
+                lines[lines.count - 1] += " " + word
+            } else {
+                lines += stride(from: 0, to: word.count, by: width).map { String(word.dropFirst($0).prefix(width)) }
+            }
+        }
+        return lines
+    }
+}

@@ -1,0 +1,40 @@
+import CloudConfig
+import CorbelAPI
+import Effects
+import HostDisk
+import HostStateMachine
+import Logging
+
+/// The two sources of a host's site properties on its data partition.
+///
+///     user-data.json         the host's own user data
+///     site-properties.json   what the hub has sent; see ``SiteRecord``
+///
+/// A damaged file counts as empty: DHCP may still lead the host to its hub.
+struct SiteStore: Sendable {
+    let directory: String
+    let files: any FileStore
+    let logger: Logger
+
+    func userData() async -> HostUserData? { await read(DiskContent.userDataFile) { try HostUserData($0) } }
+
+    func record() async -> SiteRecord { await read("site-properties.json") { SiteRecord(json: $0) } ?? SiteRecord() }
+
+    /// Returns the properties of the host's own user data.
+    func ownProperties() async -> SiteProperties { await userData()?.site ?? SiteProperties() }
+
+    func save(_ record: SiteRecord) async throws {
+        try await files.writeDurably("\(directory)/site-properties.json", record.json.encoded, mode: 0o600)
+    }
+
+    private func read<Value>(_ name: String, as parse: (JSONValue) throws -> Value) async -> Value? {
+        let path = "\(directory)/\(name)"
+        do {
+            guard try await files.exists(path) else { return nil }
+            return try parse(try JSONValue(parsing: try await files.read(path, limit: 8 << 20)))
+        } catch {
+            logger.warning("ignoring a file's site properties", metadata: ["file": "\(path)", "error": "\(error)"])
+            return nil
+        }
+    }
+}

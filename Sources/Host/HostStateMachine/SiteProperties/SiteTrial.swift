@@ -1,0 +1,164 @@
+public import CorbelAPI
+
+/// Decides how a host applies site properties: it tries them, keeps them if it still reaches the hub, and otherwise
+/// returns to the previous ones. An assignment is tried once.
+public struct SiteTrial: Sendable {
+    /// How long the host may take to reach the hub. A switch may block a port for 30 seconds, and DHCP comes after it.
+    public static let timeout = Duration.seconds(90)
+    /// The pause before each probe.
+    public static let probeInterval = Duration.seconds(5)
+    /// The number of consecutive probes that have to succeed. The first may have come before the change took effect.
+    private static let requiredSuccesses = 2
+
+    public enum Event: Sendable {
+        /// The agent has started, perhaps after a crash.
+        case started
+        case assigned(SiteAssignment, isMember: Bool)
+        /// The change of a trial could not be made.
+        case failed(String)
+        case probed(Probe)
+    }
+
+    /// What a host observes during a trial.
+    public struct Probe: Sendable {
+        /// The global addresses of each network interface, by its name.
+        public var addresses: [String: [IPAddress]]
+        /// Why the hub was not reached over a new connection; `nil` if it was.
+        public var hubFailure: String?
+        /// Whether the host is a member of a cluster.
+        public var isMember: Bool
+
+        public init(addresses: [String: [IPAddress]], hubFailure: String?, isMember: Bool) {
+            self.addresses = addresses
+            self.hubFailure = hubFailure
+            self.isMember = isMember
+        }
+    }
+
+    /// What the host does. An action starts once the one before it has succeeded.
+    public enum Action: Sendable, Hashable {
+        case save(SiteRecord)
+        /// Makes the change of a trial, or else reports ``Event/failed(_:)``.
+        case apply(SiteChange)
+        case undo(SiteChange)
+        /// Waits for ``SiteTrial/probeInterval``, connects to the hub with the properties, and reports a probe.
+        case probe(SiteProperties)
+        /// Connects to the hub with the properties from now on.
+        case connect(SiteProperties)
+        /// Restarts the agent, whose address has changed.
+        case restartAgent
+    }
+
+    public private(set) var record: SiteRecord
+    /// The properties in the host's own user data.
+    private let own: SiteProperties
+    private let address: String
+    private var deadline = Duration.zero
+    private var successes = 0
+
+    /// - Parameter address: The address that the agent runs with.
+    public init(_ record: SiteRecord, own: SiteProperties, address: String) {
+        self.record = record
+        self.own = own
+        self.address = address
+    }
+
+    /// - Parameter now: The host's uptime.
+    public mutating func handle(_ event: Event, now: Duration) -> [Action] {
+        switch (event, record.trial) {
+        case (.started, let trial?): undo(trial, because: record.outcome.message)
+        case (.assigned(let assignment, let isMember), nil) where assignment.id != record.outcome.id:
+            start(assignment, isMember: isMember, now: now)
+        case (.failed(let reason), let trial?): undo(trial, because: reason)
+        case (.probed(let probe), let trial?): judge(probe, of: trial, now: now)
+        default: []
+        }
+    }
+
+    private var confirmed: SiteProperties { record.confirmed.laid(over: own) }
+    private var reconnection: Action { .connect(record.confirmed.laidForHub(over: own)) }
+
+    private mutating func start(_ assignment: SiteAssignment, isMember: Bool, now: Duration) -> [Action] {
+        let properties = assignment.laid(over: own)
+        if let problem = properties.problems(at: "site", allowsCredentials: true).first {
+            return [conclude(assignment, .refused, problem.description)]
+        }
+        if isMember, let address = IPAddress(address), !properties.mayKeep(address) {
+            return [conclude(assignment, .refused, SiteProperties.fixedAddressRule(for: self.address))]
+        }
+        let change = SiteChange(from: confirmed, to: properties)
+        if change.isEmpty { return confirm(assignment) }
+        record.trial = assignment
+        (deadline, successes) = (now + Self.timeout, 0)
+        let interruption = conclude(assignment, .rolledBack, "the agent or the host restarted during the trial")
+        return [interruption, .apply(change), .probe(assignment.laidForHub(over: own))]
+    }
+
+    private mutating func judge(_ probe: Probe, of trial: SiteAssignment, now: Duration) -> [Action] {
+        let properties = trial.laidForHub(over: own)
+        if let failure = failure(in: probe, of: properties) {
+            successes = 0
+            let mayRecover = now < deadline && !hasLostAddress(probe, with: properties)
+            return mayRecover ? [.probe(properties)] : undo(trial, because: failure)
+        }
+        successes += 1
+        guard successes >= Self.requiredSuccesses else { return [.probe(properties)] }
+        guard !hasAddress(probe), let moved = newAddress(in: probe, of: properties) else { return confirm(trial) }
+        record.address = moved.description
+        return confirm(trial) + [.restartAgent]
+    }
+
+    private func failure(in probe: Probe, of properties: SiteProperties) -> String? {
+        let names = properties.interfacesAndLinks.flatMap { ($0.bond?.ports ?? []) + [$0.name] }
+        if let missing = names.first(where: { probe.addresses[$0] == nil }) {
+            let known = probe.addresses.keys.sorted().prefix(16).joined(separator: ", ")
+            return "the host has no interface \(missing), only \(known)"
+        }
+        for interface in properties.interfaces {
+            let missing = interface.ipAddresses.first { probe.addresses[interface.name]?.contains($0) != true }
+            if let missing { return "\(interface.name) did not get the address \(missing)" }
+        }
+        if probe.isMember, !hasAddress(probe) { return SiteProperties.fixedAddressRule(for: address) }
+        return probe.hubFailure.map { "the host did not reach the hub within \(Self.timeout.goNotation): \($0)" }
+    }
+
+    private func hasAddress(_ probe: Probe) -> Bool {
+        probe.addresses.values.joined().contains { $0 == IPAddress(address) }
+    }
+
+    /// Whether a member lacks its address, and no DHCP server can return it. No disruption budget covers a trial, so
+    /// the cluster must not be without the host until the timeout.
+    private func hasLostAddress(_ probe: Probe, with properties: SiteProperties) -> Bool {
+        let interfaces = properties.interfacesAndLinks
+        return probe.isMember && !hasAddress(probe) && !interfaces.isEmpty && !interfaces.contains { $0.usesDHCP }
+    }
+
+    /// Returns the first address of the interface with a gateway, or else of the first interface that has one.
+    private func newAddress(in probe: Probe, of properties: SiteProperties) -> IPAddress? {
+        let listed = properties.interfaces.filter { $0.gateway != nil } + properties.interfaces
+        return (listed.map { $0.name } + probe.addresses.keys.sorted()).compactMap { probe.addresses[$0]?.first }.first
+    }
+
+    private mutating func confirm(_ assignment: SiteAssignment) -> [Action] {
+        (record.confirmed, record.trial) = (assignment, nil)
+        return [conclude(assignment, .applied, ""), reconnection]
+    }
+
+    private mutating func undo(_ trial: SiteAssignment, because reason: String) -> [Action] {
+        record.trial = nil
+        let change = SiteChange(from: trial.laid(over: own), to: confirmed)
+        // The connections from before the trial may have broken unnoticed.
+        return [.undo(change), conclude(trial, .rolledBack, reason), reconnection]
+    }
+
+    private mutating func conclude(
+        _ assignment: SiteAssignment, _ result: SiteOutcome.Result, _ message: String
+    ) -> Action {
+        record.outcome = SiteOutcome {
+            $0.id = assignment.id
+            $0.result = result
+            $0.message = message
+        }
+        return .save(record)
+    }
+}

@@ -1,0 +1,44 @@
+import CorbelAPI
+import Effects
+import OCI
+
+/// An archive of container images, as `docker save` and `ctr images export` write it.
+struct ContainerArchive {
+    let path: String
+    /// The IDs of the images by their names, both as containerd writes them.
+    private(set) var images: [String: Digest] = [:]
+
+    /// Reads the list of the images. Throws `invalid` for another kind of file, and if no image has a name.
+    init(path: String, files: any FileReader, tools: RequiredTools) async throws {
+        self.path = path
+        guard TarHeader(try await files.read(path, at: 0, count: TarHeader.blockSize)) != nil,
+            let manifest = try await Self.member("manifest.json", of: path, tools: tools),
+            let entries = (try? JSONValue(parsing: manifest))?.arrayValue
+        else { throw Self.malformed(path) }
+        for entry in entries {
+            for tag in entry["RepoTags"]?.arrayValue ?? [] {
+                guard let name = tag.stringValue.flatMap({ ImageReference($0) }),
+                    let file = entry["Config"]?.stringValue,
+                    let configuration = try await Self.member(file, of: path, tools: tools)
+                else { throw Self.malformed(path) }
+                images[name.description] = Digest(of: configuration)
+            }
+        }
+        guard !images.isEmpty else {
+            throw EffectError(.invalid, "\(path): its images have no names; save them by their tags")
+        }
+    }
+
+    /// The list that `import-images` reads.
+    var list: String { images.sorted { $0.key < $1.key }.map { "\($0.key) \($0.value)\n" }.joined() }
+
+    private static func member(_ name: String, of path: String, tools: RequiredTools) async throws -> [UInt8]? {
+        let words = ["--extract", "--to-stdout", "--occurrence", "--file", path, "--", name]
+        let result = try await tools.commands.run(Command("tar", words, timeout: .seconds(600)))
+        return result.isSuccess && !result.isTruncated ? result.output : nil
+    }
+
+    private static func malformed(_ path: String) -> EffectError {
+        EffectError(.invalid, "\(path): must be the uncompressed output of `docker save` or `ctr images export`")
+    }
+}

@@ -1,0 +1,55 @@
+/// The program with which a system makes its initrd.
+///
+/// The initrd that an image comes with may suit only the machine that built it, or mount the root in another way. The
+/// new one has the drivers for all machines, SquashFS, and the drivers of watchdogs.
+enum InitrdGenerator: String, CaseIterable {
+    // Kairos has both on Debian and Ubuntu, and maintains only dracut's configuration.
+    case dracut
+    case initramfsTools = "mkinitramfs"
+
+    /// Where GRUB's script looks for the initrd.
+    private static let path = "/boot/initrd.img"
+    /// The modules that every initrd has. An installer needs the first four. The last two find the watchdog of
+    /// Intel's chipsets.
+    static let modules = ["squashfs", "loop", "isofs", "sr_mod", "lpc_ich", "i2c_i801"]
+
+    private static let hook = """
+        #!/bin/sh
+        [ "$1" != prereqs ] || exit 0
+        . /usr/share/initramfs-tools/hook-functions
+        copy_modules_dir kernel/drivers/watchdog
+        manual_add_modules \(modules.joined(separator: " "))
+
+        """
+
+    static func find(in tree: RootTree) async throws -> InitrdGenerator? {
+        for generator in allCases where try await tree.hasProgram(generator.rawValue) { return generator }
+        return nil
+    }
+
+    /// The kernel arguments with which an initrd that fails restarts the machine. For initramfs-tools, the `panic` of
+    /// GRUB's script does so.
+    var kernelArguments: [String] { self == .dracut ? ["rd.shell=0", "rd.emergency=reboot", "rd.timeout=180"] : [] }
+
+    /// Replaces the initrds of a tree.
+    func generate(for kernel: Kernel, in tree: RootTree) async throws {
+        for name in try await tree.names(in: "/boot") where name.hasPrefix("initr") {
+            try await tree.remove("/boot/\(name)")
+        }
+        try await tree.makeDirectory("/var/tmp")
+        switch self {
+        case .dracut:
+            let drivers = (Self.modules + ["=drivers/watchdog"]).joined(separator: " ")
+            // Kairos' immucore would look for Kairos' partitions, and never mount the slot.
+            try await tree.run([
+                "dracut", "--no-hostonly", "--no-hostonly-cmdline", "--reproducible", "--omit", "immucore",
+                "--install", "chroot", "--add-drivers", drivers, Self.path, kernel.release,
+            ])
+        case .initramfsTools:
+            try await tree.write(SystemFile("/etc/initramfs-tools/hooks/corbel", Array(Self.hook.utf8), mode: 0o755))
+            // The defaults may describe the disks and the swap space of this machine.
+            try await tree.write("MODULES=most\nRESUME=none\n", to: "/etc/initramfs-tools/conf.d/zz-corbel")
+            try await tree.run(["mkinitramfs", "-o", Self.path, kernel.release])
+        }
+    }
+}

@@ -1,0 +1,63 @@
+import Effects
+import HostDisk
+import ImageFormat
+
+/// Builds a system image of a container image or a root tree (`docs/how-to/build-a-system.md`).
+public struct SystemBuilder: Sendable {
+    private let writer: ImageWriter
+    private let agent: String
+    private let kernelArguments: String
+    private let environment: [String: String]
+
+    /// - Parameters:
+    ///   - agent: The absolute path of the program `corbel-agent`.
+    ///   - kernelArguments: What to add to the kernel's command line.
+    ///   - environment: The user's variables, in which skopeo finds credentials and proxies.
+    public init(writer: ImageWriter, agent: String, kernelArguments: String, environment: [String: String]) {
+        self.writer = writer
+        self.agent = agent
+        self.kernelArguments = kernelArguments
+        self.environment = environment
+    }
+
+    /// Writes the image. It needs root, runs programs of the source in a copy, and never changes the source.
+    ///
+    /// - Parameters:
+    ///   - name: A root tree, an OCI layout, an archive of an image, or the name of an image in a registry.
+    ///   - path: `name` as an absolute path.
+    /// - Throws: `invalid`, with the whole list, if the source lacks something that a host needs.
+    public func build(from name: String, at path: String) async throws -> BuiltImage {
+        let source = try await SystemSource(name, path: path, files: writer.files, tools: writer.tools)
+        try await writer.tools.check(["mksquashfs", "mount", "unshare"] + source.programs)
+        if case .tree(let directory) = source,
+            try RootTree.resolve(writer.path, below: "").hasPrefix(directory == "/" ? "/" : "\(directory)/")
+        {
+            throw EffectError(.invalid, "\(writer.path) is inside of \(directory): name another file with --out")
+        }
+        return try await writer.withTree { tree, scratch in
+            writer.progress("unpacking \(name)")
+            try await source.unpack(to: tree, scratch: scratch, environment: environment)
+            let contents = try await SystemContents(of: tree, needsKernel: !writer.isForContainers)
+            if !contents.hasContainerd {
+                writer.progress("warning: the image has no containerd, so its hosts cannot join a cluster")
+            }
+            writer.progress("adding the agent and its services")
+            let setup = SystemSetup(tree: tree, contents: contents)
+            let kubernetes = try await setup.apply(agent: agent, version: writer.header.version)
+            if let boot = contents.boot { try await makeBootable(tree, kernel: boot.kernel, with: boot.generator) }
+            var image = try await writer.write(tree)
+            image.ownKubernetes = kubernetes
+            return image
+        }
+    }
+
+    /// Creates the files that GRUB's script loads.
+    private func makeBootable(_ tree: RootTree, kernel: Kernel, with generator: InitrdGenerator) async throws {
+        writer.progress("making the initrd for Linux \(kernel.release) with \(generator.rawValue)")
+        try await generator.generate(for: kernel, in: tree)
+        try await tree.tools.run("ln", [tree.resolve(kernel.path), tree.vacate("/boot/vmlinuz")])
+        let arguments = ["init=/usr/lib/corbel/init"] + generator.kernelArguments + [kernelArguments]
+        let value = arguments.filter { !$0.isEmpty }.joined(separator: " ").replacing("\\", with: "\\\\")
+        try await tree.write(SystemFile("/boot/kernel.env", GrubEnvironment.block(["kernel_arguments=\(value)"])))
+    }
+}

@@ -1,0 +1,69 @@
+import CorbelAPI
+import Effects
+
+/// The site properties that a host should have, and the condition that says whether it does.
+struct DesiredSite {
+    private let host: EdgeHost
+    private let properties: SiteProperties
+    private let clusterNetworks: [String]
+    /// The Secret that ``secretName`` names, if it exists.
+    var secret: Secret?
+
+    init(of host: EdgeHost, in cluster: EdgeCluster?) {
+        self.host = host
+        properties = host.site.laid(over: cluster?.siteProperties ?? SiteProperties())
+        clusterNetworks = cluster.map { Self.networks(in: $0.network ?? NetworkSpec()) } ?? []
+    }
+
+    private static func networks(in network: NetworkSpec) -> [String] {
+        let ranges = "\(network.podCIDR),\(network.serviceCIDR)".split { $0 == "," || $0.isWhitespace }
+        return ranges.map { String($0) } + [network.controlPlaneEndpoint?.host].compactMap(\.self)
+    }
+
+    var secretName: String? { properties.proxy?.credentialsFrom?.name }
+
+    /// `user:password`, percent-encoded.
+    private var credentials: String? {
+        let parts = ["username", "password"].compactMap { secret?.encodedData[$0].flatMap(Base64.decode) }
+        guard parts.count == 2 else { return nil }
+        return parts.map { PercentEncoding.encode(String(decoding: $0, as: UTF8.self)) }.joined(separator: ":")
+    }
+
+    /// What to send to the host; `nil` while the credentials are missing, and the host keeps what it has.
+    var assignment: SiteAssignment? {
+        var sent = properties
+        if let proxy = properties.proxy, secretName != nil {
+            guard let credentials else { return nil }
+            sent.proxy = proxy.with(credentials: credentials)
+        }
+        let inputs: JSONValue = [
+            sent.json, JSONValue(clusterNetworks), .string(host.annotation(SiteAssignment.retryAnnotation) ?? ""),
+        ]
+        var assignment = SiteAssignment()
+        assignment.id = String(StableHash.of(inputs.encoded), radix: 16)
+        assignment.properties = sent
+        assignment.clusterNetworks = clusterNetworks
+        return assignment
+    }
+
+    /// Returns the condition `SiteApplied`; `nil` for a host that has never had properties from the hub.
+    func condition(after outcome: SiteOutcome) -> Condition? {
+        let result = outcome.id == assignment?.id ? outcome.result : nil
+        let hasFailed = result != nil && result != .applied
+        guard hasFailed || !properties.isEmpty || host.condition(.siteApplied) != nil else { return nil }
+        func make(_ status: Condition.Status, _ reason: ConditionReason, _ message: String) -> Condition {
+            Condition(.siteApplied, status, reason: reason, message: message, observedGeneration: host.generation)
+        }
+        if let secretName, credentials == nil {
+            let message = "create the Secret \(secretName) with the keys username and password, for the proxy"
+            return make(.isFalse, .credentialsMissing, message)
+        }
+        guard let result else {
+            return make(.unknown, .trying, "the host tries the properties as soon as no task is disrupting it")
+        }
+        guard hasFailed else { return make(.isTrue, ConditionReason(named: result), "") }
+        let remedy = "correct the properties, or give the annotation \(SiteAssignment.retryAnnotation) a new value"
+        let reason = String(decoding: outcome.message.utf8.prefix(1000), as: UTF8.self)
+        return make(.isFalse, ConditionReason(named: result), "\(reason); the previous properties apply; \(remedy)")
+    }
+}

@@ -1,0 +1,117 @@
+import ArgumentParser
+import Effects
+import EffectsLinux
+import Glibc
+import ImageBuilder
+import ImageFormat
+import Reports
+
+extension ImageCommand {
+    /// `corbel image build`.
+    struct Build: TerminalCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Make a system image of a container image or a root tree, push it, and create its pack.",
+            discussion: """
+                The source needs systemd and a kernel; see the recipes in packaging/recipes. The command adds the \
+                agent, and makes a new initrd. It needs root, and runs programs of the source.
+
+                  corbel image build --from example.com/os:1 --name debian --version 1.0.0
+                  corbel image build --from os.tar --name debian --version 1.0.0 --no-push
+                """)
+
+        @OptionGroup var options: GlobalOptions
+
+        @Option(
+            help: ArgumentHelp(
+                "A root tree, an OCI layout, an image's archive, or an image in a registry.", valueName: "source"),
+            completion: .file())
+        var from: String
+
+        @Option(help: "The name of the system and of its pack.")
+        var name: String
+
+        @Option(help: "The version of the system and of its pack, such as 1.0.0.")
+        var version: String
+
+        @Option(
+            help: ArgumentHelp(
+                "The agent for the hosts. (default: corbel-agent beside this program)", valueName: "file"),
+            completion: .file())
+        var agent: String?
+
+        @Option(help: ArgumentHelp("What to add to the kernel's command line.", valueName: "text"))
+        var kernelArguments: String?
+
+        @OptionGroup var build: ImageBuildOptions
+
+        func validate() throws {
+            guard let kernelArguments else { return }
+            // Linux reads 2048 bytes, of which GRUB's script takes some.
+            guard kernelArguments.utf8.count <= 1500, !kernelArguments.contains(where: \.isNewline) else {
+                throw ValidationError("--kernel-arguments: must be one line of at most 1500 bytes")
+            }
+            guard !build.forContainers else { throw ValidationError("--kernel-arguments: containers have no kernel") }
+        }
+
+        func run(in context: CommandContext) async throws -> Int32 {
+            guard geteuid() == 0 else {
+                throw UserFacingError("the files of a system must belong to root", hint: "run this command as root")
+            }
+            let agent = try self.agent.map { context.absolute($0) } ?? Self.neighbouringAgent()
+            guard try await context.files.exists(agent) else {
+                throw UserFacingError("there is no agent at \(agent)", hint: "name the program with --agent")
+            }
+            let header = ImageHeader(kind: .system, name: name, version: version)
+            return try await context.buildImage(header, as: build, for: options) { writer in
+                let builder = SystemBuilder(
+                    writer: writer, agent: agent, kernelArguments: kernelArguments ?? "",
+                    environment: context.environment)
+                return try await builder.build(from: from, at: context.absolute(from))
+            }
+        }
+
+        private static func neighbouringAgent() throws -> String {
+            let directories = try CurrentExecutable.path().split(separator: "/").dropLast()
+            return directories.map { "/\($0)" }.joined() + "/corbel-agent"
+        }
+    }
+
+    /// `corbel image kubernetes`.
+    struct Kubernetes: TerminalCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Make a Kubernetes image of the upstream programs, push it, and create its pack.",
+            discussion: """
+                The pack is edge-k8s, in the version of Kubernetes.
+
+                  corbel image kubernetes --from bin/ --version 1.33.6 --key bundle.key
+                """)
+
+        @OptionGroup var options: GlobalOptions
+
+        @Option(
+            help: ArgumentHelp(
+                "The directory with kubeadm, kubelet, kubectl, etcdctl and etcdutl, and optionally crictl.",
+                valueName: "directory"), completion: .directory)
+        var from: String
+
+        @Option(help: "The version of Kubernetes, such as 1.33.6.")
+        var version: String
+
+        @Option(
+            help: ArgumentHelp(
+                "A directory with archives of container images (*.tar), which hosts then need not pull.",
+                valueName: "directory"), completion: .directory)
+        var images: String?
+
+        @OptionGroup var build: ImageBuildOptions
+
+        func run(in context: CommandContext) async throws -> Int32 {
+            let version = String(version.trimmingPrefix("v"))
+            let header = ImageHeader(kind: .kubernetes, name: KubernetesImageBuilder.packName, version: version)
+            return try await context.buildImage(header, as: build, for: options) { writer in
+                try await KubernetesImageBuilder(writer: writer)
+                    .build(from: context.absolute(from), images: images.map { context.absolute($0) })
+            }
+        }
+    }
+}

@@ -1,0 +1,48 @@
+import CloudConfig
+import CorbelAPI
+import Testing
+
+@Suite("Options of an installation")
+struct InstallOptionsTests {
+    private func load(_ json: JSONValue) throws -> InstallOptions { try HostUserData(["install": json]).install }
+
+    @Test("Each supported key has its effect")
+    func effects() throws {
+        let options = try load([
+            "device": "/dev/nvme0n1", "erase": true, "minimumHardware": "refuse", "system": ["size": 4096],
+            "grub_options": ["extra_cmdline": " fips=1\n selinux=0"], "reboot": false, "poweroff": true,
+        ])
+        #expect(options.device == "/dev/nvme0n1" && options.erases && options.minimumHardware == .refuse)
+        #expect(options.slotSize == 4 << 30 && options.kernelArguments == "fips=1 selinux=0")
+        #expect(options.ending == .poweroff && options.warnings.isEmpty)
+        #expect(try load(["device": "auto", "reboot": true]) == InstallOptions())
+        #expect(try load(["reboot": false]).ending == .wait)
+    }
+
+    @Test(
+        "A key without an effect gets a warning",
+        arguments: [
+            (#"{"bind_mounts": ["/data"]}"#, "install.bind_mounts"),
+            (#"{"partitions": {"persistent": {"size": 1}}}"#, "install.partitions"),
+            (#"{"grub_options": {"saved_entry": "a"}}"#, "install.grub_options.saved_entry"),
+        ])
+    func warnings(text: String, field: String) throws {
+        let warnings = try load(JSONValue(parsing: text)).warnings
+        #expect(warnings.count == 1 && warnings.first?.hasPrefix("\(field): ") == true)
+    }
+
+    @Test(
+        "An invalid key is named",
+        arguments: [
+            (#"{"devise": "auto"}"#, "install.devise"), (#"{"device": "/dev/disk/by-id/x"}"#, "install.device"),
+            (#"{"extra-partitions": [{}]}"#, "install.extra-partitions"), (#"{"system": {"size": 1}}"#, "system.size"),
+            (#"{"reboot": true, "poweroff": true}"#, "install.poweroff"),
+            (#"{"minimumHardware": "ignore"}"#, "install.minimumHardware"),
+            (#"{"grub_options": {"extra_cmdline": "corbel.slot=B"}}"#, "extra_cmdline"),
+            (#"{"grub_options": {"extra_cmdline": "a='b c'"}}"#, "extra_cmdline"),
+        ])
+    func errors(text: String, field: String) {
+        let error = #expect(throws: StatusError.self) { try load(JSONValue(parsing: text)) }
+        #expect(error?.message.contains(field) == true)
+    }
+}

@@ -1,0 +1,134 @@
+import CorbelAPI
+import Effects
+import EffectsLinux
+import HostDisk
+import ImageFormat
+import PKI
+import TestSupport
+import Testing
+
+@testable import ImageBuilder
+
+/// A directory with a signed system that has no real kernel.
+private struct Workshop {
+    static let userData: JSONValue = ["install": ["system": ["size": 16], "grub_options": ["extra_cmdline": "fips=1"]]]
+
+    let directory: String
+    let key = Signer()
+    let builder = MediaBuilder(
+        files: LinuxFiles(), devices: LinuxDevices(), commands: SubprocessRunner(), random: SystemRandom()
+    ) { _ in }
+
+    var host: MediaBuilder.Host {
+        MediaBuilder.Host(system: "\(directory)/system", userData: Self.userData, trustedKeys: [])
+    }
+
+    static func with(_ body: (Workshop) async throws -> Void) async throws {
+        try await ScratchDirectory.with { directory in
+            let workshop = Workshop(directory: directory)
+            try await workshop.run("mkdir -p tree/boot; echo kernel > tree/boot/vmlinuz; mksquashfs tree system -quiet")
+            try await ImageFile.seal(
+                at: "\(directory)/system",
+                header: ImageHeader(kind: .system, name: "tiny", version: "1.2.3", architecture: "amd64"),
+                key: workshop.key, files: LinuxFiles())
+            try await body(workshop)
+        }
+    }
+
+    @discardableResult
+    func run(_ script: String) async throws -> String {
+        try await RequiredTools(commands: SubprocessRunner())
+            .run(Command("sh", ["-ec", script], workingDirectory: directory))
+    }
+
+    /// Starts the GRUB script of `installer.iso` in a machine with a disk, and returns what it shows.
+    func bootInstaller(with disk: String) async throws -> String {
+        try await run(
+            """
+            printf '(hd0) installer.iso\\n(hd1) \(disk)\\n' > devices
+            cat > grub.cfg <<'END'
+            function linux { echo "linux $1 $5 $6"; exit; }
+            set root=hd0
+            source /boot/grub/grub.cfg
+            END
+            grub-emu -d "$PWD" -m devices -r host < /dev/null
+            """)
+    }
+}
+
+@Suite("Disks and installers")
+struct MediaTests {
+    @Test("Standard tools find the partitions, the boot files, the system and the data on a disk")
+    func disk() async throws {
+        try await Workshop.with { workshop in
+            let path = "\(workshop.directory)/disk"
+            try await workshop.builder.writeDisk(for: workshop.host, size: 2 << 30, format: .raw, to: path)
+            let table = try await workshop.run("sfdisk --verify disk 2>&1; sfdisk --list -o Start,Size,Name,Type disk")
+            let words = table.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+            #expect(words.contains("No errors detected") && !words.contains("corrupt"))
+            #expect(
+                words.hasSuffix(
+                    "2048 272M CORBEL_BOOT EFI System 559104 16M CORBEL_A Linux filesystem 591872 16M CORBEL_B Linux "
+                        + "filesystem 624640 1.7G CORBEL_DATA Linux filesystem 64 992K BIOS boot Partition table "
+                        + "entries are not in disk order."))
+            let boot = try await workshop.run(
+                "mdir -b -i disk@@1M ::/EFI/BOOT; mtype -i disk@@1M ::/corbel/machine.env")
+            #expect(boot.contains("BOOTX64.EFI") && boot.contains("\nmachine_arguments=fips=1\n"))
+            #expect(try await workshop.run("grub-fstest disk cat '(loop0,gpt2)/boot/vmlinuz'") == "kernel\n")
+            let label = try await workshop.run("dd if=disk bs=4096 skip=73983 count=1 status=none")
+            let digest = try await workshop.run("sha256sum system").prefix(64)
+            #expect(label.contains(#""state":"Complete""#) && label.contains("1.2.3") && label.contains(digest))
+
+            let verifier = try workshop.key.verifier
+            let data = try await workshop.run(
+                """
+                data='disk?offset=319815680'
+                e2fsck -fn "$data" > /dev/null
+                debugfs -R 'cat user-data.json' "$data"
+                debugfs -R 'cat trusted-keys/\(verifier.keyID.prefix(16)).pem' "$data"
+                """)
+            #expect(try data == Workshop.userData.encodedText + verifier.pem.text)
+            let again = await effectError {
+                try await workshop.builder.writeDisk(for: workshop.host, size: 2 << 30, format: .raw, to: path)
+            }
+            #expect(again?.code == .alreadyExists)
+        }
+    }
+
+    @Test("An installer is hybrid, carries its content, and starts the machine's disk only if that is complete")
+    func installer() async throws {
+        try await Workshop.with { workshop in
+            let directory = workshop.directory
+            try await workshop.builder.writeInstaller(for: workshop.host, bundle: nil, to: "\(directory)/installer.iso")
+            let report = try await workshop.run(
+                "xorriso -indev installer.iso -report_el_torito plain -report_system_area plain")
+            for part in ["BIOS", "UEFI", "grub2-mbr", "EFI boot partition"] { #expect(report.contains(part)) }
+            try await workshop.run(
+                """
+                xorriso -osirrox on -indev installer.iso -extract /corbel medium
+                chmod -R u+w medium
+                cmp system medium/system.img
+                cpio --extract --to-stdout start-installer < medium/start.cpio | cmp - medium/start-installer
+                """)
+            let content = try await DiskContent(medium: "\(directory)/medium", files: LinuxFiles())
+            #expect(content.userData == Workshop.userData && content.trustedKeys.count == 1)
+
+            try await workshop.builder.writeDisk(
+                for: workshop.host, size: 2 << 30, format: .raw, to: "\(directory)/disk")
+            let installed = try await workshop.bootInstaller(with: "disk")
+            #expect(installed.contains("linux (hd1,gpt2)/boot/vmlinuz") && installed.contains("corbel.slot=A fips=1"))
+            try await workshop.run("dd if=/dev/zero of=disk count=1 conv=notrunc")
+            #expect(try await workshop.bootInstaller(with: "disk").contains("linux (system)/boot/vmlinuz"))
+        }
+    }
+
+    @Test("The user data of a site is JSON on a volume with the label cidata")
+    func userData() async throws {
+        try await Workshop.with { workshop in
+            try await workshop.builder.writeUserData(["corbel": ["name": "till-1"]], to: "\(workshop.directory)/site")
+            let text = try await workshop.run(
+                "blkid -p -o value -s LABEL site; grub-fstest site cat '(loop0)/user-data'")
+            #expect(text.hasPrefix("cidata\n#cloud-config\n{") && text.contains("till-1"))
+        }
+    }
+}

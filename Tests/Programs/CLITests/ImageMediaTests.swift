@@ -1,0 +1,41 @@
+import TestSupport
+import Testing
+
+@testable import CLI
+
+@Suite("corbel image user-data, iso and disk")
+struct ImageMediaTests {
+    private func run(_ command: String, input: String) async throws -> CommandLineRun {
+        let words = ["image"] + command.split(separator: " ").map { String($0) }
+        return try await ScratchDirectory.with { try await CommandLineRun(words, in: $0, input: input) }
+    }
+
+    @Test("The problems of all parts of user data are listed at once, one on each line")
+    func listsProblems() async throws {
+        let input = "{corbel: {hub: {tokn: hunter2}}, install: {powerof: true}, runcmd: hunter2}"
+        let expected = """
+            error: standard input is invalid:
+                corbel.hub.tokn: Unsupported value: unknown key; did you mean token?
+                install.powerof: Unsupported value: unknown key; did you mean poweroff?
+                runcmd: Invalid value: must be a list
+            hint: see docs/reference/user-data.md for the keys
+
+            """
+        let result = try await run("user-data - --out site.iso", input: input)
+        #expect(result.code == 1 && result.progress == expected, "\(result.progress)")
+    }
+
+    @Test(
+        "A mistake is reported before the system is read",
+        arguments: [
+            ("--out a.raw --size 25", "{}", "pass --size 26 or more"),
+            ("--out a.qcow2", "{}", "add --format qcow2"),
+            ("--out a.raw", "echo hunter2", "must be a cloud-config"),
+            ("--out a.raw --size 2", "corbel: {hub: {token: hunter2}}", "no hub will accept it"),
+        ])
+    func reportsMistakes(options: String, input: String, message: String) async throws {
+        let result = try await run("disk --system none.img --user-data - \(options)", input: input)
+        #expect(result.code == 1 && result.progress.contains(message), "\(result.progress)")
+        #expect(!result.progress.contains("hunter2"))
+    }
+}

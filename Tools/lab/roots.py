@@ -1,0 +1,69 @@
+"""Installs the Debian recipes of packaging/recipes with mmdebstrap, which needs no container engine, and caches them.
+
+A cached root gets no security updates until you delete it."""
+
+import argparse
+import fcntl
+import hashlib
+import json
+import re
+import sys
+from pathlib import Path
+
+from .cache import CACHE
+from .shell import PROJECT, LabError, run
+
+RECIPES = PROJECT / "packaging/recipes"
+# The suites and the groups of packages of the roots that only tests use. The lab's hosts run on this machine's kernel,
+# and the lab enters them without SSH.
+TEST_RECIPES = {"lab": ("bookworm", "base|kubernetes")}
+# Documentation that nobody reads on a host.
+EXCLUDED = ["/usr/share/doc/*", "/usr/share/man/*", "/usr/share/locale/*", "/usr/share/info/*"]
+
+
+def root(recipe: str) -> Path:
+    """Returns the root tree of a recipe, which the caller must not change."""
+    return cached_root(CACHE / "debian-roots", bootstrap_command(recipe))
+
+
+def bootstrap_command(recipe: str) -> list[str]:
+    """Returns the command that installs a recipe, without its last argument, which is the directory."""
+    recipes = _recipes()
+    if recipe not in recipes:
+        raise LabError(f"there is no Debian recipe {recipe!r}. Choose from: {', '.join(sorted(recipes))}")
+    suite, groups = recipes[recipe]
+    packages = re.findall(rf"^([^#\s]+) +(?:{groups})$", (RECIPES / "debian-packages").read_text(), re.MULTILINE)
+    return ["mmdebstrap", "--variant=minbase", "--components=main,non-free-firmware", "--include=" + ",".join(packages),
+            *[f"--dpkgopt=path-exclude={pattern}" for pattern in EXCLUDED],
+            "--aptopt=Apt::Install-Recommends false", suite]
+
+
+def _recipes() -> dict[str, tuple[str, str]]:
+    pattern = re.compile(r'^FROM \S+/debian:(\w+)-slim\nARG PACKAGE_GROUPS="(.*)"$', re.MULTILINE)
+    found = {file.stem: pattern.search(file.read_text()) for file in RECIPES.glob("*.Containerfile")}
+    return TEST_RECIPES | {name: match.groups() for name, match in found.items() if match}
+
+
+def cached_root(cache: Path, command: list[str]) -> Path:
+    """Returns the directory in the cache that the command has filled, and runs the command if there is none."""
+    entry = cache / hashlib.sha256(json.dumps(command).encode()).hexdigest()[:16]
+    cache.mkdir(parents=True, exist_ok=True)
+    with open(entry.with_suffix(".lock"), "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not entry.exists():
+            partial = entry.with_suffix(".partial")
+            run("rm", "--recursive", "--force", "--one-file-system", partial)
+            # mmdebstrap mounts /dev, /proc and /sys there. With its own namespace, they do not outlast a kill.
+            # It inherits the lock, since it keeps writing if only this process is killed.
+            run("unshare", "--mount", *command, partial, pass_fds=[lock.fileno()], umask=0o022)
+            partial.rename(entry)
+    return entry
+
+
+if __name__ == "__main__":
+    parser = argparse.ArgumentParser(description="Prints the directory with the root tree of a recipe.")
+    parser.add_argument("recipe", help="such as debian-12 or installer")
+    try:
+        print(root(parser.parse_args().recipe))
+    except LabError as error:
+        sys.exit(f"error: {error}")

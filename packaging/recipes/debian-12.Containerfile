@@ -1,0 +1,10 @@
+# Debian 12 for the hosts of a cluster. See docs/how-to/build-a-system.md.
+FROM docker.io/library/debian:bookworm-slim
+ARG PACKAGE_GROUPS="base|kubernetes|dns|machine|kernel"
+COPY debian-packages /usr/share/corbel/
+# Some network cards need firmware, which is in a separate component.
+RUN sed -i 's/^Components: main$/& non-free-firmware/' /etc/apt/sources.list.d/debian.sources \
+    && apt-get update \
+    && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
+        $(grep -E "^[^#].* ($PACKAGE_GROUPS)\$" /usr/share/corbel/debian-packages | cut -d ' ' -f 1) \
+    && rm -r /var/lib/apt/lists/*

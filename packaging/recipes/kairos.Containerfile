@@ -1,0 +1,10 @@
+# A Kairos core image, which has systemd, a kernel and dracut, for the hosts of a cluster. `corbel image build` makes an
+# initrd without immucore and masks Kairos' units, since Corbel mounts the disk, runs the stages and upgrades the host.
+ARG BASE=quay.io/kairos/ubuntu:24.04-core-amd64-generic-v3.5.0
+FROM $BASE
+ARG PACKAGE_GROUPS="base|kubernetes|dns"
+COPY debian-packages /usr/share/corbel/
+RUN apt-get update \
+    && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends qrencode \
+        $(grep -E "^[^#].* ($PACKAGE_GROUPS)\$" /usr/share/corbel/debian-packages | cut -d ' ' -f 1) \
+    && rm -r /var/lib/apt/lists/*

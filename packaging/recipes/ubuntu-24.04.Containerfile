@@ -1,0 +1,14 @@
+# Ubuntu 24.04 for the hosts of a cluster. See docs/how-to/build-a-system.md.
+FROM docker.io/library/ubuntu:24.04
+ARG PACKAGE_GROUPS="base|kubernetes|dns|machine"
+COPY debian-packages /usr/share/corbel/
+RUN apt-get update \
+    && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends linux-image-generic \
+        $(grep -E "^[^#].* ($PACKAGE_GROUPS)\$" /usr/share/corbel/debian-packages | cut -d ' ' -f 1) \
+    && rm -r /var/lib/apt/lists/*
+# Ubuntu blocks the drivers of watchdogs, without which a system that hangs is not restarted.
+RUN for driver in $(find /usr/lib/modules -path '*/drivers/watchdog/*.ko*' -printf '%f\n'); do \
+        sed -i "/^blacklist ${driver%%.*}\$/d" /usr/lib/modprobe.d/blacklist_linux*.conf; \
+    done
+# The image has this user, whom the administrators of a host do not expect.
+RUN userdel --remove ubuntu
