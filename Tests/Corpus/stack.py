@@ -7,6 +7,7 @@ import argparse
 import sys
 import tempfile
 import time
+from hashlib import sha256
 from pathlib import Path
 
 import yaml
@@ -35,7 +36,7 @@ def push(reference: dict, directory: Path, project: Project):
 
 
 def prepare(cluster: dict, directory: Path, project: Project):
-    """Stores all that the cluster needs, with a small file in place of the system image."""
+    """Stores all that the cluster needs, with a small file in place of the system and Kubernetes images."""
     names = [profile["name"] for profile in cluster["spec"]["profiles"]]
     profiles = [profile for profile in read("profiles/*.yaml") if profile["metadata"]["name"] in names]
     packs = [item for item in read("packs/*.yaml") if item["kind"] == "Pack"]
@@ -43,9 +44,13 @@ def prepare(cluster: dict, directory: Path, project: Project):
     for layer in (layer for profile in profiles for layer in profile["spec"]["layers"]):
         if layer["type"] not in ("os", "k8s"):
             push(layer["pack"], directory, project)
+    # The file has no header, so the hub knows it as Kubernetes only by its digest.
+    content, name = b"hsqs, the magic number of an image", "corbel/edge-k8s:1.33.6"
+    for pack in packs:
+        pack["spec"]["values"] = pack["spec"]["values"].replace(name, f"{name}@sha256:{sha256(content).hexdigest()}")
     project.apply(packs + profiles + hosts)
     with tempfile.NamedTemporaryFile(suffix=".img") as image:
-        Path(image.name).write_text("hsqs, the magic number of a system image")
+        Path(image.name).write_bytes(content)
         project.corbel("image", "push", image.name, "corbel/system:1.0.0")
 
 

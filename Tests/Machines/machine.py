@@ -1,117 +1,184 @@
-"""A virtual machine for the tests: qemu, with a disk that `packaging/make-host-disk` has created."""
+"""A virtual machine: QEMU without KVM."""
 
 import json
 import os
 import re
+import socket
 import subprocess
 import threading
 import time
 from pathlib import Path
 
+from lab.shell import run
+
+# The limit for one step of a test, such as a boot. It is generous, since the emulator may get little processor time.
+STEP_SECONDS = 600
+# More starts than any test needs.
+START_LIMIT = 12
+OVMF = Path("/usr/share/OVMF")
+
+
+def create_disk(path: Path, size: int, base: Path | None = None) -> Path:
+    """Creates an empty disk, or a clone of `base`, whose format is its extension."""
+    backing = ["-b", base, "-F", base.suffix[1:]] if base else []
+    run("qemu-img", "create", "-f", "qcow2", *backing, path, size)
+    return path
+
+
+def block_device(disk: Path, log: Path | None = None) -> dict:
+    """Returns QEMU's options for a qcow2 disk. With `log`, all writes and flushes are appended to that file."""
+    def file(path: Path) -> dict:
+        return {"driver": "file", "filename": str(path), "cache": {"no-flush": True}}
+
+    device = {"driver": "qcow2", "file": file(disk)}
+    return {"driver": "blklogwrites", "file": device, "log": file(log), "log-append": True} if log else device
+
 
 class Machine:
-    """Its power stays on until it is cut. A guest that restarts gets a new process, since that is faster."""
+    """The attributes describe the hardware. A change takes effect at the next start."""
 
-    SERIAL_NUMBER = "VM-0815"
-
-    def __init__(self, disk: Path, has_uefi: bool = False):
-        self.disk = disk
-        # Otherwise it boots with BIOS.
-        self.has_uefi = has_uefi
-        self.other_disks: list[Path] = []
-        self.console = disk.with_suffix(".console")
-        self.console.write_bytes(b"")
-        self.starts = 0
+    def __init__(self, directory: Path):
+        directory.mkdir(parents=True)
+        self.directory = directory
+        self.console = directory / "console.log"
+        self.console.touch()
+        self.serial_number = f"{directory.name}-1"
+        # Without UEFI, it has a BIOS.
+        self.has_uefi = False
+        # With a watchdog, one process runs all boots, so that the watchdog remembers whether it has caused a reset.
+        # Otherwise each boot gets a new process, which is faster.
+        self.has_watchdog = False
+        self.disks: list[Path] = []
+        # Receives the writes to the first disk.
+        self.write_log: Path | None = None
+        self.cds: list[Path] = []
+        self.stick: Path | None = None
+        self._shell = f"corbel-{os.getpid()}-{directory.name}"
+        self._lock = threading.Lock()
+        self._is_on = False
         self._process = None
         self._thread = None
-        self._isOn = False
 
     def power_on(self):
-        self._isOn = True
-        self._thread = threading.Thread(target=self._run, daemon=True)
+        self._is_on = True
+        self._thread = threading.Thread(target=self._keep_running, daemon=True)
         self._thread.start()
 
-    def cut_power(self):
-        """Cuts the power, whatever the machine is doing."""
-        self._isOn = False
-        if self._process:
-            self._process.kill()
+    def power_off(self):
+        """Stops the machine, whatever it is doing. QEMU itself ends in order, and so completes its files."""
+        with self._lock:
+            self._is_on = False
+            if self._process:
+                self._process.terminate()
         if self._thread:
             self._thread.join()
 
-    def _run(self):
-        while self._isOn:
-            self.starts += 1
-            with open(self.console, "ab") as console:
-                console.write(f"\n=== start {self.starts}\n".encode())
-                console.flush()
-                self._process = subprocess.Popen(self._command(), stdin=subprocess.DEVNULL, stdout=console)
-                # The status is 0 if the guest restarts, and something else if the process was killed.
-                if self._process.wait() != 0:
-                    return
-
-    def _command(self):
-        firmware = ["-bios", "/usr/share/ovmf/OVMF.fd"] if self.has_uefi else []
-        others = []
-        for number, disk in enumerate(self.other_disks):
-            others += ["-drive", f"file={disk},if=none,id=other{number},format=raw,cache=writeback",
-                       "-device", f"nvme,drive=other{number},serial=other{number}"]
-        return [
-            # It never outlives the tests, however they end.
-            "setpriv", "--pdeathsig", "KILL", "qemu-system-x86_64", "-machine", "q35,graphics=off", "-accel", "tcg,thread=multi,tb-size=256", "-cpu", "Nehalem",
-            "-smp", "1", "-m", "512", "-nodefaults", "-display", "none", "-no-reboot", "-serial", "stdio",
-            "-smbios", f"type=1,serial={self.SERIAL_NUMBER}",
-            "-drive", f"file={self.disk},if=none,id=disk,format=raw,cache=writeback",
-            "-device", "nvme,drive=disk,serial=test,bootindex=1",
-            "-netdev", "user,id=net", "-device", "virtio-net-pci,netdev=net,romfile=", *others, *firmware,
-        ]
-
     def output(self) -> str:
-        """Returns the output on the console, without colours."""
+        """Returns the console of all boots, without control sequences."""
         text = self.console.read_bytes().decode(errors="replace").replace("\r", "")
-        return re.sub(r"\x1b\[[?0-9;]*[a-zA-Z]", "", text)
+        return re.sub(r"\x1b(\[[?=0-9;]*[a-zA-Z]|c)", "", text)
 
-    def write(self, partition: str, image: Path):
-        """Writes to the start of a partition, by its label, while the machine is off."""
-        with open(self.disk, "r+b") as disk:
-            disk.seek(self._offset(partition))
-            disk.write(image.read_bytes())
+    def slots(self) -> str:
+        """Returns the slots that GRUB has started, such as "ABA"."""
+        return "".join(re.findall(r"Corbel: starting slot ([AB])", self.output()))
 
-    def set_boot_variables(self, committed: str, a: str, a_tries: int, b: str, b_tries: int):
-        """Replaces both copies while the machine is off, as `packaging/make-host-disk` creates them."""
-        for copy in range(2):
-            sequence = 100 + copy
-            text = "\n".join([
-                "# GRUB Environment Block", f"sequence={sequence}", f"committed={committed}", f"first={committed}", f"a={a}",
-                f"a_tries={a_tries}", f"b={b}", f"b_tries={b_tries}", f"check={sequence}/{committed}/{committed}/{a}/{b}", ""])
-            self._mtools("mcopy", "-o", "-", f"::/corbel/boot-{copy}.env", input=text.ljust(4096, "#"))
+    def agent_starts(self) -> str:
+        """Returns the slots in which the agent has started."""
+        return "".join(re.findall(r"booted .*slot=([AB])", self.output()))
 
-    def boot_variables(self) -> dict[str, str]:
-        """Returns the newer copy."""
-        texts = [self._mtools("mtype", f"::/corbel/boot-{copy}.env") for copy in range(2)]
-        copies = [dict(line.split("=", 1) for line in text.splitlines() if "=" in line) for text in texts]
-        return max(copies, key=lambda copy: int(copy.get("sequence", 0)))
+    def warnings(self) -> list[str]:
+        """Returns the warnings of the scripts that start a system."""
+        return re.findall(r"\] corbel: (.*)", self.output())
 
-    def _mtools(self, program: str, *words: str, **options) -> str:
-        return subprocess.run(
-            [program, "-i", f"{self.disk}@@{self._offset('CORBEL_BOOT')}", *words], check=True, stdout=subprocess.PIPE,
-            text=True, env=os.environ | {"MTOOLS_SKIP_CHECK": "1"}, **options).stdout
+    def wait(self, what: str, look, seconds: float = STEP_SECONDS, every: float = 1):
+        """Returns the first result of `look` that is true."""
+        end = time.monotonic() + seconds
+        while not (found := look()):
+            assert self._thread.is_alive(), f"QEMU has failed, or the machine keeps restarting, before: {what}"
+            assert time.monotonic() < end, f"not within {seconds} s: {what}"
+            time.sleep(every)
+        return found
 
-    def _offset(self, partition: str) -> int:
-        table = json.loads(subprocess.run(["sfdisk", "--json", self.disk], check=True, stdout=subprocess.PIPE).stdout)
-        found = next(part for part in table["partitiontable"]["partitions"] if part.get("name") == partition)
-        return found["start"] * 512
+    def wait_for_text(self, pattern: str) -> str:
+        return self.wait(f"the console shows {pattern!r}", lambda: re.search(pattern, self.output()))[0]
 
-    def slots(self) -> list[str]:
-        """Returns the slots that the boot loader has started, in order."""
-        return re.findall(r"Corbel: starting slot ([AB])", self.output())
+    def run(self, command: str, seconds: float = STEP_SECONDS) -> str:
+        """Runs one line as root in the booted system, and returns its output. Fails if the command does."""
+        self.wait("the shell is ready", lambda: "shell is ready" in self.output().rpartition("starting slot")[2],
+                  seconds)
+        with socket.socket(socket.AF_UNIX) as port:
+            port.settimeout(seconds)
+            port.connect(f"\0{self._shell}")
+            port.sendall(f"{command}\n".encode())
+            received = bytearray()
+            while not (status := re.search(rb"\[status (\d+)\]\n$", received[-20:])):
+                chunk = port.recv(1 << 16)
+                assert chunk, f"the machine has stopped during `{command}`"
+                received += chunk
+        output = received[:-len(status[0])].decode(errors="replace")
+        assert status[1] == b"0", f"`{command}` has failed:\n{output}"
+        return output
 
+    def diagnose(self) -> str:
+        """Saves the journal of a system that still responds, and returns the end of the console."""
+        if self._is_on:
+            try:
+                (self.directory / "journal.log").write_text(self.run("journalctl --boot --lines 1000", seconds=30))
+            except (AssertionError, OSError):
+                pass
+        return "\n".join([f"The end of {self.console}:", *self.output().splitlines()[-60:]])
 
-def eventually(what: str, seconds: float, look, every: float = 1):
-    """Returns the first result of `look` that is true."""
-    end = time.monotonic() + seconds
-    while time.monotonic() < end:
-        if found := look():
-            return found
-        time.sleep(every)
-    raise AssertionError(f"not within {seconds} s: {what}")
+    def _keep_running(self):
+        began = time.monotonic()
+        for start in range(1, START_LIMIT + 1):
+            with self._lock:
+                if not self._is_on:
+                    return
+                self._process = subprocess.Popen(
+                    self._command(), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+            with self._process as process, open(self.console, "ab", buffering=0) as console:
+                console.write(b"\n=== start %d\n" % start)
+                while chunk := process.stdout.read1():
+                    console.write(chunk.replace(b"\n", b"\n[%4d] " % (time.monotonic() - began)))
+            # The status is 0 if the guest restarts.
+            if process.returncode != 0:
+                return
+
+    def _command(self) -> list[str]:
+        # It never outlives the tests, however they end. Unlike q35, the machine `pc` has no watchdog of its own.
+        words = f"""
+            setpriv --pdeathsig KILL qemu-system-x86_64 -machine pc,graphics=off -accel tcg,tb-size=256 -cpu Nehalem
+            -m 1024 -nodefaults -display none -smbios type=1,serial={self.serial_number} -device virtio-rng-pci
+            -netdev user,id=net,ipv6=off -device virtio-net-pci,netdev=net,romfile= -serial stdio
+            -chardev socket,id=shell,path={self._shell},abstract=on,server=on,wait=off -serial chardev:shell
+        """.split()
+        words += ["-device", "i6300esb"] if self.has_watchdog else ["-no-reboot"]
+        if self.has_uefi:
+            words += ["-drive", f"if=pflash,format=raw,readonly=on,file={OVMF / 'OVMF_CODE_4M.fd'}",
+                      "-drive", f"if=pflash,format=raw,snapshot=on,file={OVMF / 'OVMF_VARS_4M.fd'}"]
+        return words + self._media() + self._disks()
+
+    def _media(self) -> list[str]:
+        """The firmware tries the stick, or else the first CD, before the disk.
+
+        Every drive is in the boot order: OVMF leaves the IDE channels of others disabled, also for Linux."""
+        words = []
+        if self.stick:
+            words += ["-drive", f"if=none,id=stick,format=raw,readonly=on,file={self.stick}",
+                      "-device", "qemu-xhci", "-device", "usb-storage,drive=stick,removable=on,bootindex=0"]
+        for number, cd in enumerate(self.cds):
+            order = 0 if number == 0 and not self.stick else 10 + number
+            words += ["-drive", f"if=none,id=cd{number},format=raw,media=cdrom,file={cd}",
+                      "-device", f"ide-cd,drive=cd{number},bus=ide.{number},bootindex={order}"]
+        return words
+
+    def _disks(self) -> list[str]:
+        """A virtio disk has no forced unit access, so its log shows every guarantee as a flush. It is also told to
+        offer neither discarding nor zeroing, so that the log has only plain writes. A merged request may have too
+        many parts for the log, and would then fail."""
+        words = []
+        for number, disk in enumerate(self.disks):
+            device = block_device(disk, self.write_log if number == 0 else None) | {"node-name": f"disk{number}"}
+            options = f"discard=off,write-zeroes=off,request-merging=off,bootindex={number + 1}"
+            words += ["-blockdev", json.dumps(device), "-device", f"virtio-blk-pci,drive=disk{number},{options}"]
+        return words

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-SCRIPT = Path(__file__).parents[2] / "packaging/image/init"
+SCRIPT = Path(__file__).parents[2] / "Sources/Host/ImageBuilder/Assets/init.sh"
 # What the script has found out by then: two partitions with the same ID.
 BEFORE = """
 set -eu

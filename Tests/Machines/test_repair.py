@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-SCRIPT = Path(__file__).parents[2] / "packaging/image/init"
+SCRIPT = Path(__file__).parents[2] / "Sources/Host/ImageBuilder/Assets/init.sh"
 
 
 @pytest.mark.parametrize("automatic, thorough, is_damaged", [(0, 0, False), (1, 0, False), (4, 1, False), (4, 4, True)])
@@ -30,7 +30,7 @@ def test_check(automatic, thorough, is_damaged):
 def test_mount(tmp_path, works, mounts):
     """A machine whose disk cannot be mounted as usual restarts after a while."""
     text = SCRIPT.read_text()
-    mount = text[text.index("# Without its data"):text.index("exec /usr/lib/corbel/start-system")]
+    mount = text[text.index("# Without its data"):text.index("# Only the agent can end a trial")]
     before = f"""
         set -eu
         data_device=/dev/sda4 data={tmp_path}
@@ -46,27 +46,39 @@ def test_mount(tmp_path, works, mounts):
     assert not restarts or (tmp_path / "pause").read_text() == "600\n"
 
 
-@pytest.mark.parametrize("arguments, has_systemd, agent_started, restarts", [
-    ("", False, "", True), ("", True, "0", False), ("hung_task_panic=1", True, "0", True),
-    ("hung_task_panic=1", True, "", True), ("hung_task_panic=1", True, "71000000", False),
-])
-def test_hanging_boot(tmp_path, arguments, has_systemd, agent_started, restarts):
-    """A machine whose boot hangs restarts. A good system may run without its agent, but one on trial may not."""
+@pytest.mark.parametrize("has_systemd", [False, True])
+def test_hanging_boot(tmp_path, has_systemd):
+    """A machine whose boot hangs restarts. A good system may run without its agent."""
     text = SCRIPT.read_text()
     watch = text[text.index("# From here on, the machine restarts"):text.index("# Without its data")]
-    places = {"/run/systemd/system": "systemd", "/proc/cmdline": "cmdline", "/proc/sysrq-trigger": "restart"}
-    for path, name in places.items():
+    for path, name in {"/run/systemd/system": "systemd", "/proc/sysrq-trigger": "restart"}.items():
         watch = watch.replace(path, str(tmp_path / name))
-    (tmp_path / "cmdline").write_text(f"corbel.slot=B {arguments}\n")
     if has_systemd:
         (tmp_path / "systemd").mkdir()
-    before = f"""
-        set -eu
-        sleep() {{ :; }}
-        systemctl() {{ echo {agent_started}; }}
-    """
-    subprocess.run(["sh", "-c", before + watch + "wait\n"], check=True)
-    assert (tmp_path / "restart").exists() == restarts
+    subprocess.run(["sh", "-c", "set -eu; sleep() { :; }\n" + watch + "wait\n"], check=True)
+    assert (tmp_path / "restart").exists() != has_systemd
+
+
+@pytest.mark.parametrize("arguments, timeouts, agent, pauses, note", [
+    ("", [90], ":", [], None),
+    ("hung_task_panic=1", [], ":", [600, 5], "agent"),
+    ("hung_task_panic=1", [300, 1], ":", [60, 5], "agent"),
+    ("hung_task_panic=1", [90], "[ -e hung ] || touch hung corbel-trial-alive", [90, 90, 5], "agent"),
+    ("hung_task_panic=1", [90], "rm corbel-trial", [90], "started"),
+])
+def test_trial(tmp_path, arguments, timeouts, agent, pauses, note):
+    """A machine on trial restarts if its agent does not run, or hangs, for the timeout of the last task."""
+    text = SCRIPT.read_text()
+    watch = text[text.index("# Only the agent can end a trial"):text.index("exec /usr/lib/corbel/start-system")]
+    for directory in ["/run/", "/proc/", "/var/lib/corbel/"]:
+        watch = watch.replace(directory, "")
+    (tmp_path / "cmdline").write_text(f"corbel.slot=B {arguments}\n")
+    (tmp_path / "journal").write_text("".join(f'0 {{"validateTimeoutSeconds":{seconds}}}\n' for seconds in timeouts))
+    before = f"set -eu; data=.; touch pauses; sync() {{ :; }}; sleep() {{ echo $1 >> pauses; {agent}; wait; }}\n"
+    subprocess.run(["sh", "-c", before + watch + "wait\n"], check=True, cwd=tmp_path, timeout=10)
+    assert [int(word) for word in (tmp_path / "pauses").read_text().split()] == pauses
+    assert (tmp_path / "sysrq-trigger").exists() == (note == "agent")
+    assert not note or (tmp_path / "trial-boot").read_text() == f"{note}\n"
 
 
 @pytest.mark.parametrize("slot, is_writable, restarts", [("A", True, False), ("A", False, True), ("B", True, True)])

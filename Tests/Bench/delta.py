@@ -1,0 +1,87 @@
+"""Measures the download of Debian 12's pending updates: by Corbel, by casync, and as a whole image. Run it as root.
+
+Usage: delta.py CORBEL AGENT"""
+
+import json
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+RELEASE = "bookworm"
+UPDATES = [f"{RELEASE}-security", f"{RELEASE}-updates"]
+PACKAGE_LIST = Path(__file__).parents[2] / "packaging/recipes/debian-packages"
+# Those of the recipe `debian-12`.
+GROUPS = {"base", "kubernetes", "dns", "machine", "kernel"}
+
+
+def run(*command) -> str:
+    return subprocess.run(list(map(str, command)), check=True, stdout=subprocess.PIPE, text=True).stdout
+
+
+def apt_sources(suites: list[str]) -> list[str]:
+    """Returns the lines of sources.list with which this machine gets the suites."""
+    lines = run("apt-get", "indextargets", "--format", "$(CODENAME) $(REPO_URI)", "Origin: Debian").splitlines()
+    mirrors = dict(line.split() for line in lines)
+    if missing := [suite for suite in suites if suite not in mirrors]:
+        sys.exit(f"apt has no source for {', '.join(missing)}: add it, and run `apt-get update`")
+    return [f"deb {mirrors[suite]} {suite} main" for suite in suites]
+
+
+def versions(root: Path) -> set[str]:
+    return set(run("dpkg-query", "--admindir", root / "var/lib/dpkg", "--show").splitlines())
+
+
+def build(corbel: str, agent: Path, directory: Path, suites: list[str]) -> set[str]:
+    """Writes `image`, and `tree` with the files in it. Returns its packages with their versions."""
+    root, image = directory / "root", directory / "image"
+    directory.mkdir()
+    rows = [line.split() for line in PACKAGE_LIST.read_text().splitlines() if line and not line.startswith("#")]
+    included = ",".join(package for package, group in rows if group in GROUPS)
+    run("mmdebstrap", "--quiet", "--variant=minbase", f"--include={included}", RELEASE, root, *apt_sources(suites))
+    packages = versions(root)
+    run(corbel, "image", "build", "--from", root, "--name", "system", "--version", f"1.0.{len(suites)}",
+        "--agent", agent, "--out", image, "--no-push")
+    run("unsquashfs", "-quiet", "-no-progress", "-dest", directory / "tree", image)
+    return packages
+
+
+def casync(old: Path, new: Path, suffix: str) -> int:
+    """Returns the bytes of the new index, and of the compressed chunks that the old version lacks."""
+    store = new.with_suffix(".castr")
+
+    def make(source: Path) -> set[Path]:
+        run("casync", "make", f"--store={store}", source.with_suffix(suffix), source)
+        return set(store.glob("*/*.cacnk"))
+
+    known = make(old)
+    return sum(file.stat().st_size for file in [*make(new) - known, new.with_suffix(suffix)])
+
+
+def main(corbel: str, program: str):
+    with tempfile.TemporaryDirectory() as scratch:
+        old, new, agent = Path(scratch, "old"), Path(scratch, "new"), Path(scratch, "corbel-agent")
+        # The agent is the same in both images, and its symbols would make the whole image look larger than it is.
+        run("strip", "-o", agent, program)
+        before = build(corbel, agent, old, [RELEASE])
+        after = build(corbel, agent, new, [RELEASE, *UPDATES])
+        if before == after:
+            sys.exit(f"{RELEASE} has no pending updates, so there is nothing to measure")
+        diff = json.loads(run(corbel, "image", "diff", old / "image", new / "image", "-o", "json"))
+        sizes = {
+            "the whole image": diff["imageBytes"],
+            "casync, of the image": casync(old / "image", new / "image", ".caibx"),
+            "casync, of the unpacked files": casync(old / "tree", new / "tree", ".caidx"),
+            f"Corbel, in {diff['requests']} requests": diff["downloadBytes"],
+        }
+    changed = sorted(line.split()[0] for line in after - before)
+    print(f"{len(changed)} of {len(after)} packages changed: {', '.join(changed)}\n")
+    print("| Download | MB | Corbel's, relative to it |\n|---|---:|---:|")
+    for name, size in sizes.items():
+        print(f"| {name} | {size / 1e6:.1f} | {diff['downloadBytes'] / size:.2f} |")
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 3:
+        sys.exit(__doc__)
+    main(*sys.argv[1:])

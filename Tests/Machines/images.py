@@ -1,0 +1,81 @@
+"""The signed system images of the tests, which `corbel image build` makes of the recipe `installer`."""
+
+import json
+import os
+import re
+import shutil
+from dataclasses import dataclass
+from pathlib import Path
+
+from lab import roots
+from lab.cache import CACHE, cached, fingerprint
+from lab.shell import CORBEL, PROJECT, run
+
+AGENT = Path(os.environ.get("CORBEL_AGENT", PROJECT / ".build/debug/corbel-agent"))
+FILES = Path(__file__).with_name("system")
+INSTALLER, FIRST, SECOND = "installer:1.0.0", "system:2.0.0", "system:3.0.0"
+# Each image has this many bytes that no other one has, so that a host has something to download.
+OWN_BYTES = 8 << 20
+# An emulated processor is slow, and stands still whenever this machine is busy.
+KERNEL_ARGUMENTS = "console=ttyS0 quiet mitigations=off cryptomgr.notests no_timer_check nosoftlockup"
+# The other modules are removed. They would be half of each image, which a host reads several times.
+MODULES = """
+    ata_piix autofs4 br_netfilter crc32c_generic efivarfs ext4 i6300esb isofs loop nls_ascii nls_cp437 nls_utf8 overlay
+    sd_mod squashfs sr_mod usb_storage vfat virtio_blk virtio_net virtio_pci virtio_rng xhci_pci
+""".split()
+
+
+@dataclass(frozen=True)
+class Images:
+    directory: Path
+
+    def file(self, title: str) -> Path:
+        return self.directory / f"{title.replace(':', '-')}.img"
+
+    def pack(self, title: str) -> dict:
+        return json.loads(self.file(title).with_suffix(".json").read_text())["pack"]
+
+    @property
+    def kernel(self) -> Path:
+        return self.directory / "vmlinuz"
+
+
+def images() -> Images:
+    """Returns the images, and builds them if any of their inputs has changed."""
+    root = roots.root("installer")
+    builder = PROJECT / "Sources/Host/ImageBuilder"
+    # Disks and installers are made in each run.
+    sources = [file for file in sorted(builder.rglob("*"))
+               if file.is_file() and not re.search("Media/|installer|grub", str(file.relative_to(builder)))]
+    key = fingerprint(Path(__file__), FILES, AGENT, root.name, PROJECT / "Sources/Content/ImageFormat", *sources)
+    return Images(cached(CACHE / "machines" / key, lambda directory: _build(Images(directory), root), replaces="[!.]*"))
+
+
+def _build(built: Images, root: Path):
+    tree, agent, key = (built.directory / name for name in ["tree", "corbel-agent", "image.key"])
+    run("openssl", "genpkey", "-algorithm", "ed25519", "-out", key)
+    run("strip", "-o", agent, AGENT)
+    # The files are those of the cached root, so they are replaced and never written to.
+    run("cp", "--archive", "--link", root, tree)
+    run("cp", "--recursive", "--remove-destination", f"{FILES}/.", tree, umask=0o022)
+    run("chroot", tree, "systemctl", "enable", *[unit.name for unit in FILES.rglob("*.service")])
+    _remove_modules(tree)
+    shutil.copyfile(next(tree.glob("boot/vmlinuz-*")), built.kernel)
+    for title in [INSTALLER, FIRST, SECOND]:
+        name, version = title.split(":")
+        (tree / "usr/lib/corbel-tests/own-bytes").write_bytes(os.urandom(OWN_BYTES))
+        result = run(CORBEL, "image", "build", "--from", tree, "--name", name, "--version", version, "--agent", agent,
+                     "--key", key, "--kernel-arguments", KERNEL_ARGUMENTS, "--no-push", "--out", built.file(title),
+                     "--output", "json")
+        built.file(title).with_suffix(".json").write_text(result)
+    shutil.rmtree(tree)
+    agent.unlink()
+
+
+def _remove_modules(tree: Path):
+    [modules] = (tree / "usr/lib/modules").iterdir()
+    needed = run("chroot", tree, "modprobe", "--set-version", modules.name, "--show-depends", "--all", *MODULES)
+    for file in list(modules.rglob("*.ko*")):
+        if f"/{file.name}" not in needed:
+            file.unlink()
+    run("chroot", tree, "depmod", modules.name)

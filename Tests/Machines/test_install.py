@@ -1,0 +1,50 @@
+"""How a machine becomes a host."""
+
+import pytest
+from lab.cache import sha256
+from lab.shell import run
+
+import histories
+from machine import create_disk
+from testbed import DISK_SIZE
+
+
+@pytest.mark.parametrize("firmware", ["bios", "uefi"])
+def test_from_nothing(site, firmware):
+    site.once(histories.from_nothing, firmware)
+
+
+def test_used_disk(site):
+    """The data has no signature, like that of an encrypted disk."""
+    with site.host("used-disk", is_installed=False) as host:
+        machine, disk = host.machine, host.machine.disks[0]
+        run("qemu-io", "-c", "write -P 7 5M 512", disk)
+        before = sha256(disk)
+        machine.cds.insert(0, site.installer())
+        machine.power_on()
+        assert machine.wait_for_text(histories.INSTALLER_OUTCOME) == "NOTHING WAS INSTALLED"
+        machine.wait_for_text("There is data on /dev/vda")
+        machine.power_off()
+        assert sha256(disk) == before
+
+
+def test_cloned_disk(site):
+    """A clone of the qcow2 file from `corbel image disk` registers, and uses all of its larger disk.
+
+    The clones of the other tests have a BIOS."""
+    with site.host("clone", disk_size=2 * DISK_SIZE) as host:
+        host.machine.has_uefi = True
+        host.start()
+        assert host.get()["spec"]["approved"]
+        assert int(host.machine.run("df --block-size=1 --output=size /var/lib/corbel").split()[-1]) > DISK_SIZE
+        assert host.machine.warnings() == []
+
+
+def test_copied_disk(site):
+    """A machine that also contains a copy of its disk does not start its system."""
+    with site.host("copied-disk") as host:
+        machine = host.machine
+        machine.disks.append(create_disk(machine.directory / "copy.qcow2", DISK_SIZE, site.disk()))
+        machine.power_on()
+        machine.wait("both disks are named", lambda: machine.output().count(", last used on ") == 2)
+        assert machine.agent_starts() == ""

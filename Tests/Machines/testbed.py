@@ -1,0 +1,185 @@
+"""A hub on this machine, the media that `corbel image` makes for it, and its hosts."""
+
+import contextlib
+import json
+import os
+import re
+import threading
+from collections.abc import Iterator
+from concurrent.futures import Future
+from dataclasses import dataclass
+from pathlib import Path
+
+from hub import Hub
+from lab.cache import sha256
+from lab.shell import CORBEL, run
+
+import images
+from link import Link
+from machine import STEP_SECONDS, Machine, create_disk
+
+# The address at which QEMU's guests reach the loopback interface of their host.
+HUB_ADDRESS = "10.0.2.2"
+DISK_SIZE = 4 << 30
+MIB = 1 << 20
+
+
+class Site:
+    """Tests use it from several threads."""
+
+    def __init__(self, directory: Path, machines: int):
+        """`machines` is the number that may run at the same time."""
+        self.directory = directory
+        self.images = images.images()
+        # The bytes of each slot.
+        self.slot_size = (self.images.file(images.FIRST).stat().st_size // MIB + 8) * MIB
+        self.hub = Hub(str(CORBEL), directory, ["--tls-san", HUB_ADDRESS]).start()
+        # Lines for the end of the report.
+        self.summary: list[str] = []
+        self._room = threading.Semaphore(machines)
+        self._results: dict[tuple, Future] = {}
+
+    def corbel(self, *words, **options) -> str:
+        return run(CORBEL, *words, env=os.environ | {"CORBEL_KUBECONFIG": str(self.hub.kubeconfig)}, **options)
+
+    def once(self, function, *arguments):
+        """Returns `function(self, *arguments)`, which runs only for the first caller. The others share its outcome."""
+        own = Future()
+        result = self._results.setdefault((function, *arguments), own)
+        if result is own:
+            settle(own, function, self, *arguments)
+        return result.result()
+
+    @contextlib.contextmanager
+    def machine(self, name: str) -> Iterator[Machine]:
+        """Waits for room for a machine. An error is given the end of its console."""
+        with self._room:
+            machine = Machine(self.directory / name)
+            try:
+                yield machine
+            except Exception as error:
+                error.add_note(machine.diagnose())
+                raise
+            finally:
+                machine.power_off()
+
+    @contextlib.contextmanager
+    def host(self, name: str, is_installed: bool = True, disk_size: int = DISK_SIZE) -> Iterator["Host"]:
+        """Provides a machine that is off, with its site's user data in a CD drive. Its disk is a clone, or empty."""
+        with self.machine(name) as machine, Link(self.hub.port) as link:
+            base = self.disk() if is_installed else None
+            machine.disks = [create_disk(machine.directory / "disk.qcow2", disk_size, base)]
+            settings = {"url": f"https://{HUB_ADDRESS}:{link.port}", "token": self.corbel("token", "create").strip()}
+            user_data = machine.directory / "cidata.iso"
+            self.corbel("image", "user-data", "-", "--out", user_data, input=json.dumps({"corbel": {"hub": settings}}))
+            machine.cds = [user_data]
+            yield Host(self, machine, link, user_data)
+
+    def installer(self) -> Path:
+        return self.once(Site._make_medium, "iso", "installer.iso")
+
+    def disk(self) -> Path:
+        """Returns the disk that hosts are cloned from."""
+        return self.once(Site._make_medium, "disk", "host.qcow2", "--format", "qcow2", "--size", DISK_SIZE >> 30)
+
+    def system(self, title: str) -> str:
+        """Publishes one of the built images, and returns its title."""
+        self.once(Site._publish_built, title)
+        return title
+
+    def publish(self, file: Path) -> str:
+        """Publishes any file as a system that is named after it, and returns its title."""
+        title = f"{file.stem}:1.0.0"
+        self.corbel("image", "push", file, f"corbel/{title}")
+        pack = self.images.pack(images.FIRST)
+        pack["metadata"]["name"] = title.replace(":", "-")
+        values = {"options": {"system": {"uri": f"corbel/{title}@sha256:{sha256(file)}"}}}
+        pack["spec"] |= {"name": file.stem, "version": "1.0.0", "values": json.dumps(values)}
+        self.corbel("apply", "-f", "-", input=json.dumps(pack))
+        return title
+
+    def _publish_built(self, title: str):
+        self.corbel("image", "push", self.images.file(title))
+        self.corbel("apply", "-f", self.images.file(title).with_suffix(".yaml"))
+
+    def _make_medium(self, command: str, name: str, *options) -> Path:
+        """Its user data lacks the hub's URL and a token, so a host registers only if it merges its site's over it."""
+        user_data = {"corbel": {"hub": {"ca": self.hub.ca.read_text()}},
+                     "install": {"system": {"size": self.slot_size // MIB}}}
+        self.corbel("image", command, "--system", self.images.file(images.INSTALLER), "--user-data", "-",
+                    "--out", self.directory / name, *options, input=json.dumps(user_data))
+        return self.directory / name
+
+
+@dataclass
+class Host:
+    """A machine, as its administrator and the hub see it."""
+
+    site: Site
+    machine: Machine
+    link: Link
+    user_data: Path
+
+    @property
+    def name(self) -> str:
+        return f"host-{self.machine.serial_number}"
+
+    def start(self):
+        """Switches the machine on, and returns when the host has registered."""
+        self.machine.power_on()
+        self.wait_until_registered()
+
+    def wait_until_registered(self):
+        self.machine.wait_for_text("registered with the hub")
+
+    def get(self) -> dict:
+        return json.loads(self.site.corbel("get", "edgehosts", self.name, "-o", "json"))
+
+    def set_system(self, title: str, validate_timeout: str = "10m"):
+        self.site.corbel("host", "set-system", self.name, title, "--validate-timeout", validate_timeout, "--no-wait")
+
+    def expect(self, status: str, pattern: str = ""):
+        """Waits until the condition UpToDate has this status, and `REASON: MESSAGE` matches. Fails as soon as the
+        task has ended otherwise."""
+        seen = ""
+
+        def look():
+            nonlocal seen
+            host = self.get()
+            for condition in host["status"].get("conditions", []):
+                is_current = condition.get("observedGeneration") == host["metadata"]["generation"]
+                if condition["type"] == "UpToDate" and is_current:
+                    seen = f"{condition['reason']}: {condition.get('message', '')}"
+                    matches = condition["status"] == status and re.search(pattern, seen)
+                    assert matches or condition["status"] == "Unknown", f"UpToDate is {condition['status']}"
+                    return matches
+
+        try:
+            self.machine.wait(f"UpToDate is {status}", look, seconds=3 * STEP_SECONDS, every=5)
+        except AssertionError as error:
+            error.add_note(f"Expected {status} and {pattern!r}. The condition last said {seen!r}.")
+            raise
+
+    def assert_committed(self, slot: str, title: str):
+        """Checks that the host runs this image from its committed slot, and that the slot is intact."""
+        image = self.site.images.file(title)
+        digest = sha256(image)
+        slots = self.get()["status"]["slots"]
+        assert (slots["booted"], slots["committed"], slots[slot.lower()]["digest"]) == (slot, slot, f"sha256:{digest}")
+        read = f"dd if=/dev/disk/by-partlabel/CORBEL_{slot} bs=1M iflag=direct,count_bytes status=none"
+        assert self.machine.run(f"{read} count={image.stat().st_size} | sha256sum").split()[0] == digest
+
+    def accept_unsigned_images(self):
+        self.machine.run("rm /var/lib/corbel/trusted-keys/*.pem && sync")
+
+    def break_slot_b(self, commands: str):
+        """Has the system in slot B run these commands early in each boot."""
+        self.machine.run(f"echo '{commands}' > /var/lib/corbel/fault && sync")
+
+
+def settle(future: Future, function, *arguments, **keywords):
+    """Calls the function, and stores its result or its error."""
+    try:
+        future.set_result(function(*arguments, **keywords))
+    except BaseException as error:
+        future.set_exception(error)
