@@ -10,7 +10,7 @@ import Testing
 
 @Suite("corbel image kubernetes")
 struct ImageBuildTests {
-    /// Small stand-ins, since the real programs have 200 MB. The lab builds its images of those.
+    /// Small fake programs, since the real ones take 200 MB. The lab builds its images from the real ones.
     private static let sources = #"""
         mkdir programs images clashing unnamed
         for name in kubectl etcdctl etcdutl; do echo '#!/bin/sh' > programs/$name; done
