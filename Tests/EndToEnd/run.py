@@ -24,7 +24,7 @@ SCENARIOS = {
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("names", nargs="*", metavar="SCENARIO", help="the scenarios to run (default: all)")
+    parser.add_argument("names", nargs="*", metavar="SCENARIO", help="the scenarios to run (default: all but vm-worker)")
     parser.add_argument("--list", action="store_true", help="list the scenarios")
     options = parser.parse_args()
     if options.list:
@@ -34,7 +34,8 @@ def main() -> int:
     if unknown := [name for name in options.names if name not in SCENARIOS]:
         raise LabError(f"there is no scenario {', '.join(unknown)}. Choose from: {', '.join(SCENARIOS)}")
     requirements.check()
-    failed = [name for name in options.names or SCENARIOS if not passes(name)]
+    usual = [name for name, module in SCENARIOS.items() if not getattr(module, "ON_REQUEST", False)]
+    failed = [name for name in options.names or usual if not passes(name)]
     if failed:
         print(f"failed: {' '.join(failed)}")
     return 1 if failed else 0

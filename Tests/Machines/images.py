@@ -10,14 +10,13 @@ from pathlib import Path
 from lab import roots
 from lab.cache import CACHE, cached, fingerprint
 from lab.shell import CORBEL, PROJECT, run
+from lab.systems import EMULATOR_ARGUMENTS
 
 AGENT = Path(os.environ.get("CORBEL_AGENT", PROJECT / ".build/debug/corbel-agent"))
 FILES = Path(__file__).with_name("system")
 INSTALLER, FIRST, SECOND = "installer:1.0.0", "system:2.0.0", "system:3.0.0"
 # Each image has this many bytes that no other one has, so that a host has something to download.
 OWN_BYTES = 8 << 20
-# An emulated processor is slow, and stands still whenever this machine is busy.
-KERNEL_ARGUMENTS = "console=ttyS0 quiet mitigations=off cryptomgr.notests no_timer_check nosoftlockup"
 # The other modules are removed. They would be half of each image, which a host reads several times.
 MODULES = """
     ata_piix autofs4 br_netfilter crc32c_generic efivarfs ext4 i6300esb isofs loop nls_ascii nls_cp437 nls_utf8 overlay
@@ -65,8 +64,8 @@ def _build(built: Images, root: Path):
         name, version = title.split(":")
         (tree / "usr/lib/corbel-tests/own-bytes").write_bytes(os.urandom(OWN_BYTES))
         result = run(CORBEL, "image", "build", "--from", tree, "--name", name, "--version", version, "--agent", agent,
-                     "--key", key, "--kernel-arguments", KERNEL_ARGUMENTS, "--no-push", "--out", built.file(title),
-                     "--output", "json")
+                     "--key", key, "--kernel-arguments", EMULATOR_ARGUMENTS, "--no-push",
+                     "--out", built.file(title), "--output", "json")
         built.file(title).with_suffix(".json").write_text(result)
     shutil.rmtree(tree)
     agent.unlink()

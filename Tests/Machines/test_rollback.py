@@ -19,7 +19,8 @@ FAULTS = {
              "BootFailed: .*the hardware watchdog restarted it"),
     "broken-agent": ("mount --bind /bin/false /usr/bin/corbel-agent", "1m", "ABBBA",
                      "BootFailed: .*its agent did not run"),
-    "no-hub": (f"ip rule add to {HUB_ADDRESS} ipproto tcp prohibit", "2m", "ABA",
+    # TCP by its number, since there is no /etc/protocols. networkd removes other rules than the kernel's.
+    "no-hub": (f"ip rule add to {HUB_ADDRESS} ipproto 6 protocol kernel prohibit", "2m", "ABA",
                "HubUnreachable: .*the previous system reached the hub before and after"),
 }
 # Longer than the time in which the previous system has to reach the hub for the new one to be blamed.

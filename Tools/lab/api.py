@@ -5,6 +5,7 @@ import http.client
 import json
 import ssl
 import tempfile
+import time
 from contextlib import closing, contextmanager
 from pathlib import Path
 from urllib.parse import urlsplit
@@ -37,18 +38,26 @@ class API:
 
     def get(self, path: str, timeout: float = 10, server: str | None = None) -> dict:
         """Returns the JSON at `path`. `server` is an `address:port` that overrides the kubeconfig's."""
-        connection = http.client.HTTPSConnection(server or self._server, timeout=timeout, context=self._tls)
+        deadline = time.monotonic() + timeout
+        response, body = self._request(path, timeout, server or self._server)
+        # An API server that has restarted refuses the first list of a custom resource, while it fills its cache.
+        while response.status == 429 and time.monotonic() < deadline:
+            time.sleep(int(response.getheader("Retry-After", "1")))
+            response, body = self._request(path, timeout, server or self._server)
+        if response.status != 200:
+            raise LabError(f"GET {path}: {response.status} {body[:200].decode(errors='replace')}")
+        return json.loads(body)
+
+    def _request(self, path: str, timeout: float, server: str) -> tuple[http.client.HTTPResponse, bytes]:
+        connection = http.client.HTTPSConnection(server, timeout=timeout, context=self._tls)
         try:
             connection.request("GET", path)
             response = connection.getresponse()
-            body = response.read()
+            return response, response.read()
         except (OSError, http.client.HTTPException) as error:
             raise LabError(f"GET {path}: {error}") from None
         finally:
             connection.close()
-        if response.status != 200:
-            raise LabError(f"GET {path}: {response.status} {body[:200].decode(errors='replace')}")
-        return json.loads(body)
 
     def items(self, path: str, **options) -> list[dict]:
         return self.get(path, **options)["items"]

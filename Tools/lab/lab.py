@@ -55,11 +55,11 @@ class Lab:
         self.hub.publish(systems.kubernetes())
         self.hub.corbel("apply", "-f", PACKS)
 
-    def add_host(self) -> Host:
-        """Switches on a new host with the first system. It registers by itself."""
+    def add_host(self, system: systems.System | None = None) -> Host:
+        """Switches on a new host, by default with the first system. It registers by itself."""
         host = Host(len(self.hosts) + 1, self.directory, self._groups)
         self.hosts[host.name] = host
-        host.disk.create(systems.system(FIRST_VERSION), self._files(host))
+        host.disk.create(system or systems.system(FIRST_VERSION), self._files(host))
         host.power_on()
         return host
 

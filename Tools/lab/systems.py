@@ -22,6 +22,8 @@ BUILDER = PROJECT / "Sources/Host/ImageBuilder"
 BUILDER_INPUTS = [Path(__file__), BUILDER, PROJECT / "Sources/Content/ImageFormat"]
 LAB_FILES = Path(__file__).with_name("system")
 KUBERNETES_VALUES = Path(__file__).with_name("kubernetes-values.yaml")
+# An emulated processor is slow, and stands still whenever this machine is busy.
+EMULATOR_ARGUMENTS = "console=ttyS0 quiet mitigations=off cryptomgr.notests no_timer_check nosoftlockup"
 BROKEN_KUBELET = '[Service]\nEnvironment="KUBELET_EXTRA_ARGS=--no-such-flag"\n'
 
 
@@ -45,11 +47,12 @@ class Kubernetes(Image):
     """Kubernetes, with all container images of the lab's cluster. Its pack is `edge-k8s`."""
 
 
-def system(version: str, broken: bool = False) -> System:
+def system(version: str, broken: bool = False, recipe: str = "lab") -> System:
     """Returns a system with the current agent, and builds it if any of its inputs has changed.
 
-    In a `broken` system, kubelet does not start. A new build deletes the previous one of the same version."""
-    return _system(version, broken)
+    In a `broken` system, kubelet does not start. Any other recipe than `lab` also boots on a virtual machine. A new
+    build deletes the previous one of the same version."""
+    return _system(version, broken, recipe)
 
 
 def kubernetes(version: str = KUBERNETES) -> Kubernetes:
@@ -59,8 +62,9 @@ def kubernetes(version: str = KUBERNETES) -> Kubernetes:
 
 # A lab keeps the images that it started with, even if the programs are rebuilt meanwhile.
 @functools.cache
-def _system(version: str, broken: bool) -> System:
-    agent, root = _agent(), roots.root("lab")
+def _system(version: str, broken: bool, recipe: str) -> System:
+    agent, root = _agent(), roots.root(recipe)
+    boot = ["--for-containers"] if recipe == "lab" else ["--kernel-arguments", EMULATOR_ARGUMENTS]
 
     def prepare(scratch: Path) -> list:
         run("strip", "-o", scratch / "corbel-agent", agent)
@@ -73,7 +77,7 @@ def _system(version: str, broken: bool) -> System:
         _replace(tree / "etc/containerd/config.toml", _containerd_configuration())
         if broken:
             _replace(tree / "usr/lib/systemd/system/kubelet.service.d/20-broken.conf", BROKEN_KUBELET)
-        return ["build", "--from", tree, "--name", "system", "--agent", scratch / "corbel-agent"]
+        return ["build", "--from", tree, "--name", "system", "--agent", scratch / "corbel-agent", *boot]
 
     return System(*_build("systems", version, prepare, [LAB_FILES, agent, root.name, f"broken={broken}"]))
 
@@ -89,7 +93,7 @@ def _kubernetes(version: str) -> Kubernetes:
             os.link(binary, scratch / binary.name)
         for archive in archives:
             os.link(archive, scratch / f"{archive.parent.name}.tar")
-        return ["kubernetes", "--from", scratch, "--images", scratch]
+        return ["kubernetes", "--from", scratch, "--images", scratch, "--for-containers"]
 
     # The names of the archives' directories cover the programs too.
     inputs = [archive.parent.name for archive in archives]
@@ -102,8 +106,8 @@ def _build(kind: str, version: str, prepare, inputs: list, values: str = "") -> 
     `prepare` fills a temporary directory, and returns the arguments of `corbel image`."""
     def build(directory: Path):
         with tempfile.TemporaryDirectory(dir=directory) as scratch:
-            built = json.loads(run(CORBEL, "image", *prepare(Path(scratch)), "--version", version, "--for-containers",
-                                   "--no-push", "--out", directory / "image.img", "--output", "json"))
+            built = json.loads(run(CORBEL, "image", *prepare(Path(scratch)), "--version", version, "--no-push",
+                                   "--out", directory / "image.img", "--output", "json"))
         built["pack"]["spec"]["values"] += values
         (directory / "pack.json").write_text(json.dumps(built["pack"]))
         (directory / "digest").write_text(built["image"].rpartition(":")[2])
