@@ -155,8 +155,8 @@ let package = Package(
             "Cluster/Planning",
             [
                 "CorbelAPI", "Digests", "Effects", "PKI", "YAML", "APIMachinery", "KubeClient", "ResourceClient",
-                "Bundles", "ContentStore", "OCI", "ClusterControllers", "EdgeClusterController", "HubSync", "Profiles",
-                "Reports", "Revisions",
+                "Bundles", "ContentStore", "OCI", "Packs", "ClusterControllers", "EdgeClusterController", "HubSync",
+                "Profiles", "Reports", "Revisions",
             ]),
         module(
             "Cluster/Profiles",
@@ -200,13 +200,26 @@ let package = Package(
                 .embedInCode("Assets/watchdog.conf"),
             ]),
 
+        module("Hub/Accounts", ["CorbelAPI", "Effects", "APIMachinery", "ResourceClient"]),
+        module("Hub/Administration", ["CorbelAPI", "Effects", "Audit"]),
         module("Hub/Audit", ["CorbelAPI", "Digests", "Effects", "PKI", "APIServer", logging]),
         module(
             "Hub/Console",
             [
-                "CorbelAPI", "Digests", "Effects", "HTML", "APIMachinery", "APIServer", "ResourceClient", "Reports",
-                "Revisions",
-            ], resources: [.embedInCode("Assets/console.css"), .embedInCode("Assets/console.js")]),
+                "CorbelAPI", "Digests", "Effects", "HTML", "PKI", "YAML", "APIMachinery", "APIServer", "KubeClient",
+                "ResourceClient", "Bundles", "ContentStore", "OCI", "Packs", "RegistryClient", "ClusterControllers",
+                "Planning", "Profiles", "Reports", "Revisions", "CloudConfig", "Accounts", "Administration", "Audit",
+                "HostRegistration",
+            ],
+            resources: [
+                .embedInCode("Assets/audit.css"), .embedInCode("Assets/clusters.css"),
+                .embedInCode("Assets/clusters.js"), .embedInCode("Assets/components.css"),
+                .embedInCode("Assets/console.css"), .embedInCode("Assets/console.js"), .embedInCode("Assets/diff.css"),
+                .embedInCode("Assets/fleet.css"), .embedInCode("Assets/forms.css"), .embedInCode("Assets/hosts.css"),
+                .embedInCode("Assets/icon.svg"), .embedInCode("Assets/layers.css"), .embedInCode("Assets/live.js"),
+                .embedInCode("Assets/profiles.css"), .embedInCode("Assets/profiles.js"),
+                .embedInCode("Assets/updates.css"),
+            ]),
         module(
             "Hub/HostRegistration",
             ["CorbelAPI", "Effects", "PKI", "APIMachinery", "APIServer", "ControlLoop", "ResourceClient", logging]),
@@ -217,7 +230,14 @@ let package = Package(
                 "APIMachinery", "APIServer", "ControlLoop", "ControllerRuntime", "HTTPServer", "KubeClient",
                 "ResourceClient", "ResourceStore", "StoreEtcd", "StoreSQLite", "ContentStore", "Helm", "OCI", "Packs",
                 "Registry", "ClusterControllers", "EdgeClusterController", "HubSync", "ObjectChecks", "Planning",
-                "Profiles", "Revisions", "Distributions", "Audit", "Console", "HostRegistration", logging,
+                "Profiles", "Revisions", "Distributions", "ImageBuilder", "Accounts", "Administration", "Audit",
+                "Console", "HostRegistration", "Identity", logging,
+            ]),
+        module(
+            "Hub/Identity",
+            [
+                "CorbelAPI", "Digests", "Effects", "Networking", "PKI", "APIMachinery", "APIServer", "ResourceClient",
+                "ResourceStore", "Accounts", logging,
             ]),
 
         module("Simulation/SimulationRunner", ["CorbelAPI", "Effects", "Reports", "Revisions", "Simulator"]),
@@ -234,8 +254,8 @@ let package = Package(
                 "CorbelAPI", "Daemon", "Effects", "EffectsLinux", "Networking", "PKI", "YAML", "APIMachinery",
                 "KubeClient", "ResourceClient", "Bundles", "ContentStore", "Helm", "ImageFormat", "OCI", "Packs",
                 "Registry", "RegistryClient", "ClusterControllers", "Planning", "Profiles", "Reports", "Revisions",
-                "CloudConfig", "HostDisk", "ImageBuilder", "Audit", "HostRegistration", "Hub", "SimulationRunner",
-                "Simulator", "Kubeconfig", argumentParser, logging,
+                "CloudConfig", "HostDisk", "ImageBuilder", "Accounts", "Administration", "Audit", "HostRegistration",
+                "Hub", "Identity", "SimulationRunner", "Simulator", "Kubeconfig", argumentParser, logging,
             ]),
         module(
             "Programs/Kubeconfig",
@@ -387,8 +407,9 @@ let package = Package(
         tests(
             "Hub/ConsoleTests",
             [
-                "CorbelAPI", "Effects", "HTML", "APIServer", "ResourceClient", "ResourceStore", "Reports", "Console",
-                "TestSupport",
+                "CorbelAPI", "Effects", "EffectsLinux", "HTML", "PKI", "APIServer", "ResourceClient", "ResourceStore",
+                "Bundles", "ContentStore", "Helm", "OCI", "Registry", "Profiles", "Reports", "Revisions",
+                "ImageBuilder", "Accounts", "Console", "HostRegistration", "Identity", "TestSupport", logging,
             ]),
         tests(
             "Hub/HostRegistrationTests",
@@ -401,9 +422,15 @@ let package = Package(
             "Hub/HubTests",
             [
                 "CorbelAPI", "Digests", "Effects", "EffectsLinux", "Networking", "PKI", "APIMachinery", "APIServer",
-                "ControlLoop", "KubeClient", "ResourceClient", "ResourceStore", "ContentStore", "OCI", "Packs",
-                "Registry", "Revisions", "Audit", "HostRegistration", "Hub", "corbel", "ClientConformance",
-                "TestKubernetes", "TestSupport", crypto, logging,
+                "ControlLoop", "KubeClient", "ResourceClient", "ResourceStore", "StoreSQLite", "ContentStore", "OCI",
+                "Packs", "Registry", "RegistryClient", "Revisions", "Accounts", "Administration", "Audit",
+                "HostRegistration", "Hub", "corbel", "ClientConformance", "TestKubernetes", "TestSupport", logging,
+            ]),
+        tests(
+            "Hub/IdentityTests",
+            [
+                "CorbelAPI", "Effects", "PKI", "APIServer", "ResourceClient", "ResourceStore", "Accounts", "Identity",
+                "TestSupport", crypto, logging,
             ]),
         tests(
             "Simulation/SimulatorTests",

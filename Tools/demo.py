@@ -3,6 +3,7 @@
 `make demo` installs and builds what this needs, and then runs it; see docs/tutorial.md."""
 
 import argparse
+import json
 import os
 import shlex
 import sys
@@ -122,14 +123,14 @@ class Demo:
             os.chown(file, int(os.environ.get("SUDO_UID", 0)), int(os.environ.get("SUDO_GID", 0)))
 
     def _next_steps(self, lab: Lab) -> str:
-        console = self._forwarded(lab.hub.corbel("console", "--data-dir", lab.hub.data, "--ttl", "24h").strip())
+        setup = json.loads(lab.hub.corbel("console", "--data-dir", lab.hub.data, "--output", "json"))
         directory = shlex.quote(min(os.path.relpath(self.directory), str(self.directory), key=len))
         return f"""
 The cluster {CLUSTER} is green.
 
   Web application  http://127.0.0.1:{self.web_port.port}
   Prometheus       http://127.0.0.1:{self.prometheus_port.port}
-  Console          {console}
+  Console          {self._forwarded(setup["address"])} with the one-time code {setup["code"]}
                    (the hub has a CA of its own, so your browser will warn you)
 
 Three things to try in another terminal, after `source {directory}/env`:

@@ -83,6 +83,7 @@ extension Layering {
             pure("CloudConfig"), pure("Distributions"), pure("HostStateMachine"),
             shell("Datastores"), shell("HostAgent"), shell("HostDisk"), shell("HostLinux"), shell("ImageBuilder"),
 
+            shell("Administration"), shell("Accounts"), shell("Identity", and: ["Dispatch"]),
             shell("Audit"), shell("Console"), shell("HostRegistration"), shell("Hub"),
 
             pure("Simulator"),

@@ -53,7 +53,7 @@ _numbers = itertools.count(1)
 @pytest.fixture
 def namespace(api, request):
     """A new namespace, named after the test."""
-    topic = re.sub(r"[^a-z0-9]+", "-", request.node.originalname.removeprefix("test_").lower())[:40]
+    topic = re.sub(r"[^a-z0-9]+", "-", request.node.originalname.removeprefix("test_").lower())[:40].rstrip("-")
     name = f"{topic}-{next(_numbers)}"
     api.create_namespace({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}})
     return name

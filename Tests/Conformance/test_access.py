@@ -33,7 +33,8 @@ def test_a_role_grants_its_rules(kubectl):
     kubectl.apply(config_map("site", {}))
     ada = kubectl.acting_as("ada")
     assert ada("get", "configmaps", "-o", "name") == "configmap/site\n"
-    assert ada.fails("get", "configmaps", "-A").startswith("Error from server (Forbidden): configmaps is forbidden:")
+    assert "configmap/site\n" in ada("get", "configmaps", "-A", "-o", "name")
+    assert "at the cluster scope" in ada.fails("get", "edgeclusters", "-A")
     assert ada.fails("label", "configmap", "site", "a=b") == denial(kubectl, "patch", "configmaps", "site")
     assert ada.fails("get", "edgehosts") == denial(kubectl, "list", "edgehosts", group="corbel.dev")
     assert kubectl.acting_as("bob").fails("get", "configmaps")

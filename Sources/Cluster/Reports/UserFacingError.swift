@@ -24,7 +24,13 @@ public struct UserFacingError: Error, Hashable {
     }
 
     /// Creates the error for a request that a server has rejected, with a hint that depends on the reason.
-    public init(response error: StatusError) { self.init(error.message, hint: Self.hint(for: error)) }
+    public init(response error: StatusError) {
+        self.init(error.message, hint: Self.hint(for: error))
+        guard error.reason == .invalid, error.causes.count > 1, !error.name.isEmpty else { return }
+        lines =
+            ["\(error.kind) \"\(error.name)\" is invalid:"]
+            + error.causes.map { "    " + Self.oneLine("\($0.field): \($0.message)") }
+    }
 
     /// Returns a failure to connect to a server.
     public static func connection(_ message: String, hint: String) -> UserFacingError {

@@ -19,6 +19,9 @@ public struct Repository: Sendable, Hashable, Comparable, LosslessStringConverti
     /// - Parameter project: The name of a namespace.
     public static func content(of project: String) -> Repository { Repository(valid: "\(project)/content") }
 
+    /// The repository of a project's installers, whose names are its tags.
+    public static func installers(of project: String) -> Repository { Repository(valid: "\(project)/installers") }
+
     /// The first component.
     public var project: String { String(description.prefix { $0 != "/" }) }
 

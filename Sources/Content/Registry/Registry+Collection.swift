@@ -44,6 +44,11 @@ extension Registry {
         return Set(files.map(\.project)).sorted()
     }
 
+    /// Returns the bytes of the blobs and unfinished uploads of each project that has any.
+    public func sizes() async throws -> [String: Int64] {
+        try await storage.files(below: StorageKey.blobs).reduce(into: [:]) { $0[$1.project, default: 0] += $1.size }
+    }
+
     /// Removes the blobs of a project that neither `roots` nor a manifest refers to, and abandoned uploads.
     ///
     /// - Parameter gracePeriod: How long a blob is kept after it was last written, because what refers to it is written

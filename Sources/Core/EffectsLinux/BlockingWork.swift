@@ -3,14 +3,14 @@ import Effects
 import Glibc
 
 /// Runs operations that may block on a disk for seconds outside the small thread pool of Swift's concurrency.
-enum BlockingWork {
+public enum BlockingWork {
     private static let queue = DispatchQueue(label: "corbel.blocking-work", attributes: .concurrent)
     /// The nice value of background work. The kernel derives a thread's I/O priority from it; see ioprio_set(2).
     private static let backgroundNice: Int32 = 10
     private static let longestRest = Duration.seconds(1)
 
     /// Runs `body` to its end, even if the task is cancelled meanwhile.
-    static func run<Value: Sendable>(_ body: @escaping @Sendable () throws -> Value) async throws -> Value {
+    public static func run<Value: Sendable>(_ body: @escaping @Sendable () throws -> Value) async throws -> Value {
         let isBackground = BackgroundPriority.isActive
         return try await withCheckedThrowingContinuation { continuation in
             queue.async { continuation.resume(with: isBackground ? inBackground(body) : Result(catching: body)) }

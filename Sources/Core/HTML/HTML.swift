@@ -11,6 +11,11 @@ public struct HTML: Sendable, Hashable {
 
     /// Creates an element. Attributes that are `nil` are omitted, and a void element ignores `content`.
     public init(_ name: StaticString, _ attributes: Attribute?..., @HTMLBuilder content: () -> HTML = { HTML() }) {
+        self.init(name, attributes: attributes, content: content)
+    }
+
+    /// Creates an element from a list of attributes.
+    public init(_ name: StaticString, attributes: [Attribute?], @HTMLBuilder content: () -> HTML = { HTML() }) {
         markup = "<\(name)"
         for attribute in attributes { if let attribute { markup += attribute.markup } }
         markup += ">"
@@ -23,8 +28,10 @@ public struct HTML: Sendable, Hashable {
     /// Concatenates fragments.
     public init(_ fragments: some Sequence<HTML>) { markup = fragments.map(\.markup).joined() }
 
+    public var isEmpty: Bool { markup.isEmpty }
+
     /// Elements without content and end tag (HTML Standard, "Void elements").
-    private static let voidElements: Set = ["input", "link", "meta"]
+    private static let voidElements: Set = ["br", "hr", "img", "input", "link", "meta"]
 
     private static let specialCharacters = Set("&<>\"'".utf8)
 

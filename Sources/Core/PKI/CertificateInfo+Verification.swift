@@ -69,6 +69,37 @@ extension CertificateInfo {
         return roots
     }
 
+    /// Returns the certificates in a text, in which each is issued by the next, as a TLS server sends them.
+    ///
+    /// Throws `badRequest` if there is none, if the text has anything else, or if they are in another order.
+    public static func chain(in pem: PEM) throws(StatusError) -> [CertificateInfo] {
+        guard pem.text.utf8.count <= PEM.maximumBytes else {
+            throw StatusError(.badRequest, "the chain has more than \(PEM.maximumBytes) bytes")
+        }
+        let documents = try StatusError.mapping("the certificates cannot be read") {
+            try PEMDocument.parseMultiple(pemString: pem.text)
+        }
+        guard !documents.isEmpty, documents.allSatisfy({ $0.discriminator == Certificate.defaultPEMDiscriminator })
+        else { throw StatusError(.badRequest, "expected certificates in PEM, and nothing else") }
+        let chain = try StatusError.mapping("the certificates cannot be read") {
+            try documents.map { try CertificateInfo(der: $0.derBytes) }
+        }
+        for (certificate, next) in zip(chain, chain.dropFirst()) where !certificate.isSigned(by: next) {
+            throw StatusError(
+                .badRequest,
+                "\"\(certificate.subject.commonName)\" is not issued by \"\(next.subject.commonName)\", which follows "
+                    + "it: put the server's certificate first, and each CA after what it has issued")
+        }
+        return chain
+    }
+
+    /// Returns whether the certificate is valid for a DNS name. A wildcard stands for one label (RFC 9525, 6.3).
+    public func covers(_ name: String) -> Bool {
+        let name = name.lowercased()
+        let wildcard = "*" + name.drop { $0 != "." }
+        return dnsNames.contains { [name, wildcard].contains($0.lowercased()) }
+    }
+
     /// The supported extensions.
     private static let known: [ASN1ObjectIdentifier] = [
         .X509ExtensionID.basicConstraints, .X509ExtensionID.keyUsage, .X509ExtensionID.extendedKeyUsage,

@@ -21,7 +21,9 @@ public struct JSONWebKeySet: Sendable {
         token.header["kid"] == nil ? verify(token) : keys.contains { $0.isNamed(by: token) }
     }
 
-    func verify(_ token: JSONWebToken) -> Bool { keys.contains { $0.isNamed(by: token) && $0.verify(token) } }
+    public func verify(_ token: JSONWebToken) -> Bool {
+        keys.contains { $0.isNamed(by: token) && $0.verify(token) }
+    }
 }
 
 /// A key, which determines the algorithm of its signatures, whatever a token says.

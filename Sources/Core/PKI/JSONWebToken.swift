@@ -32,6 +32,11 @@ public struct JSONWebToken: Sendable {
 
     /// The issuer according to the token itself, by which its verifier is chosen.
     public var claimedIssuer: String? { payload["iss"]?.stringValue }
+
+    /// The clients that the token is for, according to the token itself.
+    public var claimedAudiences: [String] {
+        (payload["aud"]?.arrayValue ?? [payload["aud"] ?? .null]).compactMap(\.stringValue)
+    }
 }
 
 extension JSONWebToken {
@@ -45,8 +50,7 @@ extension JSONWebToken {
         func unauthorized(_ problem: String) -> StatusError { StatusError(.unauthorized, "the ID token \(problem)") }
         guard payload["iss"] == .string(issuer) else { throw unauthorized("was not issued by \(issuer)") }
         // As in kube-apiserver, another client (`azp`) may have requested the token for this one.
-        let audiences = payload["aud"]?.arrayValue ?? [payload["aud"] ?? .null]
-        guard audiences.contains(.string(audience)) else { throw unauthorized("is not for the client \(audience)") }
+        guard claimedAudiences.contains(audience) else { throw unauthorized("is not for the client \(audience)") }
         // Seconds as floating-point numbers, because a token may contain fractions, and numbers of any size.
         let time = (now - Timestamp(seconds: 0)) / .seconds(1)
         let tolerance = Self.tolerance / .seconds(1)

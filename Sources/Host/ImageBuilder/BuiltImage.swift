@@ -17,7 +17,7 @@ public struct BuiltImage: Sendable {
     public var pack: Pack {
         var pack = Pack(of: header)
         pack.values = "options:\n  \(header.kind.rawValue):\n    uri: \(uri)\n"
-        if let ownKubernetes { pack.kubernetesVersions = [ownKubernetes] }
+        if header.kind == .system { pack.kubernetesVersions = ownKubernetes.map { [$0] } ?? [] }
         return pack
     }
 }

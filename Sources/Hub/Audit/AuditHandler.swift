@@ -72,6 +72,8 @@ public struct AuditHandler: RequestHandler {
         }
         let isDenied = code == 401 || code == 403
         guard isMutating || isDenied, code != 200 || !Self.isOwnStatusUpdate(request) else { return }
+        var request = request
+        if case .document(let document) = response, let user = document.signedInUser { request.user = user }
         let record = AuditRecord(request, code: code, reason: reason, name: name, at: time.now)
         guard limits.allow(record, of: request.user, isChange: code < 400 && !isConnection) else {
             return await log.omit()

@@ -37,7 +37,7 @@ public struct HostAuthorizer: Authorizer {
         }
     }
 
-    /// Access to paths that name no resource comes from roles, for hosts as for all other users.
+    /// `RoleAuthorizer` lets hosts read the paths that every user may.
     public func decide(_ attributes: PathAttributes) async -> AuthorizationDecision { .denied }
 
     public func rules(of user: UserInfo, in namespace: String) -> RuleList {
@@ -65,6 +65,13 @@ public struct HostAuthorizer: Authorizer {
         case ClusterRevision.groupKind, ClusterUpdate.groupKind:
             guard let cluster = Self.clusterName(of: object) else { return false }
             return edgeHost.consumerCluster == cluster
+        case Secret.groupKind:
+            do {
+                return try await cluster(of: host, edgeHost.consumerCluster)?.isLookalikeOfUserData(object) != true
+            } catch {
+                // Hide the Secret if the cluster cannot be read.
+                return false
+            }
         default: return true
         }
     }

@@ -1,4 +1,5 @@
 public import CorbelAPI
+public import ResourceClient
 
 /// A user's request to one host, for its logs or for a restart.
 ///
@@ -17,6 +18,9 @@ public struct HostRequest: Sendable {
         /// How many bytes of a response are kept. A Secret can contain 1 MiB.
         var responseLimit: Int { self == .logs ? 1_000_000 : 1000 }
     }
+
+    /// How long a request lasts, unless its user chooses otherwise.
+    public static let usualLifetime = Duration.seconds(900)
 
     public let kind: Kind
     private(set) var json: JSONValue
@@ -51,8 +55,11 @@ public struct HostRequest: Sendable {
     /// Distinguishes the request from earlier and later ones.
     public var id: String { json["id"]?.stringValue ?? "" }
 
+    /// The boot that a restart ends.
+    public var bootID: String? { json["bootID"]?.stringValue }
+
     /// Whether the request is no longer delivered. A host that reconnects after days must not restart unexpectedly.
-    func hasExpired(at now: Timestamp) -> Bool {
+    public func hasExpired(at now: Timestamp) -> Bool {
         json["expires"]?.stringValue.flatMap(Timestamp.init(rfc3339:)).map { $0 <= now } ?? true
     }
 
@@ -78,4 +85,12 @@ extension EdgeHost {
 
     /// Returns the last request of a kind; `nil` if there is none.
     public func request(_ kind: HostRequest.Kind) -> HostRequest? { HostRequest(kind, of: self) }
+}
+
+extension ResourceClient {
+    /// Returns the logs that a host has sent last; `nil` if they have been deleted.
+    public func logs(of host: EdgeHost) async throws -> String? {
+        let secret = try await find(host.logsKey).map { Secret($0) }
+        return secret?.encodedData["logs"].flatMap(Base64.decode).map { String(decoding: $0, as: UTF8.self) }
+    }
 }

@@ -29,7 +29,7 @@ public import ResourceClient
 /// that has a certificate of this hub but no EdgeHost, after a deletion or a restore of the hub, waits for approval.
 ///
 /// An EdgeHost belongs to the key in `spec.signingRequestDigest`, or else to the first key that registered. Other keys
-/// are rejected while the EdgeHost exists.
+/// are rejected while the EdgeHost exists. Without a valid token, they get the same response as if it did not exist.
 public struct RegistrationHandler: RequestHandler {
     public static let pathPrefix = "/registration/v1alpha1/"
 
@@ -177,6 +177,7 @@ public struct RegistrationHandler: RequestHandler {
             try checkValidity(of: token)
             return try await create(name, request, from: token, labels: labels)
         }
+        if !existing.admitsWithoutToken(request) { try checkValidity(of: token) }
         try check(request, for: existing)
         // A host that registers again because a response was lost does not count as another use, and decisions made
         // about it in the meantime remain.
@@ -188,7 +189,7 @@ public struct RegistrationHandler: RequestHandler {
             if existing.expectedKeyDigest == nil { try await use(token) }
         } catch let error as StatusError where error.reason == .unauthorized {
             // The EdgeHost was pre-created: it waits for approval, as it would without a token.
-            try requireKnownKey(of: existing, request)
+            guard existing.admitsWithoutToken(request) else { throw error }
             return existing
         }
         var host = try await approve(existing, by: token)
@@ -282,8 +283,12 @@ public struct RegistrationHandler: RequestHandler {
         host.signingRequestDigest = request.publicKeyDigest
         host.labels = token.hostLabels.merging(labels) { ofToken, _ in ofToken }
         host.registrationToken = token.name
-        // Check the budget first: a throttled host registers again, which must not count as another use.
+        // Check the budget and the tenant's limit first: a refused host registers again, which must not count as
+        // another use.
         try budget.spend(on: host)
+        var dryRun = WriteOptions(fieldManager: "registration")
+        dryRun.isDryRun = true
+        _ = try await client.create(Unstructured(host), dryRun)
         try await use(token)
         host = try await client.create(host, by: "registration")
         // A new object is stored without a status.
@@ -301,30 +306,19 @@ public struct RegistrationHandler: RequestHandler {
             recreated.signingRequestDigest = request.publicKeyDigest
             known = try await client.create(recreated, by: "registration")
         }
-        if known?.accepts(request) != true {
+        if known?.admitsWithoutToken(request) != true {
             // A host that has lost its certificate does not know which namespace its token determined.
             known = try await host(registeredAs: name, with: request) ?? known
         }
-        guard let host = known else {
+        // Anyone can send this request, so every refusal is the same and has nothing but what the request has.
+        guard let host = known, host.admitsWithoutToken(request) else {
             throw StatusError(
                 .unauthorized,
-                "no token was sent, and the EdgeHost \(namespace)/\(name) does not exist: send a token, or approve "
-                    + "the host's pairing code"
-            )
+                "no token was sent, and there is no EdgeHost \(namespace)/\(name) for this host's key: send a token, "
+                    + "or approve the host's pairing code; if another machine had this name, choose a new one")
         }
         try check(request, for: host)
-        try requireKnownKey(of: host, request)
         return host
-    }
-
-    /// Refuses a host without a valid token if its EdgeHost was approved for any key: any machine could claim it.
-    private func requireKnownKey(of host: EdgeHost, _ request: SigningRequest) throws {
-        guard host.isApproved, host.expectedKeyDigest == nil else { return }
-        throw StatusError(
-            .unauthorized,
-            "the EdgeHost \(host.namespace)/\(host.name) was approved before its key was known: set "
-                + "spec.signingRequestDigest to \(request.publicKeyDigest) if that is the digest of this host's key, "
-                + "or send a valid token")
     }
 
     /// Returns whether the host presents a certificate that this hub has issued to its key under this name.
@@ -465,6 +459,12 @@ extension EdgeHost {
     /// Whether this key may register as the host.
     fileprivate func accepts(_ request: SigningRequest) -> Bool {
         expectedKeyDigest.map { PairingCode($0)?.matches(request.publicKeyDigest) == true } ?? true
+    }
+
+    /// Whether this key may register as the host, or learn that it is revoked, without a valid token. An EdgeHost that
+    /// was approved for any key needs one: any machine could claim it.
+    fileprivate func admitsWithoutToken(_ request: SigningRequest) -> Bool {
+        expectedKeyDigest == nil ? !self.isApproved && !self.isRevoked : accepts(request)
     }
 
     /// Whether this key has registered before.

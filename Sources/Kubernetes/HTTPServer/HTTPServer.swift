@@ -32,6 +32,8 @@ public struct HTTPServer: Service {
         public var privateKey: [UInt8]
         /// The CAs whose client certificates are accepted, PEM.
         public var clientCAs: [[UInt8]]
+        /// The certificate for certain server names, in place of ``certificate``.
+        public var namedCertificate: NamedCertificate?
         /// The maximum length of a request body.
         public var bodyLimit: Int
         /// The memory budget for the requests of all connections, in bytes. Responses have a second budget of the same
@@ -42,13 +44,14 @@ public struct HTTPServer: Service {
 
         public init(
             host: String, port: Int, certificate: [UInt8], privateKey: [UInt8], clientCAs: [[UInt8]],
-            bodyLimit: Int = 3 << 20
+            namedCertificate: NamedCertificate? = nil, bodyLimit: Int = 3 << 20
         ) {
             self.host = host
             self.port = port
             self.certificate = certificate
             self.privateKey = privateKey
             self.clientCAs = clientCAs
+            self.namedCertificate = namedCertificate
             self.bodyLimit = bodyLimit
         }
 
@@ -83,7 +86,9 @@ public struct HTTPServer: Service {
         onListening: @escaping @Sendable (Int) async -> Void = { _ in }
     ) throws {
         self.configuration = configuration
-        certificate = configuration.isPlaintext ? nil : try ServingCertificate(configuration.tls)
+        certificate =
+            configuration.isPlaintext
+            ? nil : try ServingCertificate(configuration.tls, named: configuration.namedCertificate)
         requestBudget = MemoryBudget(bytes: configuration.memoryBudget, bodyLimit: configuration.bodyLimit)
         responseBudget = MemoryBudget(bytes: configuration.memoryBudget, bodyLimit: configuration.bodyLimit)
         self.logger = logger

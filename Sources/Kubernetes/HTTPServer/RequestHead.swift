@@ -19,8 +19,24 @@ extension RequestHead {
     /// The number of bytes of a streamed body that are gathered for its handler, to keep the cost per byte low.
     static let streamedChunkSize = 512 << 10
 
-    /// Whether the request is for the registry, whose bodies are streamed.
-    var isForRegistry: Bool { target.hasPrefix(APIRequest.registryPrefix) }
+    /// Returns whether the handler reads the body, of any length: for the registry, and for uploads to the console.
+    static func isStreamed(_ target: String, _ fields: HPACKHeaders) -> Bool {
+        if target.hasPrefix(APIRequest.registryPrefix) { return true }
+        return fields.first(name: "content-type")?.hasPrefix("multipart/form-data") == true
+            && isForConsole(target, fields)
+    }
+
+    private static func isForConsole(_ target: String, _ fields: HPACKHeaders) -> Bool {
+        APIRequest.isForConsole(path: target.prefix { $0 != "?" }, accept: fields.first(name: "accept") ?? "")
+    }
+
+    private var isForRegistry: Bool { target.hasPrefix(APIRequest.registryPrefix) }
+
+    /// The `Cookie` headers, which the API ignores.
+    private var cookies: [String] {
+        let cookies = fields["cookie"]
+        return !cookies.isEmpty && Self.isForConsole(target, fields) ? cookies : []
+    }
 
     /// Returns the API request, still anonymous and without its body.
     func apiRequest() throws(StatusError) -> APIRequest {
@@ -33,7 +49,8 @@ extension RequestHead {
             user: .anonymous, impersonation: Impersonation(fields), source: source)
         request.ifNoneMatch = fields.first(name: "if-none-match") ?? ""
         request.isCrossOrigin = isCrossOrigin
-        request.signInCookie = SignInCookie.content(in: fields["cookie"])
+        request.isOpenedDirectly = fields.first(name: "sec-fetch-site") == "none"
+        request.cookies = cookies
         for name in isForRegistry ? ["range", "content-range", "cache-control"] : [] {
             if let value = fields.first(name: name) { request.fields.append((name, value)) }
         }
@@ -56,9 +73,7 @@ extension RequestHead {
     }
 
     /// The bearer token in the browser's session cookie, if the request is for a page.
-    var sessionToken: String? {
-        SessionCookie.token(in: fields["cookie"], path: target)
-    }
+    var sessionToken: String? { SessionCookie.token(in: cookies) }
 
     /// Whether a browser sent the request on behalf of another origin. Current browsers report this in
     /// `Sec-Fetch-Site`. Older ones send only `Origin`, so any request with that header counts as cross-origin. Other

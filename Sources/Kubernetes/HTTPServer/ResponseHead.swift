@@ -22,6 +22,7 @@ struct ResponseHead {
     private mutating func add(_ name: String, _ value: String) { fields.append((name, value)) }
 
     private mutating func add(_ document: APIResponse.Document) {
+        if document.fields.contains(where: { $0.name == "cache-control" }) { fields = [] }
         status = document.status
         length = document.body.count
         add("content-type", document.contentType)

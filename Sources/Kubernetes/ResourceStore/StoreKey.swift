@@ -1,4 +1,4 @@
-/// The key of an object in a store: `/<tenant>/<group>/<resource>/<namespace>/<name>`.
+/// The key of an object in a store: `/default/<group>/<resource>/<namespace>/<name>`.
 ///
 /// Keys are compared and sorted by their UTF-8 bytes, regardless of Unicode equivalence: an `é` in one scalar and an
 /// `é` in two are different keys. The same type serves as the prefix of a list or a watch. A prefix selects by bytes

@@ -13,11 +13,18 @@ public enum CorbelCommands {
         CommandGroup(
             name: "Host and site",
             subcommands: [Host.self, Token.self, SiteKubeconfig.self, Connect.self, ForceDetachCommand.self]),
+        CommandGroup(name: "Tenant", subcommands: [TenantCommand.self, ProjectCommand.self]),
+        CommandGroup(
+            name: "User",
+            subcommands: [
+                Login.self, UserCommand.self, TeamCommand.self, RoleCommand.self, APIKeyCommand.self,
+                SessionCommand.self, IdentityProviderCommand.self,
+            ]),
         CommandGroup(
             name: "Hub",
             subcommands: [
                 Serve.self, ConsoleAddress.self, BackupCommand.self, Restore.self, Migrate.self, AuditCommand.self,
-                RegistryCommand.self,
+                RegistryCommand.self, SystemCommand.self, CertificateCommand.self,
             ]),
         CommandGroup(name: "Other", subcommands: [SimCommand.self, Version.self, Rehearse.self]),
     ]

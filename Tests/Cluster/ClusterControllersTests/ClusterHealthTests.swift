@@ -30,6 +30,20 @@ import Testing
         #expect(health.reasons == (expected == "Green" ? [] : ["ResourceThreshold"]))
     }
 
+    @Test("A problem changes only its own check, and appears in the details of its host")
+    func reportsChecksAndMembers() {
+        var world = TestWorld.running()
+        world.step()
+        let before = world.clusterAtSite.healthChecks
+        #expect(before.map { $0.name } == HealthCheck.Name.allCases)
+        world.site.change(HostMachine.self, "edge-b") { $0.json["status", "datastore", "healthy"] = false }
+        world.step()
+        let cluster = world.clusterAtSite
+        let changed = cluster.healthChecks.filter { !before.contains($0) }
+        #expect(changed.map { $0.name } == [.datastore] && changed.first?.level == .yellow)
+        #expect(cluster.memberDetails.compactMap { $0.datastore } == [.voter, .unhealthy, .voter])
+    }
+
     @Test("One unhealthy etcd member of three is yellow, and two are red")
     func reportsUnhealthyMembers() {
         func health(_ hosts: [String]) -> String {

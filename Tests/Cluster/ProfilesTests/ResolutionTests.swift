@@ -224,6 +224,12 @@ struct ResolutionTests {
         #expect(problems.contains { $0.contains("options.kubernetes.uri") && $0.contains(message) }, "\(problems)")
     }
 
+    @Test("A system without Kubernetes needs a Kubernetes image")
+    func requiresKubernetesImage() {
+        let problems = fixture.with { $0.kubernetesInSystem = [] }.problems
+        #expect(problems.contains { $0.contains("options.kubernetes.uri") && $0.contains("contains no Kubernetes") })
+    }
+
     @Test("A sensitive value stays in its Secret")
     func keepsSensitiveValueInSecret() throws {
         let fixture = fixture.with {

@@ -68,7 +68,7 @@ struct StackFixture: CustomTestStringConvertible {
     var respond: @Sendable (ResolutionRequest) -> ResolutionResult = { _ in .failure("unexpected") }
     var usesAddOn = true
     /// The versions of Kubernetes that the system's pack names.
-    var kubernetesInSystem: [String] = []
+    var kubernetesInSystem: [String]?
     var cluster: JSONValue = [
         "apiVersion": "corbel.dev/v1alpha1", "kind": "EdgeCluster",
         "metadata": ["name": "berlin", "namespace": "site", "uid": "u-1"],
@@ -120,7 +120,7 @@ struct StackFixture: CustomTestStringConvertible {
                 "name": .string(name), "version": .string(version), "layer": .string(layer),
                 "values": .string(name == "web" ? webPack : ""),
             ]
-            if layer == "os", !kubernetesInSystem.isEmpty {
+            if layer == "os", let kubernetesInSystem {
                 pack.spec["kubernetesVersions"] = JSONValue(kubernetesInSystem)
             }
             for (key, value) in webSpec.objectValue ?? [:] where name == "web" { pack.spec[key] = value }

@@ -97,6 +97,20 @@ struct BundleTests {
         }
     }
 
+    @Test("An installer outlasts garbage collection")
+    func storesInstaller() async throws {
+        try await ScratchDirectory.with { directory in
+            let (files, registry) = (LinuxFiles(), Registries(in: directory).upstream)
+            try await files.writeDurably("\(directory)/a.iso", [1, 2, 3], mode: 0o600)
+            let pushed = try await ImageMirror(store: registry, project: "shop")
+                .pushInstaller("\(directory)/a.iso", files: files, as: "a")
+            #expect(try await registry.collectGarbage(in: "shop", keeping: [], gracePeriod: .zero).isEmpty)
+            #expect(try await registry.installer("a", of: "shop") == pushed)
+            let bytes = try await registry.bytes(ofBlob: pushed.file.digest, in: .installers(of: "shop"), limit: 3)
+            #expect(bytes == [1, 2, 3])
+        }
+    }
+
     @Test("Each bundle needs those before it, and an index arrives with its digest and only the wanted platform")
     func incremental() async throws {
         try await ScratchDirectory.with { directory in

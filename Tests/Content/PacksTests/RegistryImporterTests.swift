@@ -72,8 +72,8 @@ struct RegistryImporterTests {
     @Test(
         "A package is refused if it differs from the index, or if the hub must not connect to its server",
         arguments: [
-            ("https://storage.example/1", "differs"), ("http://storage.example/1", "only from https"),
-            ("https://a@127.0.0.1/", "only from https"), ("//localhost:7443/", "loopback"),
+            ("https://storage.example/1", "differs"), ("http://storage.example/1", "only to https"),
+            ("https://a@127.0.0.1/", "only to https"), ("//localhost:7443/", "loopback"),
             ("https://169.254.169.254/", "link-local"), ("https://[::ffff:7f00:1]/", "loopback"),
             ("https://[fe80::1]/", "link-local"), ("https://2130706433/", "loopback"),
         ])

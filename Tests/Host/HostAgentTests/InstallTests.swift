@@ -88,13 +88,18 @@ struct InstallTests {
         #expect(NewHost.name(registration, ids: ids, serialNumber: serialNumber, mac: "00:00:5e:00:53:01") == expected)
     }
 
-    @Test("A new host merges its site's user data, configures its agent once, and keeps the token in one file")
-    func firstBoot() async throws {
+    @Test(
+        "A new host merges its site's user data, configures its agent once, and keeps the token in one file",
+        arguments: [true, false])
+    func firstBoot(installerKnowsHub: Bool) async throws {
         let ca = "-----BEGIN CERTIFICATE-----\nMIIAAQA=\n-----END CERTIFICATE-----\n"
-        let installer: JSONValue = ["corbel": ["hub": ["url": "https://hub:7443", "ca": .string(ca)]]]
+        let hub: JSONValue = ["corbel": ["hub": ["url": "https://hub:7443", "ca": .string(ca)]]]
+        let installer: JSONValue = installerKnowsHub ? hub : [:]
+        var site: JSONValue = installerKnowsHub ? [:] : hub
+        site["corbel", "hub", "token"] = "secret"
         let files = MemoryFiles([
             "/data/installer-user-data.json": installer.encodedText, "/data/user-data.json": installer.encodedText,
-            "/run/corbel-cidata/user-data": "#cloud-config\n" + #"{"corbel": {"hub": {"token": "secret"}}}"#,
+            "/run/corbel-cidata/user-data": "#cloud-config\n" + site.encodedText,
         ])
         let interfaces = """
             [{"ifname": "a", "address": "02:01",

@@ -70,7 +70,7 @@ struct RegistrationScreenTests {
         for part in [text, "3f5a-91c2-07be-44d1-a8e0", TestHost.address] {
             #expect(lines.contains { $0.contains(part) }, "\(part)")
         }
-        let url = "https://hub.example.com:7443/console/hosts/shops/\(name)/\(Self.digits)"
+        let url = "https://hub.example.com:7443/hosts/shops/\(name)/pair/\(Self.digits)"
         #expect(try await scan(lines) == (hasQRCode ? url : ""))
     }
 

@@ -29,6 +29,23 @@ struct RolloutChartTests {
         #expect(rows.map(\.expected) == [.seconds(10) ... .seconds(140), .seconds(150) ... .seconds(290), nil])
     }
 
+    @Test("Each step ends when the next begins, and a host's clock cannot move one out of the rollout")
+    func showsSteps() throws {
+        func time(_ seconds: Int) -> JSONValue { .string((Self.now + .seconds(seconds - 100)).rfc3339) }
+        let phases = [("Downloading", -50), ("Writing", 20), ("Prepared", 30), ("Applying", 60), ("Rebooting", 70)]
+        let transitions = JSONValue.array(phases.map { ["phase": .string($0.0), "since": time($0.1)] })
+        let first: JSONValue = ["name": "a", "phase": "Applying", "startedAt": time(40), "phases": transitions]
+        let second: JSONValue = ["name": "b", "phase": "Draining", "startedAt": time(90)]
+        var update = Samples.update()
+        update.json["status"] = ["phase": "Progressing", "startedAt": time(0), "hosts": [first, second]]
+        let chart = try #require(RolloutChart(update, now: Self.now))
+        let steps = chart.rows.flatMap(\.steps)
+        #expect(steps.map(\.kind) == [.download, .write, .drain, .apply, .reboot, .drain])
+        #expect(steps.map(\.span.lowerBound.components.seconds) == [0, 20, 40, 60, 70, 90])
+        #expect(steps.map(\.span.upperBound.components.seconds) == [20, 30, 60, 70, 100, 100])
+        #expect(chart.svg.markup.contains("<title>Reboot: 30s</title>"))
+    }
+
     @Test("The bar of a host that rolled back ends when it did, so that it does not outgrow the others")
     func endsBarAtRollback() throws {
         var update = Samples.update()

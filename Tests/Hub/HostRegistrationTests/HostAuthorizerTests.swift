@@ -38,7 +38,9 @@ struct HostAuthorizerTests {
         for cluster in ["c1", "c2"] {
             let suffixes = ["-passwords", ".layer.db", "-dns"]
             for name in [EdgeCluster.userDataDocumentName(cluster)] + suffixes.map({ cluster + $0 }) {
-                try await store(Unstructured(Secret(namespace: "default", name: name)))
+                var secret = Secret(namespace: "default", name: name)
+                if name.hasSuffix("-user-data") { secret.labels = [WellKnown.clusterName: cluster] }
+                try await store(Unstructured(secret))
             }
         }
         for host in ["cp1", "w1", "x1"] {
@@ -221,6 +223,18 @@ struct HostAuthorizerTests {
         #expect(await status("GET SECRETS/c1-1-a-bootstrap", host) == 403)
         let other = try await hub.approvedHost("1-a", cluster: "c1")
         #expect(await status("GET SECRETS/c1-1-a-bootstrap", other) == 200)
+    }
+
+    @Test("A Secret that only has the name of a cluster's user data is hidden, unless the cluster names it")
+    func hidesLookalikeUserData() async throws {
+        let options = WriteOptions(fieldManager: "test")
+        let secret = Secret.key(namespace: "default", name: "c1-user-data")
+        _ = try await hub.client.patch(secret, .merge, ["metadata": ["labels": .null]], subresource: nil, options)
+        #expect(await status("GET SECRETS/c1-user-data", controlPlane) == 404)
+        let cluster = EdgeCluster.key(namespace: "default", name: "c1")
+        let patch: JSONValue = ["spec": ["variablesFrom": [["name": "c1-user-data"]]]]
+        _ = try await hub.client.patch(cluster, .merge, patch, subresource: nil, options)
+        #expect(await status("GET SECRETS/c1-user-data", controlPlane) == 200)
     }
 
     @Test("A control-plane host has access to its own cluster only")

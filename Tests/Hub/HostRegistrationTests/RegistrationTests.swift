@@ -208,7 +208,7 @@ struct RegistrationTests {
         #expect(try await hub.register("h1", key, token: text).status == 202)
         #expect(try await hub.register("precreated", PrivateKey(), token: text).status == 202)
         #expect(try await hub.register("stranger", PrivateKey(), token: text).status == 401)
-        #expect(try await hub.register("h1", PrivateKey(), token: text).status == 409)
+        #expect(try await hub.register("h1", PrivateKey(), token: text).status == 401)
         try await hub.change("h1", in: "other") { $0.isApproved = true }
         #expect(try await hub.register("h1", key, token: text).status == 201)
     }
@@ -249,7 +249,22 @@ struct RegistrationTests {
         _ = try await hub.client.create(host, by: "test")
         let response = try await hub.register("h1", key, token: text)
         #expect(response.status == 401)
-        #expect(response.message.contains("set spec.signingRequestDigest to \(try key.publicKeyDigest)"))
+        #expect(response.message.contains("was revoked"))
+    }
+
+    @Test(
+        "Without a valid token, another key learns nothing about a host, not even that it exists",
+        arguments: [false, true])
+    func hidesHostsFromStrangers(hasRevokedToken: Bool) async throws {
+        var token: String?
+        if hasRevokedToken { token = try await hub.token(in: "default", ["revoked": true]) }
+        let absent = try await hub.register("h1", key, token: token)
+        #expect(absent.status == 401)
+        #expect(try await hub.register("h1", PrivateKey(), token: try await hub.token()).status == 201)
+        for isRevoked in [false, true] {
+            try await hub.change("h1") { ($0.consumerCluster, $0.isRevoked) = ("shop", isRevoked) }
+            #expect(try await hub.register("h1", key, token: token).json == absent.json)
+        }
     }
 
     @Test("Registration without a token: an EdgeHost in advance, a key to compare, approval, then a certificate")
@@ -261,7 +276,7 @@ struct RegistrationTests {
         let waiting = try await hub.register("h1", key, token: nil)
         #expect(waiting.status == 202)
         #expect(waiting.json["publicKeyDigest"] == .string(try key.publicKeyDigest))
-        #expect(try await hub.register("h1", PrivateKey(), token: nil).status == 409)
+        #expect(try await hub.register("h1", PrivateKey(), token: nil).status == 401)
         try await hub.change("h1") { $0.isApproved = true }
         #expect(try await hub.register("h1", key, token: nil).status == 201)
     }
@@ -275,7 +290,7 @@ struct RegistrationTests {
         host.signingRequestDigest = PairingCode(ofKey: try key.publicKeyDigest).digits
         _ = try await hub.client.create(host, by: "test")
         let project: JSONValue = ["namespace": "other"]
-        #expect(try await hub.register("h1", PrivateKey(), token: token, project).status == (token == nil ? 409 : 401))
+        #expect(try await hub.register("h1", PrivateKey(), token: token, project).status == 401)
         #expect(try await hub.register("h1", key, token: token).status == 401, "the host chooses its project")
         #expect(try await hub.register("h1", key, token: token, project).status == 201)
     }
@@ -295,9 +310,9 @@ struct RegistrationTests {
         _ = try await hub.client.create(host, by: "test")
         let response = try await hub.register("h1", key, token: nil)
         #expect(response.status == 401)
-        #expect(response.message.contains("spec.signingRequestDigest"))
+        #expect(response.message.contains("approve the host's pairing code"))
         try await hub.change("h1") { $0.json["spec", "signingRequestDigest"] = .string(try key.publicKeyDigest) }
-        #expect(try await hub.register("h1", PrivateKey(), token: nil).status == 409)
+        #expect(try await hub.register("h1", PrivateKey(), token: nil).status == 401)
         #expect(try await hub.register("h1", key, token: nil).status == 201)
     }
 
@@ -310,13 +325,13 @@ struct RegistrationTests {
             $0.isApproved = true
             $0.json["spec", "signingRequestDigest"] = .string(try key.publicKeyDigest)
         }
-        #expect(try await hub.register("h1", otherKey, token: nil).status == 409)
+        #expect(try await hub.register("h1", otherKey, token: nil).status == 401)
         let user = try await hub.register("h1", key, token: nil).user()
         let newKey = PrivateKey()
         let body: JSONValue = ["signingRequest": .string(try hub.request(newKey))]
         #expect(await hub.post("renew", body, as: user).status == 201)
         #expect(try await hub.register("h1", newKey, token: nil).status == 201)
-        #expect(try await hub.register("h1", key, token: nil).status == 409)
+        #expect(try await hub.register("h1", key, token: nil).status == 401)
     }
 
     @Test("A host learns the key that signs revisions when it registers and with each renewal")

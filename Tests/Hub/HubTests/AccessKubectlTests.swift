@@ -53,9 +53,8 @@ struct AccessKubectlTests {
             let viewer = "\(Self.ada) --as-group=viewers"
             #expect(try await eventually(hub, "get edgeclusters \(viewer)").isEmpty)
             #expect(try await hub.kubectl("get secrets \(viewer)", expecting: 1).contains("forbidden"))
-            #expect(
-                try await hub.kubectl("get edgeclusters -A \(viewer)", expecting: 1).contains("at the cluster scope")
-            )
+            #expect(try await hub.kubectl("get namespaces -o name \(viewer)") == "namespace/default\n")
+            #expect(try await hub.kubectl("get secrets -A \(viewer)", expecting: 1).contains("at the cluster scope"))
             try await hub.kubectl(
                 "create clusterrole more --verb=get --resource=leases.coordination.k8s.io")
             try await hub.kubectl(

@@ -37,6 +37,12 @@ struct CatalogSyncTests {
             var synced = PackRegistry(try await client.get(key))
             #expect(synced.isTrue(.ready) && synced.packCount == 1 && synced.lastSyncTime != nil)
 
+            synced.annotations["corbel.dev/sync-requested"] = "now"
+            _ = try await client.update(synced, by: "test")
+            for _ in 1...2 { try await sync.pass(&due) }
+            #expect(http.calls.count == 3)
+
+            synced = PackRegistry(try await client.get(key))
             synced.url = "https://charts.example/private"
             _ = try await client.update(synced, by: "test")
             try await sync.pass(&due)

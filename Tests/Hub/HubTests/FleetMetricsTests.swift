@@ -31,6 +31,7 @@ struct FleetMetricsTests {
     private func host(_ name: String, _ spec: JSONValue, _ reachable: Condition.Status?) -> Unstructured {
         var host = EdgeHost(namespace: "shops", name: name)
         host.spec = spec
+        if name != "expected" { host.certificateExpiry = Self.now }
         if let reachable { host.set(Condition(.reachable, reachable, reason: "Test"), now: Self.now) }
         return Unstructured(host)
     }
@@ -41,6 +42,7 @@ struct FleetMetricsTests {
         let found = lines(
             host("a", inUse, .isTrue), host("b", inUse, .isTrue), host("c", inUse, .isFalse),
             host("free", ["approved": true], .isFalse), host("new", [:], nil), host("started", inUse, .unknown),
+            host("expected", ["approved": true], .isFalse),
             host("stolen", ["approved": true, "revoked": true], .isFalse),
             host("serviced", ["approved": true, "maintenance": true], .isFalse))
         #expect(
@@ -48,7 +50,7 @@ struct FleetMetricsTests {
                 "corbel_hosts shops InUse False 1", "corbel_hosts shops InUse True 2",
                 "corbel_hosts shops InUse Unknown 1", "corbel_hosts shops Maintenance False 1",
                 "corbel_hosts shops Ready False 1", "corbel_hosts shops Revoked False 1",
-                "corbel_hosts shops Unapproved Unknown 1",
+                "corbel_hosts shops Unapproved Unknown 1", "corbel_hosts shops Unregistered False 1",
                 "corbel_host_unreachable_since_timestamp_seconds shops  free \(Self.seconds)",
                 "corbel_host_unreachable_since_timestamp_seconds shops shop-1 c \(Self.seconds)",
             ])

@@ -92,6 +92,14 @@ struct HubAdmissionTests {
         #expect(try await host.updateStatus(forged, by: "test").status == expected)
     }
 
+    @Test("A host cannot report a member of the control plane that no user has put there")
+    func hostCannotPromoteWorker() async throws {
+        let host = try await host()
+        var forged = try await cluster(status: ["owner": "Site", "epoch": 2, "controlPlaneMembers": ["leaving"]])
+        forged.controlPlaneMembers = ["leaving", "m1", "worker"]
+        #expect(try await host.updateStatus(forged, by: "test").controlPlaneMembers == ["leaving", "m1"])
+    }
+
     @Test("A host can write only its site's restore report to a restored cluster")
     func hostWritesOnlyRestoreReport() async throws {
         let host = try await host()

@@ -21,10 +21,11 @@ struct RunningHub: Sendable {
 
     /// Serves from a new directory while `body` runs.
     static func with(
-        time: any TimeSource = SystemClock(), _ body: @escaping @Sendable (RunningHub) async throws -> Void
+        time: any TimeSource = SystemClock(), store: MemoryStore = MemoryStore(),
+        _ body: @escaping @Sendable (RunningHub) async throws -> Void
     ) async throws {
         try await ScratchDirectory.with { directory in
-            try await serve(from: directory + "/data", time: time) { ready in
+            try await serve(from: directory + "/data", time: time, store: store) { ready in
                 try await body(RunningHub(directory: directory, url: ready.url, kubeconfig: ready.kubeconfigPath))
             }
         }
@@ -32,7 +33,7 @@ struct RunningHub: Sendable {
 
     static func serve(
         from directory: String, host: String = "127.0.0.1", port: Int = 0, alternativeNames: [String] = [],
-        time: any TimeSource = SystemClock(),
+        time: any TimeSource = SystemClock(), store: MemoryStore = MemoryStore(),
         _ body: @escaping @Sendable (HubServer.Readiness) async throws -> Void
     ) async throws {
         let server = HubServer(
@@ -44,7 +45,7 @@ struct RunningHub: Sendable {
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask {
                 do {
-                    try await server.run(store: MemoryStore()) { continuation.yield($0) }
+                    try await server.run(store: store) { continuation.yield($0) }
                 } catch is CancellationError {
                     return
                 }
@@ -148,12 +149,22 @@ struct RunningHub: Sendable {
     func withClient(
         using registry: ResourceRegistry = .hub, _ body: (KubeClient) async throws -> Void
     ) async throws {
+        try await body(KubeClient(server: url, httpClient: try await http(), registry: registry, discoversKinds: true))
+    }
+
+    /// Returns an HTTP client with the administrator's certificate.
+    func http() async throws -> any HTTPClient {
         let pki = directory + "/data/pki"
         let identity = ClientIdentity(
             caBundle: try await Self.files.read("\(pki)/ca.pem", limit: 1 << 16),
             certificate: try await Self.files.read("\(pki)/admin.pem", limit: 1 << 16),
             privateKey: try await Self.files.read("\(pki)/admin.key", limit: 1 << 16))
-        try await body(
-            KubeClient(server: url, httpClient: try TLSHTTPClient(identity), registry: registry, discoversKinds: true))
+        return try TLSHTTPClient(identity)
+    }
+
+    /// Returns an HTTP client without a certificate.
+    func anonymousHTTP() async throws -> any HTTPClient {
+        let caBundle = try await Self.files.read(directory + "/data/pki/ca.pem", limit: 1 << 16)
+        return try TLSHTTPClient(ClientIdentity(caBundle: caBundle))
     }
 }

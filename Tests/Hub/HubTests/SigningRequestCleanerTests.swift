@@ -92,6 +92,8 @@ struct SigningRequestCleanerTests {
                 ca: try .selfSigned(commonName: "hub", now: clock.now, random: CountedRandom()),
                 client: client, time: clock, random: CountedRandom(), logger: quiet),
             revisions: RevisionSigner(client: client, key: try Signer().verifier, time: clock, logger: quiet),
+            tenants: TenantController(
+                client: client, usage: TenantUsage(store: store, client: client), time: clock, logger: quiet),
             blobs: { try await clock.sleep(for: .seconds(1 << 30)) })
         func remaining() async throws -> [String] {
             try await client.list(CertificateSigningRequest.self).map(\.name) + client.list(Event.self).map(\.name)

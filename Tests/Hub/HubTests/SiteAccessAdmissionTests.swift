@@ -22,6 +22,8 @@ struct SiteAccessAdmissionTests {
         }
 
         func maySee(_ object: Unstructured, user: UserInfo) async -> Bool { true }
+
+        func seesEverything(_ user: UserInfo) -> Bool { true }
     }
 
     private func ada(_ permissions: String...) -> any ResourceClient {

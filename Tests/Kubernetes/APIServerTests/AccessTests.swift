@@ -100,10 +100,11 @@ struct AccessTests {
             deleted.message
                 == "configmaps \"one\" is forbidden: User \"ada\" cannot delete resource \"configmaps\" in API group "
                 + "\"\" in the namespace \"default\"")
-        let everywhere = await server.send("GET", "/api/v1/configmaps", as: Self.ada)
+        #expect(await server.send("GET", "/api/v1/configmaps", as: Self.ada).json.names == ["one"])
+        let everywhere = await server.send("GET", "/api/v1/secrets", as: Self.ada)
         #expect(
             everywhere.message
-                == "configmaps is forbidden: User \"ada\" cannot list resource \"configmaps\" in API group \"\" at the "
+                == "secrets is forbidden: User \"ada\" cannot list resource \"secrets\" in API group \"\" at the "
                 + "cluster scope")
         let unknown = await server.send("GET", "/apis/nobody.example/v1/things", as: Self.ada)
         #expect(unknown.status == 403)

@@ -41,7 +41,7 @@ struct GarbageCollectorTests {
 
         func admit(_ request: AdmissionRequest) -> Unstructured { request.object }
 
-        func admitDeletion(of object: Unstructured) throws {
+        func admitDeletion(of object: Unstructured, by user: UserInfo) throws {
             guard object.name == "dependent" else { return }
             let isRejected = isFirst.withLock { isFirst in
                 defer { isFirst = false }

@@ -18,7 +18,7 @@ final class Interference: AdmissionPlugin {
         return request.object
     }
 
-    func admitDeletion(of object: Unstructured) async { await interfere(with: object) }
+    func admitDeletion(of object: Unstructured, by user: UserInfo) async { await interfere(with: object) }
 
     private func interfere(with object: Unstructured) async {
         guard object.name == name else { return }

@@ -7,7 +7,7 @@ import Testing
 
 @Suite("Requests from browsers")
 struct RequestHeadTests {
-    private func request(_ fields: HPACKHeaders, _ target: String = "/console/") -> RequestHead {
+    private func request(_ fields: HPACKHeaders, _ target: String = "/hosts") -> RequestHead {
         RequestHead(method: "POST", target: target, fields: fields, source: "", certificate: nil)
     }
 
@@ -41,8 +41,22 @@ struct RequestHeadTests {
     func sessionAppliesOnlyToPages() throws {
         let cookie = try #require(SessionCookie.field(holding: "token").split(separator: ";").first)
         let fields: HPACKHeaders = ["cookie": "other=1", "Cookie": String("theme=dark; " + cookie)]
-        #expect(request(fields).sessionToken == "token")
-        #expect(request(fields, "/api/v1/namespaces").sessionToken == nil)
+        var browser = fields
+        browser.add(name: "accept", value: "text/html,*/*")
+        for target in ["/", "/?project=a", "/hosts", "/registration", "/registration/tokens", "/system/tenants"] {
+            #expect(request(browser, target).sessionToken == "token", "\(target)")
+        }
+        for target in ["/api/v1/namespaces", "//api", "/v2/", "/metrics", "/registration/v1alpha1/x", "/hostsfile"] {
+            #expect(request(browser, target).sessionToken == nil, "\(target)")
+        }
+        #expect(request(fields, "/").sessionToken == nil)
+    }
+
+    @Test("Only uploads to the console and bodies for the registry are streamed")
+    func streamsUploads() {
+        let upload: HPACKHeaders = ["content-type": "multipart/form-data; boundary=x"]
+        #expect(RequestHead.isStreamed("/packs/upload", upload) && RequestHead.isStreamed("/v2/a/blobs/uploads/", [:]))
+        #expect(!RequestHead.isStreamed("/packs/upload", [:]) && !RequestHead.isStreamed("/api/v1/namespaces", upload))
     }
 
     @Test("The sign-in cookie is passed on with the request")

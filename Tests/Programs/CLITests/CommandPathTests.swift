@@ -11,7 +11,7 @@ struct CommandPathTests {
             (["aply", "-f", "x"], "no command `corbel aply`", "did you mean `corbel apply`?"),
             (["host", "aprove", "host-1"], "no command `corbel host aprove`", "did you mean `corbel host approve`?"),
             (["help", "rolout"], "no command `corbel rolout`", "did you mean `corbel rollout`?"),
-            (["status", "site"], "no command `corbel status`", "did you mean `corbel rollout status`?"),
+            (["status", "site"], "no command `corbel status`", "did you mean `corbel rollout status` or"),
             (["restart", "host-1"], "no command `corbel restart`", "did you mean `corbel host restart`?"),
             (["describe", "ec", "site"], "no command `corbel describe`", "for others, use `kubectl` with the same"),
             (

@@ -25,6 +25,13 @@ struct ImageMediaTests {
         #expect(result.code == 1 && result.progress == expected, "\(result.progress)")
     }
 
+    @Test("An installer that everyone in the project can download has no secrets")
+    func refusesToPushSecrets() async throws {
+        let input = "{install: {poweroff: true}, corbel: {hub: {token: abcdef.0123456789abcdef}}}"
+        let result = try await run("iso --system none.img --user-data - --out a.iso --push", input: input)
+        #expect(result.code == 1 && result.progress.contains("move corbel to the sites'"), "\(result.progress)")
+    }
+
     @Test(
         "A mistake is reported before the system is read",
         arguments: [

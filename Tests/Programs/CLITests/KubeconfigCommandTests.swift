@@ -8,6 +8,7 @@ import PKI
 import Reports
 import ResourceClient
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import CLI
@@ -121,33 +122,17 @@ struct KubeconfigCommandTests {
         }
     }
 
-    @Test("Besides a role in the project, a user needs the ClusterRole site-access, and is told so")
-    func requiresSiteAccessRole() async throws {
+    @Test("A role in the project is all that a user needs")
+    func needsOnlyProjectRole() async throws {
         try await withSite(.signs) { hub, _ in
             let issued = try await hub.corbel("token", "--data-dir", hub.directory, "--user", "ada", "-o", "json")
             let user: JSONValue = ["token": try #require(try issued.json["token"])]
             try await hub.write("ada.kubeconfig", Samples.kubeconfig(server: hub.url, user: user))
-            /// Grants ada a role, and waits until she can read objects of a kind.
-            func grant(_ role: String, by binding: String, toRead kind: String) async throws {
-                let text = """
-                    apiVersion: rbac.authorization.k8s.io/v1
-                    kind: \(binding)
-                    metadata: {name: ada}
-                    roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: \(role)}
-                    subjects: [{apiGroup: rbac.authorization.k8s.io, kind: User, name: ada}]
-
-                    """
-                let granted = try await hub.corbel("apply", "-f", "-", input: text)
-                try #require(granted.code == 0, "\(granted)")
-                var reads = 0
-                while reads < 1000, try await hub.corbel("get", kind, "--kubeconfig", "ada.kubeconfig").code != 0 {
-                    reads += 1
-                }
-            }
-            try await grant("edit", by: "RoleBinding", toRead: "edgeclusters")
-            let refused = try await hub.corbel("kubeconfig", "site", "--kubeconfig", "ada.kubeconfig")
-            #expect(refused.code == 1 && refused.progress.contains("the ClusterRole site-access"), "\(refused)")
-            try await grant("site-access", by: "ClusterRoleBinding", toRead: "certificatesigningrequests")
+            var binding = RoleBinding(namespace: "default", name: "ada")
+            binding.role = RoleReference(kind: "ClusterRole", name: "edit")
+            binding.subjects = [RoleSubject(.user, "ada")]
+            _ = try await hub.client.create(binding, by: "test")
+            try await until { try await hub.corbel("get", "edgeclusters", "--kubeconfig", "ada.kubeconfig").code == 0 }
             let run = try await hub.corbel("kubeconfig", "site", "--kubeconfig", "ada.kubeconfig")
             #expect(run.code == 0 && run.progress.contains("the certificate for ada expires"), "\(run)")
             #expect(!run.progress.contains("could not be deleted"), "\(run)")

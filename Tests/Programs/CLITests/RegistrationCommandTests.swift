@@ -32,9 +32,11 @@ struct RegistrationCommandTests {
             #expect(try await hub.corbel("host", "approve", "a").code == 1, "a name alone identifies no machine")
             let mistyped = try await hub.corbel("host", "approve", "a", "--code", "3f5a91c207be44d1a8ee", "--no-wait")
             #expect(mistyped.code == 0, "\(mistyped)")
+            #expect(try await hub.corbel("host", "list").results.contains("Unregistered"))
+            let code = "3f5a91c207be44d1a8e0"
             var host = EdgeHost(namespace: "default", name: "a")
             async let run = hub.corbel("host", "approve", "a", "--code", "3F5A-91C2-07BE-44D1-A8E0")
-            while !host.isApproved || host.signingRequestDigest != "3f5a91c207be44d1a8e0" {
+            while !host.isApproved || host.signingRequestDigest != code {
                 host = try #require(try await hub.client.find(EdgeHost.self, namespace: "default", name: "a"))
             }
             // The hub writes the host, too, so this patch sets the certificate whatever the version.
@@ -43,8 +45,11 @@ struct RegistrationCommandTests {
                 WriteOptions(fieldManager: "test"))
             #expect(try await run.code == 0)
             #expect(try await hub.corbel("host", "list").results.contains("Ready"))
+            let approveAgain = { try await hub.corbel("host", "approve", "b", "--code", code, "--no-wait").progress }
+            #expect(try await approveAgain().contains("already approved as the host a"))
             #expect(try await hub.corbel("host", "revoke", "a").code == 0)
             #expect(try await hub.corbel("host", "list").results.contains("Revoked"))
+            #expect(try await approveAgain().contains("the revoked host a"))
         }
     }
 }

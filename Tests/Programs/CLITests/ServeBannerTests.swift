@@ -14,7 +14,8 @@ struct ServeBannerTests {
         ])
     func warnsWithoutExternalName(url: String, listen: String, warns: Bool) throws {
         let serve = try Serve.parse(["--data-dir", "data", "--listen", listen])
-        let text = serve.banner(url: url, kubeconfigPath: "admin.kubeconfig")
+        let text = serve.banner(url: url, kubeconfigPath: "admin.kubeconfig", setupCode: "ABCD")
+        #expect(text.contains("\(url)/setup") && text.contains("ABCD"), "\(text)")
         #expect(text.hasPrefix("serving on \(url)\n") && text.contains("--tls-san") == warns, "\(text)")
     }
 }

@@ -2,7 +2,9 @@ import CorbelAPI
 import Effects
 import EffectsLinux
 import Glibc
+import KubeClient
 import Networking
+import ResourceClient
 import TestSupport
 import Testing
 
@@ -84,7 +86,7 @@ struct IdentityProviderTests {
                     #expect(try await client.send("GET", "/api/v1/secrets", token: expired).status == 401)
 
                     let form = "application/x-www-form-urlencoded"
-                    let session = try await client.send("POST", "/console/session", type: form, "token=\(token)")
+                    let session = try await client.send("POST", "/session", type: form, "token=\(token)")
                     #expect(session.status == 303 && session.header("Set-Cookie")?.contains(token) == true)
                     server.send(SIGTERM)
                 }
@@ -93,6 +95,50 @@ struct IdentityProviderTests {
                     directory + "/data/audit/audit-000000000001.log", limit: 1 << 20)
                 let lines = try log.split(separator: UInt8(ascii: "\n")).map { try JSONValue(parsing: $0) }
                 #expect(lines.contains { $0["code"] == 403 && $0["user", "name"] == name })
+            }
+        }
+    }
+
+    @Test("Two tenants use one issuer, each with its own client, prefix and teams")
+    func tenantsShareAnIssuer() async throws {
+        try await ScratchDirectory.with { directory in
+            let caFile = directory + "/provider.pem"
+            try await IdentityProvider.with(caFile: caFile) { provider in
+                // Only the issuer of the options may be on loopback.
+                let options = ["--oidc-issuer-url", provider.url, "--oidc-client-id", "hub", "--oidc-ca-file", caFile]
+                try await ServeProcess.run(in: directory + "/data", options: options) { server in
+                    let (admin, client) = (try await server.client(), try await Client(server))
+                    var object = CorbelAPI.IdentityProvider(name: "default")
+                    object.issuerURL = provider.url
+                    object.groupsClaim = "groups"
+                    object.caBundle = String(
+                        decoding: try await LinuxFiles().read(caFile, limit: 1 << 16), as: UTF8.self)
+                    for name in ["acme", "globex"] {
+                        _ = try await admin.create(Tenant(name: name), by: "test")
+                        var team = Team(namespace: TenantName(name).systemNamespace, name: "operators")
+                        team.providerGroups = ["edge"]
+                        _ = try await eventually("the system namespace") { try? await admin.create(team, by: "test") }
+                        (object.namespace, object.clientID) = (team.namespace, name)
+                        object.redirectURL = "https://hub.example.com/session/oidc/callback/\(name)"
+                        _ = try await admin.create(object, by: "test")
+                        let token = try provider.token(["sub": "ada", "aud": .string(name), "groups": ["edge"]])
+                        let review = try await client.send(
+                            "POST", "/apis/authentication.k8s.io/v1/selfsubjectreviews", token: token, Self.review)
+                        let user = try JSONValue(parsing: review.body)["status", "userInfo"]
+                        let groups = ["oidc:edge", "operators"].map(TenantName(name).groupName)
+                        #expect(user?["username"]?.stringValue == "corbel:tenant:\(name):oidc:ada")
+                        #expect(user?["groups"]?.stringList == groups + ["system:authenticated"])
+                    }
+                    // The older tenant may name the other's client, but cannot backdate that to get its users.
+                    var first = try #require(try await admin.list(CorbelAPI.IdentityProvider.self).first)
+                    first.clientID = "globex"
+                    first.annotations = ["corbel.dev/client-since": "0"]
+                    #expect(try await admin.update(first, by: "test").namespace == "acme--system")
+                    let token = try provider.token(["sub": "ada", "aud": "globex"])
+                    let refusal = try await client.send("GET", "/api/v1/secrets", token: token)
+                    #expect(String(decoding: refusal.body, as: UTF8.self).contains("corbel:tenant:globex:oidc:ada"))
+                    server.send(SIGTERM)
+                }
             }
         }
     }
@@ -111,32 +157,35 @@ struct IdentityProviderTests {
                 let hub = "https://hub.example.com"
                 let options = [
                     "--oidc-issuer-url", provider.url, "--oidc-client-id", "corbel", "--oidc-ca-file", caFile,
-                    "--oidc-redirect-url", hub + "/console/session/oidc/callback",
+                    "--oidc-redirect-url", hub + "/session/oidc/callback",
                     "--oidc-client-secret-file", secretFile, "--log-level", "trace",
                 ]
                 let ended = try await ServeProcess.run(in: directory + "/data", options: options) { server in
                     let client = try await Client(server)
-                    let start = try await client.send("GET", "/console/session/oidc?to=/console/hosts")
+                    let start = try await client.send("GET", "/session/oidc?to=/hosts")
                     let page = HTTPRequest("GET", try #require(start.header("Location")))
                     let caBundle = try await LinuxFiles().read(caFile, limit: 1 << 16)
                     let signedIn = try await TLSHTTPClient(ClientIdentity(caBundle: caBundle))
                         .send(page, limit: 1 << 16)
                     let callback = try #require(signedIn.header("Location"))
-                    #expect(callback.hasPrefix(hub + "/console/session/oidc/callback?"))
+                    #expect(callback.hasPrefix(hub + "/session/oidc/callback?"))
                     let path = String(callback.dropFirst(hub.count))
                     #expect(try await client.send("GET", path).status == 400)
 
                     let end = try await client.send("GET", path, cookie: cookie(start))
                     #expect(end.status == 303, "\(String(decoding: end.body, as: UTF8.self))")
-                    #expect(end.header("Location") == "/console/hosts")
-                    let hosts = try await client.send("GET", "/console/hosts", cookie: cookie(end))
+                    #expect(end.header("Location") == "/hosts")
+                    let hosts = try await client.send("GET", "/hosts", cookie: cookie(end))
                     #expect(String(decoding: hosts.body, as: UTF8.self).contains("\(provider.url)#ada"))
+                    let admin = try await server.client()
+                    for session in try await admin.list(Session.self) { try await admin.delete(session.key) }
+                    #expect(try await client.send("GET", "/hosts", cookie: cookie(end)).status == 303)
                     server.send(SIGTERM)
                 }
                 let output = Corbel.CommandOutput(ended)
                 #expect(ended.termination == .exited(0), "\(output.errors)")
-                // The prefix of every ID token, the sign-in cookie, and a callback URL with its code.
-                for credential in ["eyJhbGci", "corbel-sign-in=", "callback?"] {
+                // The prefix of every ID token and session, the sign-in cookie, and a callback URL with its code.
+                for credential in ["eyJhbGci", "corbel_session", "corbel-sign-in=", "callback?"] {
                     #expect(!(output.output + output.errors).contains(credential), "\(credential)")
                 }
             }

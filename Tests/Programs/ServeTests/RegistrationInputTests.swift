@@ -42,7 +42,8 @@ struct RegistrationInputTests {
             let key = PrivateKey()
             let certificate = try await hub.register("h1", key, token: token).certificate
             #expect(try await hub.register("h1", PrivateKey(), token: token).status == 409)
-            #expect(try await hub.register("h1", PrivateKey(), token: nil).status == 409)
+            // Without a token, the response does not reveal that the host exists.
+            #expect(try await hub.register("h1", PrivateKey(), token: nil).status == 401)
             let other = PrivateKey()
             let otherCertificate = try await hub.register("h2", other, token: token).certificate
             // A certificate does not turn its host into another one, whatever name the request contains.

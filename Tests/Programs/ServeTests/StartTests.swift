@@ -43,7 +43,7 @@ struct StartTests {
             ("https://id.example.com", "--oidc-groups-prefix", "system:", "\"system:\" is reserved"),
             ("https://id.example.com", "--oidc-required-claim", "hd", "\"hd\" must be CLAIM=VALUE"),
             ("https://id.example.com", "--oidc-ca-file", "missing.pem", "missing.pem"),
-            ("https://id.example.com", "--oidc-redirect-url", "https://hub", "/console/session/oidc/callback"),
+            ("https://id.example.com", "--oidc-redirect-url", "https://hub", "/session/oidc/callback"),
             ("https://id.example.com", "--oidc-client-secret-file", "secret", "require --oidc-redirect-url"),
         ])
     func rejectsInvalidOIDCOption(url: String, option: String, value: String, part: String) async throws {

@@ -12,6 +12,8 @@ struct ClusterHealth {
 
     /// Worst first.
     private let findings: [Finding]
+    /// The checks that have something to examine. The others are not green for lack of findings.
+    private let hasSubject: [HealthCheck.Name: Bool]
 
     /// - Parameter layers: The layers of the running revision; empty before the pivot.
     init(_ scope: ClusterScope, layers: [LayerPlan.Layer]) {
@@ -22,6 +24,25 @@ struct ClusterHealth {
             hosts.compactMap(Self.stages), Self.endpoint(scope),
         ]
         findings = groups.joined().sorted { Self.sortKey($0) < Self.sortKey($1) }
+        hasSubject = [
+            .nodeHeartbeat: true, .podStatus: scope.hasWorkloadAPI, .profileDrift: !layers.isEmpty,
+            .datastore: hosts.contains { $0.datastoreMember != nil },
+            .resourceUsage: hosts.contains { $0.has(\.resources) },
+        ]
+    }
+
+    /// Returns `status.healthChecks`. A check whose level is the same as in `previous` keeps its time.
+    func checks(after previous: [HealthCheck], now: Timestamp) -> [HealthCheck] {
+        HealthCheck.Name.allCases.map { name in
+            let worst = findings.first { $0.reason?.check == name }
+            let level = worst?.level ?? (hasSubject[name] == true ? .green : .unknown)
+            if let same = previous.first(where: { $0.name == name && $0.level == level }) { return same }
+            return HealthCheck {
+                $0.name = name
+                $0.level = level
+                $0.since = now
+            }
+        }
     }
 
     var status: HealthStatus {

@@ -15,7 +15,7 @@ public struct ClusterStatusReconciler: Reconciler {
             fields.certificates.key, fields.controlPlaneMembers.key, fields.datastoreLeader.key, fields.health.key,
             fields.hostCount.key, fields.kubernetesVersion.key, fields.layers.key, fields.members.key,
             fields.membersGeneration.key, fields.readyHosts.key, fields.scaledPools.key, fields.site.key,
-            RecordedWait.statusField.key,
+            fields.healthChecks.key, fields.memberDetails.key, RecordedWait.statusField.key,
         ])
     }
     public var batchPeriod: Duration { .seconds(1) }
@@ -87,7 +87,9 @@ public struct ClusterStatusReconciler: Reconciler {
         var status = edgeCluster
         writeCounts(scope, into: &status)
         let plan = reportsLayers && scope.hasWorkloadAPI ? scope.revision.map { LayerPlan(scope, $0, now: now) } : nil
-        status.health = ClusterHealth(scope, layers: plan?.layers ?? []).status
+        let health = ClusterHealth(scope, layers: plan?.layers ?? [])
+        status.health = health.status
+        status.healthChecks = health.checks(after: edgeCluster.healthChecks, now: now)
         status.layers = plan.map { ($0.layers + $0.removed.filter { !$0.leftBehind.isEmpty }).map(Self.layerStatus) }
         if let site = SiteAddress(of: scope.hostMachines) { status.site = site }
         let waits = gatherWaits(scope)
@@ -123,6 +125,7 @@ public struct ClusterStatusReconciler: Reconciler {
             counts[pool.name] = object.flatMap(PoolScale.activeReplicas)
         }
         status.hostCount = hosts.count
+        status.memberDetails = scope.memberDetails
         status.datastoreLeader = hosts.first { $0.datastoreMember?.isLeader == true }?.hostName
         status.readyHosts = scope.machines.count { $0.isTrue(.ready) }
         status.certificates = hosts.compactMap(ExpiringCertificate.init(of:)).min {

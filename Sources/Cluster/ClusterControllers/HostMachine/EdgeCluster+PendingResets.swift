@@ -6,4 +6,10 @@ extension EdgeCluster {
 
     /// The hosts that are in `pendingReset` and not yet in `resetCompleted`.
     public var awaitingReset: Set<String> { Set(self.pendingReset).subtracting(self.resetCompleted) }
+
+    /// Whether a host is a spare of one of the pools, and has not taken over.
+    public func holdsInReserve(_ host: String) -> Bool {
+        self.pools.contains { $0.spares.contains(host) } && !self.members.contains(host)
+            && !awaitingReset.contains(host)
+    }
 }

@@ -37,6 +37,8 @@ public enum Annotation {
     /// On an EdgeCluster and its ClusterUpdates at a restored hub: the time of the backup. The hub leaves them
     /// alone until the site has reported its state.
     public static let restored = "corbel.dev/restored"
+    /// On a PackRegistry: any text, such as the time. When it changes, the hub reads the catalogue again.
+    public static let syncRequested = "corbel.dev/sync-requested"
     /// On a ClusterUpdate: the number of the attempt that a user allows after a halt. On a HostMachine: the number of
     /// the attempt to join that a user requests.
     public static let retry = "corbel.dev/retry"

@@ -12,7 +12,8 @@ public enum Watching {
         return [
             EdgeCluster.groupKind: [
                 edge.certificates.key, FieldSchema.conditions.key, edge.datastoreLeader.key, edge.health.key,
-                edge.hostCount.key, edge.layers.key, edge.phase.key, edge.readyHosts.key,
+                edge.healthChecks.key, edge.hostCount.key, edge.layers.key, edge.memberDetails.key, edge.phase.key,
+                edge.readyHosts.key,
             ],
             Cluster.groupKind: [Cluster.fields.controlPlaneCounts.key, Cluster.fields.workerCounts.key],
             EdgeControlPlane.groupKind: [EdgeControlPlane.fields.datastore.key, ReplicaStatus.fields.versions.key],

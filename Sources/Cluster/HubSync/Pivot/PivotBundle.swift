@@ -65,6 +65,7 @@ public struct PivotBundle: Sendable, Hashable {
         let secrets = cluster.copiedSecretNames.sorted().compactMap {
             snapshot.get(Secret.self, namespace: cluster.namespace, name: $0).map(Unstructured.init)
         }
+        .filter { !cluster.isLookalikeOfUserData($0) }
         var original = LinkMirror.withSourceGeneration(cluster)
         original.spec = LinkMirror.spec(of: cluster)
         return ([Unstructured(original)] + revisions + secrets).map { object in

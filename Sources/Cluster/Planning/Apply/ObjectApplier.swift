@@ -26,6 +26,11 @@ public struct ObjectApplier: Sendable {
         self.isDryRun = isDryRun
     }
 
+    /// The same applier, but one that stores nothing.
+    public var dryRunning: ObjectApplier {
+        ObjectApplier(client: client, kinds: kinds, namespace: namespace, force: force, isDryRun: true)
+    }
+
     /// Validates the kinds of the manifests, sets their namespaces, and sorts them: namespaces first, clusters last.
     ///
     /// - Throws: `UserFacingError` with the location of a manifest of an unknown kind.

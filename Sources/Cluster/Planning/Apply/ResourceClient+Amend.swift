@@ -13,9 +13,9 @@ extension ResourceClient {
     ///
     /// - Parameter manager: A field manager that writes nothing else.
     func amendSpec(
-        of cluster: ObjectKey, by manager: String, _ change: (EdgeCluster) -> JSONValue?
+        of cluster: ObjectKey, by manager: String, _ change: (EdgeCluster) throws -> JSONValue?
     ) async throws -> Unstructured {
-        _ = try await amend(cluster, by: manager) { change(EdgeCluster($0)) }
+        _ = try await amend(cluster, by: manager) { try change(EdgeCluster($0)) }
         return try await amend(cluster) { object in
             let transferred = ManagedFields.transferring(
                 updatesOf: manager, toApplierOf: ["spec", "pools"], in: object)

@@ -12,14 +12,16 @@ public struct ClusterPlan: Sendable, Hashable {
     public var embeddedRevision: ClusterRevision
     /// The revisions that the hosts run, with the objects of their layers, oldest first.
     var embeddedOrigins: [ClusterRevision]
-    var membership: [MembershipChange]
+    /// The hosts that join or leave the cluster.
+    public var membership: [MembershipChange]
     /// The progress of a cluster that is still being provisioned.
     var provisioning: String?
     /// The open or aborted update to `revision`; `nil` if the change has not been applied yet.
     var update: ClusterUpdate?
     /// What the server reports about the system image, and about the Kubernetes image.
     var images = ImageCatalog.Images()
-    var preflight: Preflight?
+    /// What would block or endanger the plan; `nil` if that was not checked.
+    public internal(set) var preflight: Preflight?
     /// The forecast, if a rehearsal was requested.
     var forecast: PlanForecast?
 

@@ -1,10 +1,10 @@
 import CorbelAPI
 
 /// A host that joins or leaves a cluster because its pools change.
-struct MembershipChange: Sendable, Hashable {
-    var pool: String
-    var host: String
-    var joins: Bool
+public struct MembershipChange: Sendable, Hashable {
+    public var pool: String
+    public var host: String
+    public var joins: Bool
 
     /// Returns the joining hosts, then the leaving hosts, each in the order of the pools.
     static func changes(from old: [HostPool], to new: [HostPool]) -> [MembershipChange] {

@@ -1,5 +1,6 @@
 public import CorbelAPI
 import Reports
+public import ResourceClient
 public import Revisions
 
 /// Builds the report of `corbel plan` from a server-side dry run and the plans of the affected clusters.
@@ -35,11 +36,29 @@ public struct PlanDraft: Sendable {
         }
         let named = snapshot.clusters.filter { $0.name == cluster }
         guard !named.isEmpty else { throw Self.noCluster(cluster, in: namespaces) }
-        for cluster in named {
-            let input = try await snapshot.input(for: cluster)
-            report.failed += input.secretFailures
-            try await add(try await input.plan(), from: input, now: now)
-        }
+        for cluster in named { try await plan(cluster, now: now) }
+    }
+
+    /// Makes an edit as a dry run, and plans its cluster. It takes no longer in a project with many clusters.
+    ///
+    /// - Throws: `StatusError` if the server rejects the edit; `UserFacingError` if the cluster cannot be planned.
+    public init(
+        edit: ClusterEdit, client: any ResourceClient, planning: any PlanningService, images: ImageCatalog,
+        now: Timestamp
+    ) async throws {
+        self.images = images
+        manifests = []
+        let applied = try await edit.dryRun(with: client)
+        snapshot = try await PlanSnapshot(
+            client, planning: planning, cluster: edit.cluster, original: edit.original, applied: applied)
+        report = PlanReport(objects: applied, clusters: [])
+        for cluster in snapshot.clusters { try await plan(cluster, now: now) }
+    }
+
+    private mutating func plan(_ cluster: EdgeCluster, now: Timestamp) async throws {
+        let input = try await snapshot.input(for: cluster)
+        report.failed += input.secretFailures
+        try await add(try await input.plan(), from: input, now: now)
     }
 
     private static func noCluster(_ name: String, in namespaces: Set<String>) -> UserFacingError {

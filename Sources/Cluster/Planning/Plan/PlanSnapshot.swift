@@ -28,12 +28,56 @@ struct PlanSnapshot: Sendable {
                 }
             }
         }
+        overlay(applied)
+    }
+
+    /// Reads only the Secrets and hosts that one cluster names, because a project may have thousands of each.
+    ///
+    /// - Parameter original: The live cluster, if there is one.
+    init(
+        _ client: any ResourceClient, planning: any PlanningService, cluster: EdgeCluster, original: EdgeCluster?,
+        applied: [AppliedObject]
+    ) async throws {
+        self.client = client
+        self.planning = planning
+        let namespace = cluster.namespace
+        var found = original.map { [Unstructured($0)] } ?? []
+        for kind in [ClusterProfile.groupKind, Pack.groupKind, PackRegistry.groupKind] {
+            found += try await client.list(kind, ListOptions(namespace: namespace)).items
+        }
+        let credentials = found.filter { $0.hasKind(PackRegistry.groupKind) }.compactMap { PackRegistry($0).secretName }
+        let secrets = cluster.copiedSecretNames.union(cluster.referencedSecretNames + credentials).sorted()
+        let hosts = Set(cluster.members + cluster.pools.flatMap { $0.hosts + $0.spares }).sorted()
+        found += try await client.find(Secret.self, namespace: namespace, names: secrets).map { Unstructured($0) }
+        found += try await client.find(EdgeHost.self, namespace: namespace, names: hosts).map { Unstructured($0) }
+        for object in found { live[object.key] = object }
+        overlay(applied)
+    }
+
+    private mutating func overlay(_ applied: [AppliedObject]) {
         objects = live
         for var object in applied.map(\.object) {
             // Each dry run invents another UID, with which the hub could reuse nothing from an earlier plan.
             if live[object.key] == nil { object.json["metadata", "uid"] = "00000000-0000-0000-0000-000000000000" }
             objects[object.key] = object
         }
+    }
+
+    /// Reads only some clusters of a profile's namespace and no hosts, and overlays the profile.
+    init(
+        _ client: any ResourceClient, planning: any PlanningService, clusters: [String], with profile: ClusterProfile
+    ) async throws {
+        self.client = client
+        self.planning = planning
+        for kind in [ClusterProfile.groupKind, Pack.groupKind, Secret.groupKind, PackRegistry.groupKind] {
+            let items = try await client.list(kind, ListOptions(namespace: profile.namespace)).items
+            for item in items { live[item.key] = item }
+        }
+        for cluster in try await client.find(EdgeCluster.self, namespace: profile.namespace, names: clusters) {
+            live[cluster.key] = Unstructured(cluster)
+        }
+        objects = live
+        objects[profile.key] = Unstructured(profile)
     }
 
     var clusters: [EdgeCluster] { list(EdgeCluster.self, in: nil).filter { !$0.isDeleting } }

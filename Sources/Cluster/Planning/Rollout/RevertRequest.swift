@@ -11,6 +11,8 @@ public struct RevertRequest: Sendable {
     private let patch: JSONValue
     private let target: ClusterRevision
 
+    /// The cluster with the previous profiles and variables.
+    public var cluster: EdgeCluster { input.cluster }
     public var clusterKey: ObjectKey { input.cluster.key }
 
     /// Prepares the revert without writing anything.
@@ -24,10 +26,11 @@ public struct RevertRequest: Sendable {
     {
         let selection = UpdateSelection(client: client, namespace: namespace)
         let found = try await selection.find(name)
-        let snapshot = try await PlanSnapshot(client, planning: planning, namespaces: [namespace], applied: [])
-        guard let cluster = snapshot.clusters.first(where: { $0.name == found.clusterName }) else {
-            throw UserFacingError("cluster \(found.clusterName) no longer exists")
-        }
+        guard let cluster = try await client.find(EdgeCluster.self, namespace: namespace, name: found.clusterName),
+            !cluster.isDeleting
+        else { throw UserFacingError("cluster \(found.clusterName) no longer exists") }
+        let snapshot = try await PlanSnapshot(
+            client, planning: planning, cluster: cluster, original: cluster, applied: [])
         let updates = found.name == name ? [found] : try await selection.ofCluster(cluster.name)
         let update = try Self.updateToRevert(among: updates, of: cluster)
         let input = try await snapshot.input(for: cluster, withRevisions: [update.fromRevision])

@@ -1,8 +1,9 @@
 import APIMachinery
 public import CorbelAPI
 public import KubeClient
-public import PKI
+import PKI
 import Reports
+public import ResourceClient
 
 /// A kubeconfig with a certificate that a site has issued.
 public struct IssuedKubeconfig: Sendable {
@@ -33,8 +34,47 @@ public struct AccessRequest: Sendable {
         self.validity = validity
     }
 
+    /// Generates a key, requests a certificate for it, and deletes the request again. Only the result has the key.
+    ///
+    /// - Parameters:
+    ///   - wait: Watches the request until ``certificate(in:from:)`` finds the certificate in it.
+    ///   - onLeftover: Is told the name of a request that could not be deleted. It contains only a public key.
+    /// - Throws: `UserFacingError` if the user may not request the certificate, or the site refuses it.
+    public func issue(
+        with client: any ResourceClient, wait: (ObjectKey) async throws -> [UInt8],
+        onLeftover: (String, any Error) -> Void = { _, _ in }
+    ) async throws -> IssuedKubeconfig {
+        let key = PrivateKey()
+        let request = try await create(try signingRequest(for: key), with: client)
+        let certificate: Result<[UInt8], any Error>
+        do {
+            certificate = .success(try await wait(request.key))
+        } catch {
+            certificate = .failure(error)
+        }
+        do {
+            try await client.delete(request.key)
+        } catch {
+            // Most users may not delete requests. The hub deletes those later.
+            if (error as? StatusError)?.reason != .forbidden { onLeftover(request.name, error) }
+        }
+        return try kubeconfig(certificate.get(), key)
+    }
+
+    private func create(
+        _ request: CertificateSigningRequest, with client: any ResourceClient
+    ) async throws -> CertificateSigningRequest {
+        do {
+            return try await client.create(request, by: ObjectApplier.fieldManager)
+        } catch let error as StatusError where error.reason == .forbidden {
+            throw UserFacingError(
+                error.message,
+                hint: "this requires a role in the project, such as view or edit: ask an administrator")
+        }
+    }
+
     /// Returns the request to create at the hub.
-    public func signingRequest(for key: PrivateKey) throws -> CertificateSigningRequest {
+    private func signingRequest(for key: PrivateKey) throws -> CertificateSigningRequest {
         let subject = CertificateSubject(commonName: user, organizations: [role.rawValue])
         var request = CertificateSigningRequest(generateName: "kubeconfig-", atSiteOf: cluster)
         request.request = try SigningRequest(subject, key: key).pem.bytes
@@ -61,7 +101,7 @@ public struct AccessRequest: Sendable {
     /// Returns a kubeconfig with the certificate that the site has issued.
     ///
     /// - Throws: `UserFacingError` if the certificate belongs to another key.
-    public func kubeconfig(_ certificate: [UInt8], _ key: PrivateKey) throws -> IssuedKubeconfig {
+    private func kubeconfig(_ certificate: [UInt8], _ key: PrivateKey) throws -> IssuedKubeconfig {
         let info = try CertificateInfo(pem: PEM(bytes: certificate))
         guard try info.publicKeyDigest == key.publicKeyDigest else {
             throw UserFacingError("the site of \(cluster.name) returned a certificate for another key")

@@ -1,4 +1,4 @@
-import CorbelAPI
+public import CorbelAPI
 import Reports
 import ResourceClient
 
@@ -67,7 +67,7 @@ extension ResourceClient {
 extension JSONValue {
     /// An object as its author would write it for any project: without a namespace, a status, and the metadata that
     /// servers and clients add.
-    var portable: JSONValue {
+    public var portable: JSONValue {
         var json: JSONValue = [:]
         for field in ["apiVersion", "kind", "spec"] { json[field] = self[field] }
         json["metadata", "name"] = self["metadata", "name"]

@@ -188,17 +188,22 @@ struct RevisionRendering {
     /// Returns the image that the Kubernetes layer names; `nil` if it names none, and the system has to contain it.
     private mutating func kubernetesImage(in rendered: inout [RevisionLayer]) -> String? {
         let path = ["options", "kubernetes", "uri"]
-        guard let index = layers.firstIndex(where: { $0.layer.type == .k8s }),
-            let uri = rendered[index].values[path: path], !uri.isNull
-        else { return nil }
-        if let system = layers.first(where: { $0.layer.type == .os })?.pack, !system.kubernetesVersions.isEmpty {
+        guard let index = layers.firstIndex(where: { $0.layer.type == .k8s }) else { return nil }
+        let namesImage = rendered[index].values[path: path]?.isNull == false
+        // Exactly one of the two layers brings Kubernetes.
+        if let system = layers.first(where: { $0.layer.type == .os })?.pack, system.has(\.kubernetesVersions),
+            system.kubernetesVersions.isEmpty != namesImage
+        {
+            let conflict =
+                namesImage
+                ? "contains Kubernetes itself: set this to null, or use a system without Kubernetes"
+                : "contains no Kubernetes: name an image from `corbel image kubernetes` here"
             report(
                 .invalidValue, index, path: path.joined(separator: "."), value: nil,
-                "the image of pack \(system.packName) \(system.version) contains Kubernetes itself: set this to null, "
-                    + "or use a system without Kubernetes")
+                "the image of pack \(system.packName) \(system.version) \(conflict)")
             return nil
         }
-        return pinImage(at: path, in: &rendered[index], index)
+        return namesImage ? pinImage(at: path, in: &rendered[index], index) : nil
     }
 
     /// Returns the image that a value names, with the digest that its tag refers to as soon as that is known. The value

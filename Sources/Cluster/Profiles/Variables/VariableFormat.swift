@@ -1,4 +1,4 @@
-import CorbelAPI
+public import CorbelAPI
 
 extension ProfileVariable.Format {
     /// Returns the value in the format's type, or `nil` if it does not fit. Numbers and booleans may be given as text.
@@ -33,7 +33,7 @@ extension ProfileVariable.Format {
     }
 
     /// The allowed values, as the end of a sentence.
-    var requirement: String {
+    public var requirement: String {
         switch self {
         case .string: "a string"
         case .number: "a number, such as 3 or 0.5"
@@ -50,6 +50,12 @@ extension ProfileVariable.Format {
 extension ProfileVariable {
     static let lengthLimit = 4096
     static let multilineLengthLimit = 65_536
+
+    /// Returns the value that a user means by a text, in the variable's type, or an error that says what is allowed.
+    public func value(of text: String) -> Result<JSONValue, VariableError> {
+        var patternSteps = Pattern.stepLimit
+        return checked(.string(text), patternSteps: &patternSteps)
+    }
 
     /// Returns the value as macros interpolate it, or an error that says what is allowed.
     ///
@@ -84,8 +90,9 @@ extension ProfileVariable {
 }
 
 /// A problem with a variable's value.
-struct VariableError: Error {
-    var message: String
+public struct VariableError: Error {
+    /// What is allowed, such as `must be true or false`. It never repeats the value.
+    public var message: String
     init(_ message: String) { self.message = message }
 }
 

@@ -15,22 +15,53 @@ public enum SiteConnectivity: Sendable, Hashable {
     /// The maximum number of hosts that a message names.
     private static let maxListedHosts = 3
 
+    /// What a cluster's own status says about its site.
+    public struct Report: Sendable {
+        fileprivate let isAtSite: Bool
+        fileprivate let isUnreachable: Bool
+        fileprivate let unreadyHosts: Int
+
+        public init(_ cluster: EdgeCluster) {
+            (isAtSite, isUnreachable) = (cluster.isAtSite, cluster.isSiteUnreachable)
+            unreadyHosts = max(cluster.hostCount - cluster.readyHosts, 0)
+        }
+    }
+
+    /// Whether a host sends heartbeats, and since when.
+    public struct Member: Sendable {
+        public let name: String
+        /// `nil` if it is not known.
+        public let isReachable: Bool?
+        public let since: Timestamp?
+
+        public init(name: String, isReachable: Bool?, since: Timestamp?) {
+            (self.name, self.isReachable, self.since) = (name, isReachable, since)
+        }
+
+        public init(_ host: EdgeHost) {
+            let condition = host.condition(.reachable)
+            let isReachable = condition.flatMap { $0.status == .unknown ? nil : $0.status == .isTrue }
+            self.init(name: host.name, isReachable: isReachable, since: condition?.lastTransitionTime)
+        }
+    }
+
     /// - Parameter hosts: The EdgeHosts of the cluster's namespace.
     public init(_ cluster: EdgeCluster, hosts: [EdgeHost]) {
-        guard cluster.isAtSite else {
-            self = .notPivoted
-            return
-        }
         // A standby spare says nothing about the site.
         let names = cluster.members
         let members = hosts.filter { $0.consumerCluster == cluster.name && names.contains($0.name) }
-        if cluster.isSiteUnreachable {
-            let conditions = members.compactMap { $0.condition(.reachable) }.filter { $0.status != .isTrue }
-            self = .unreachable(since: conditions.compactMap(\.lastTransitionTime).max())
+        self.init(Report(cluster), members: members.map(Member.init))
+    }
+
+    /// - Parameter members: The hosts that the cluster has claimed and that have a Machine.
+    public init(_ report: Report, members: [Member]) {
+        if !report.isAtSite {
+            self = .notPivoted
+        } else if report.isUnreachable {
+            self = .unreachable(since: members.filter { $0.isReachable != true }.compactMap(\.since).max())
         } else {
-            let lost = members.filter { $0.condition(.reachable)?.status == .isFalse }.map { $0.name }
-            let reportedUnready = max(cluster.hostCount - cluster.readyHosts, 0)
-            self = lost.count > reportedUnready ? .staleReport(unreachableHosts: lost.sorted()) : .reachable
+            let lost = members.filter { $0.isReachable == false }.map(\.name)
+            self = lost.count > report.unreadyHosts ? .staleReport(unreachableHosts: lost.sorted()) : .reachable
         }
     }
 

@@ -168,7 +168,28 @@ public struct ImageMirror: Sendable {
         let file = try await Descriptor.describing(files.stream(path), as: type)
         let root = try SourceImage.manifest(ofFile: file)
         let (pinned, repository) = (try Self.pin(name, to: root), try repository(of: name))
-        let report = uploadProgress(of: name.description)
+        try await upload(path, files: files, as: file, to: repository, subject: name.description)
+        try await store.writeManifest(root, tag: try await tag(for: name, root: root), in: repository)
+        return pinned
+    }
+
+    /// Stores an installer's ISO.
+    ///
+    /// - Parameter name: A valid tag.
+    public func pushInstaller(_ path: String, files: any FileReader, as name: String) async throws -> StoredInstaller {
+        _ = progress("reading \(path)")
+        let file = try await Descriptor.describing(files.stream(path), as: .installer)
+        let repository = Repository.installers(of: project)
+        try await upload(path, files: files, as: file, to: repository, subject: "\(repository):\(name)")
+        try await store.writeManifest(try SourceImage.manifest(ofFile: file), tag: name, in: repository)
+        return StoredInstaller(name: name, file: file)
+    }
+
+    /// Stores the blobs of an artifact that consists of one file.
+    private func upload(
+        _ path: String, files: any FileReader, as file: Descriptor, to repository: Repository, subject: String
+    ) async throws {
+        let report = uploadProgress(of: subject)
         try await store.writeBlob(file, in: repository) { offset in
             files.stream(path, range: offset..<file.size).counting(from: offset) { chunk, end in
                 report(file, end)
@@ -176,8 +197,6 @@ public struct ImageMirror: Sendable {
             }
         }
         try await store.writeBlob(SourceImage.emptyConfiguration, as: .empty, in: repository)
-        try await store.writeManifest(root, tag: try await tag(for: name, root: root), in: repository)
-        return pinned
     }
 
     /// Returns the tag to write. A container image that is pinned by its digest does not move a tag that others use.

@@ -13,7 +13,7 @@ public struct SourceImage: Sendable {
     let source: any ContentSource
     let repository: Repository
 
-    /// Returns the manifest of a system image or a Kubernetes image, which depends only on the file.
+    /// Returns the manifest of a system image, a Kubernetes image or an installer, which depends only on the file.
     static func manifest(ofFile file: Descriptor) throws(StatusError) -> ImageManifest {
         try ImageManifest(
             artifactType: file.mediaType, configuration: Descriptor(mediaType: .empty, of: emptyConfiguration),

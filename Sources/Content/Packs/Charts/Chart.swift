@@ -39,7 +39,7 @@ public struct Chart: Sendable {
         try self.init(archive, bytes: try await archive.compressed(by: commands))
     }
 
-    private init(_ archive: TarArchive, bytes: [UInt8]) throws {
+    init(_ archive: TarArchive, bytes: [UInt8]) throws {
         var files: [String: [UInt8]] = [:]
         // Like Helm, this ignores the name of the top directory. If that is `.`, the paths come without it.
         let depth = archive.files["Chart.yaml"] == nil ? 1 : 0

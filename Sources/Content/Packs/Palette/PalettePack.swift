@@ -1,5 +1,6 @@
 import CorbelAPI
 public import Effects
+import Helm
 import YAML
 
 /// A directory with a pack for Palette. Source: "Add a Custom Pack" in Palette's documentation.
@@ -9,14 +10,33 @@ public struct PalettePack {
     /// The key among a template's values that holds the macros of its text.
     private static let macrosKey = "templateMacros"
 
+    private enum Source {
+        case directory(any FileReader)
+        /// The files by their paths within the pack.
+        case archive([String: [UInt8]])
+    }
+
     private let directory: String
-    private let files: any FileReader
+    private let source: Source
     private let commands: any CommandRunner
 
     /// - Parameter directory: An absolute path.
     public init(directory: String, files: any FileReader, commands: any CommandRunner) {
         self.directory = directory
-        self.files = files
+        source = .directory(files)
+        self.commands = commands
+    }
+
+    /// Returns `nil` unless the archive has a pack, at its top or in a directory there.
+    init?(archive: TarArchive, commands: any CommandRunner) {
+        let paths = archive.files.keys.sorted()
+        guard !paths.contains(where: { $0.wholeMatch(of: /([^\/]+\/)?Chart\.yaml/) != nil }),
+            let marker = paths.first(where: { $0.wholeMatch(of: /([^\/]+\/)?pack\.json/) != nil })
+        else { return nil }
+        let prefix = marker.dropLast(Self.marker.count)
+        let files = archive.files.filter { $0.key.hasPrefix(prefix) }
+        directory = prefix.isEmpty ? "." : String(prefix.dropLast())
+        source = .archive(Dictionary(files.map { (String($0.key.dropFirst(prefix.count)), $0.value) }) { $1 })
         self.commands = commands
     }
 
@@ -128,6 +148,15 @@ public struct PalettePack {
     }
 
     private func bytes(_ path: String) async throws -> [UInt8] {
+        switch source {
+        case .directory(let files): return try await bytes(path, in: files)
+        case .archive(let files):
+            guard let bytes = files[String(path.trimmingPrefix("./"))] else { throw invalid(path, "no such file") }
+            return bytes
+        }
+    }
+
+    private func bytes(_ path: String, in files: any FileReader) async throws -> [UInt8] {
         // Another's pack must not publish the files of the user who pushes it.
         var place = directory
         for component in path.split(separator: "/") {
@@ -146,7 +175,10 @@ public struct PalettePack {
     }
 
     private func optionalText(_ path: String) async throws -> String {
-        try await files.exists("\(directory)/\(path)") ? try await text(path) : ""
+        switch source {
+        case .directory(let files): try await files.exists("\(directory)/\(path)") ? try await text(path) : ""
+        case .archive(let files): files[path] != nil ? try await text(path) : ""
+        }
     }
 
     private func document(_ path: String) async throws -> JSONValue { try parse(await optionalText(path), of: path) }

@@ -1,6 +1,7 @@
 import ContentStore
 import CorbelAPI
 import Effects
+import Networking
 import OCI
 import RegistryClient
 import YAML

@@ -32,7 +32,8 @@ public final class Field<Value: FieldValue>: AnyField {
     }
 
     /// Declares a field that reads as `nil`, zero, false or empty while it is absent.
-    convenience init(_ path: String, _ description: String, _ options: FieldOption...) where Value: EmptyFieldValue {
+    public convenience init(_ path: String, _ description: String, _ options: FieldOption...)
+    where Value: EmptyFieldValue {
         self.init(path, description, absent: Value.emptyField, stored: nil, options: options)
     }
 

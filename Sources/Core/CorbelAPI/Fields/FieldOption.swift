@@ -1,5 +1,5 @@
 /// A constraint or a property of a ``Field``. Options are applied in order.
-struct FieldOption: Sendable {
+public struct FieldOption: Sendable {
     let apply: @Sendable (inout FieldSchema) -> Void
 
     private static func schema(_ change: @escaping @Sendable (Schema) -> Schema) -> FieldOption {

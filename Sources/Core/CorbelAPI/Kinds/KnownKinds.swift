@@ -13,6 +13,13 @@ extension ResourceRegistry {
         EtcdSnapshot.definition,
     ]
 
+    /// The kinds that never leave the hub.
+    private static let tenantKinds: [ResourceDefinition] = [Tenant.definition]
+
+    private static let identityKinds: [ResourceDefinition] = [
+        User.definition, Team.definition, APIKey.definition, Session.definition, IdentityProvider.definition,
+    ]
+
     private static let coreKinds: [ResourceDefinition] = [
         Namespace.definition, Secret.definition, ConfigMap.definition, Event.definition, Lease.definition,
         CertificateSigningRequest.definition,
@@ -42,7 +49,8 @@ extension ResourceRegistry {
 
     /// The kinds that a hub serves.
     public static let hub = ResourceRegistry(
-        coreKinds + accessKinds + corbelKinds + clusterKinds + discoveryKinds, reviews: AccessReviews.definitions)
+        coreKinds + accessKinds + corbelKinds + clusterKinds + tenantKinds + identityKinds + discoveryKinds,
+        reviews: AccessReviews.definitions)
 
     /// The kinds that Corbel reads and writes at a site.
     public static let site = ResourceRegistry(

@@ -29,7 +29,7 @@ struct RegistrationStatus: Sendable, Hashable {
         if case .failed(let reason, _) = state, reason == .forbidden || hasToken && reason != .unauthorized {
             return nil
         }
-        return "\(hubURL)/console/hosts/\(project)/\(name)/\(code.digits)"
+        return "\(hubURL)/hosts/\(project)/\(name)/pair/\(code.digits)"
     }
 
     /// Returns the lines of the screen.

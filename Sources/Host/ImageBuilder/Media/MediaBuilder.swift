@@ -108,6 +108,22 @@ public struct MediaBuilder: Sendable {
         }
     }
 
+    /// Returns the bytes that ``writeUserData(_:to:)`` writes.
+    ///
+    /// - Parameter scratch: A directory for temporary files.
+    public func userDataISO(_ userData: JSONValue, scratch: String) async throws -> [UInt8] {
+        let path = "\(scratch)/corbel-user-data-\(random.uuid()).iso"
+        try await writeUserData(userData, to: path)
+        do {
+            let bytes = try await files.read(path, limit: 16 << 20)
+            try await files.remove(path)
+            return bytes
+        } catch {
+            try? await files.remove(path)
+            throw error
+        }
+    }
+
     /// Checks the system now, rather than on a machine without a screen, and adds the boot loader.
     private func content(of host: Host, slotSize: Int64, scratch: String) async throws -> DiskContent {
         progress("checking \(host.system)")

@@ -4,6 +4,7 @@ import ClusterControllers
 import CorbelAPI
 import Effects
 import HostRegistration
+import Identity
 import Logging
 import PKI
 import ResourceClient
@@ -12,8 +13,9 @@ import ResourceStore
 /// Authentication and authorization at the hub: certificates and tokens, roles, and the permissions of hosts.
 struct AccessControl: Sendable {
     let authenticator: HubAuthenticator
-    /// Combines `system:masters`, RBAC and `HostAuthorizer`. For hosts, RBAC grants only non-resource URLs, so that a
-    /// binding to `system:authenticated` gives them no access to objects.
+    let identities: IdentityService
+    /// Combines `system:masters`, RBAC, `MemberAuthorizer` and `HostAuthorizer`. RBAC grants hosts nothing, not even
+    /// through a binding to `system:authenticated`.
     let authorizer: any Authorizer
     let admission: RoleAdmission
     /// A privileged client that bypasses the admission plugins, for use by authorization and admission themselves.
@@ -25,20 +27,23 @@ struct AccessControl: Sendable {
 
     init(
         store: any ResourceStore, reader: any ResourceClient, tokens: AccessTokenVerifier,
-        certificates: ClientCertificates, provider: OIDCProvider?,
-        time: any TimeSource, logger: Logger
+        certificates: ClientCertificates, provider: OIDCProvider?, passwordCost: PasswordHash.Cost,
+        time: any TimeSource, random: any RandomSource, logger: Logger
     ) {
         self.time = time
         self.logger = logger
         self.reader = reader
         cache = RoleCache(store: store, time: time, logger: logger)
-        authenticator = HubAuthenticator(
-            certificates: certificates, tokens: tokens, provider: provider, time: time)
         let hosts = HostAuthorizer(isRestored: \.isRestored) { try await reader.find($0) }
+        let roles = RoleAuthorizer(cache: cache, confinedGroups: [HostIdentity.group])
         authorizer = UnionAuthorizer([
-            MastersAuthorizer(), RoleAuthorizer(cache: cache, confinedGroups: [HostIdentity.group]), hosts,
+            MastersAuthorizer(), roles, MemberAuthorizer(roles: roles), hosts,
         ])
         admission = RoleAdmission(cache: cache, authorizer: authorizer)
+        identities = IdentityService(
+            store: store, client: reader, authorizer: authorizer, provider: provider, passwordCost: passwordCost,
+            time: time, random: random, logger: logger)
+        authenticator = HubAuthenticator(certificates: certificates, tokens: tokens, identities: identities, time: time)
     }
 
     /// Reconciles the default roles and fills the role cache. Call this before serving the first request.
@@ -53,10 +58,13 @@ struct AccessControl: Sendable {
         try await cache.load()
     }
 
-    /// Keeps the role cache, aggregated roles and the OIDC provider's keys up to date until it is cancelled.
+    /// Keeps the role cache, aggregated roles and identities up to date until it is cancelled.
     func run(_ client: any ResourceClient) async throws {
-        try await runTogether([cache.run, aggregator(client).run, authenticator.provider?.run])
+        try await runTogether([cache.run, aggregator(client).run, identities.run])
     }
+
+    /// Serves the requests about passwords, sessions and API keys.
+    var accounts: any RequestHandler { identities.accounts { try await authenticator.user(ofToken: $0) } }
 
     private func aggregator(_ client: any ResourceClient) -> RoleAggregator {
         RoleAggregator(client: client, time: time, logger: logger)

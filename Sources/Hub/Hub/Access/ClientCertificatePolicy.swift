@@ -1,4 +1,5 @@
 import CorbelAPI
+import Identity
 import PKI
 
 /// Decides which client certificates the hub signs once they are approved.

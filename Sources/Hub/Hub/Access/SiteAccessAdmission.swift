@@ -7,6 +7,8 @@ import PKI
 ///
 /// A requester needs the verb of the role (`admin` or `view`) on `edgeclusters/kubeconfig`, for the cluster in the
 /// labels of the request. These labels cannot change afterwards.
+///
+/// Users who have no role for CertificateSigningRequests can create only such requests, and do not choose their names.
 struct SiteAccessAdmission: AdmissionPlugin {
     private typealias Kind = CertificateSigningRequest
 
@@ -16,7 +18,7 @@ struct SiteAccessAdmission: AdmissionPlugin {
     let authorizer: any Authorizer
 
     func admit(_ request: AdmissionRequest) async throws -> Unstructured {
-        let csr = Kind(request.object)
+        let csr = request.old == nil ? try await confined(Kind(request.object), request.user) : Kind(request.object)
         guard csr.signerName == Kind.siteSigner else { return request.object }
         let problems = Self.labels.compactMap { label -> FieldError? in
             let field = "metadata.labels[\(label)]"
@@ -28,7 +30,22 @@ struct SiteAccessAdmission: AdmissionPlugin {
         }
         guard problems.isEmpty else { throw StatusError.invalid(Kind.groupKind, csr.name, problems) }
         if request.old == nil { try await authorize(Self.role(in: csr), csr, request.user) }
-        return request.object
+        return Unstructured(csr)
+    }
+
+    /// Returns the request as a user may create it.
+    private func confined(_ csr: Kind, _ user: UserInfo) async throws -> Kind {
+        let create = RequestAttributes(user: user, verb: "create", resource: Kind.definition.groupResource)
+        if await authorizer.decide(create).showsEverything { return csr }
+        guard csr.signerName == Kind.siteSigner, let prefix = csr.json["metadata", "generateName"]?.stringValue else {
+            throw StatusError.forbidden(
+                create.resource, csr.name,
+                "without a ClusterRoleBinding, a request needs the signer \(Kind.siteSigner) and metadata.generateName")
+        }
+        // All tenants share these names, so a conflict would reveal the request of another.
+        var named = csr
+        named.name = prefix + csr.uid
+        return named
     }
 
     private func authorize(_ role: Kind.SiteRole, _ csr: Kind, _ user: UserInfo) async throws {

@@ -1,6 +1,7 @@
 import APIServer
 public import CorbelAPI
 public import Effects
+import Identity
 import PKI
 
 /// Issues bearer tokens with the key in a hub's data directory. No authorization is needed, because read access to that

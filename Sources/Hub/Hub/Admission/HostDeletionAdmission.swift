@@ -15,7 +15,7 @@ struct HostDeletionAdmission: AdmissionPlugin {
 
     func admit(_ request: AdmissionRequest) -> Unstructured { request.object }
 
-    func admitDeletion(of object: Unstructured) async throws {
+    func admitDeletion(of object: Unstructured, by user: UserInfo) async throws {
         let host = EdgeHost(object)
         // The claim is stale if the cluster was deleted by removing its finalizer.
         if let cluster = host.consumerCluster,

@@ -1,5 +1,6 @@
 import APIMachinery
 import APIServer
+import ClusterControllers
 import ContentStore
 import CorbelAPI
 import OCI
@@ -70,10 +71,6 @@ struct HostSystemAdmission: AdmissionPlugin {
         if let digest = reference.digest {
             return try await registry.size(ofBlob: digest, in: .content(of: project)) == nil ? nil : digest
         }
-        guard let mirror = reference.mirror(in: project),
-            let manifest = try await registry.manifest(reference.manifest, in: mirror),
-            manifest.descriptor.artifactType == .systemImage
-        else { return nil }
-        return manifest.layers.first?.digest
+        return try await registry.imageFile(reference, of: .systemImage, in: project)
     }
 }

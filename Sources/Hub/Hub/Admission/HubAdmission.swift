@@ -1,27 +1,37 @@
 import APIServer
-import Effects
 import HostRegistration
+import Identity
 import PKI
+import Registry
+import ResourceStore
 
 /// The hub's admission plugins, in the order in which they run.
 enum HubAdmission {
     static func plugins(
-        _ access: AccessControl, signer: Signer, _ hostBudget: HostWriteBudget, files: any FileReader,
-        time: any TimeSource
+        _ access: AccessControl, _ store: any ResourceStore, _ registry: Registry, _ signer: Signer,
+        _ hostBudget: HostWriteBudget, in environment: HubEnvironment
     ) -> [any AdmissionPlugin] {
-        let client = access.reader
-        return [
-            access.admission, SiteAccessAdmission(authorizer: access.authorizer),
+        let (client, files, time) = (access.reader, environment.files, environment.time)
+        let usage = TenantUsage(store: store, client: client)
+        let own: [any AdmissionPlugin] = [
+            NamespaceTenantAdmission(client: client, authorizer: access.authorizer), TenantAdmission(usage: usage),
+            access.admission, access.identities.admission,
+            SiteAccessAdmission(authorizer: access.authorizer),
             ProfileAdmission(), PackRegistryAdmission(authorizer: access.authorizer),
             ClusterAdmission(), TimeZoneAdmission(files: files), PoolAdmission(), NetworkAdmission(),
             EndpointAdmission(client: client), SitePropertiesAdmission(client: client, authorizer: access.authorizer),
-            HostNameAdmission(), HostDeletionAdmission(client: client, time: time), ProjectAdmission(client: client),
+            SecretReferenceAdmission(authorizer: access.authorizer),
+            HostNameAdmission(), HostKeyAdmission(client: client),
+            HostDeletionAdmission(client: client, time: time), ProjectAdmission(client: client),
             UnreadFieldAdmission(),
             RestoredAdmission(), ReportAdmission(),
             RevisionAdmission(signer: signer), ClusterLabelAdmission(), NewClusterAdmission(),
             ApprovalAdmission(), ClusterApprovalAdmission(authorizer: access.authorizer),
             OpenUpdateAdmission(client: client),
             HostWriteAdmission(budget: hostBudget),
+            NewProjectAdmission(registry: registry, client: client), PackAdmission(registry: registry),
+            HostSystemAdmission(client: client, registry: registry),
         ]
+        return own + environment.plugins + [TenantLimitAdmission(usage: usage, time: time)]
     }
 }

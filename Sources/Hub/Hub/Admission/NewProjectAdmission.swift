@@ -11,8 +11,10 @@ struct NewProjectAdmission: AdmissionPlugin {
 
     func admit(_ request: AdmissionRequest) async throws -> Unstructured {
         // The hub creates its own namespaces at its first start, perhaps with the wrong bucket or store.
-        guard request.old == nil, request.user != HubServer.systemUser, try await !client.exists(request.object.key)
-        else { return request.object }
+        let isHubsOwn = request.user == HubServer.systemUser && TenantName(ofProject: request.object.name) == .default
+        guard request.old == nil, !isHubsOwn, try await !client.exists(request.object.key) else {
+            return request.object
+        }
         try await registry.removeProject(request.object.name, isDryRun: request.isDryRun)
         return request.object
     }

@@ -10,7 +10,7 @@ struct OpenUpdateAdmission: AdmissionPlugin {
 
     func admit(_ request: AdmissionRequest) -> Unstructured { request.object }
 
-    func admitDeletion(of object: Unstructured) async throws {
+    func admitDeletion(of object: Unstructured, by user: UserInfo) async throws {
         let update = ClusterUpdate(object)
         guard update.mayBeUnderWay || update.phase == .halted,
             let cluster = try await client.find(

@@ -14,9 +14,6 @@ struct PackRegistryAdmission: AdmissionPlugin {
 
     func authorize(_ registry: PackRegistry, _ user: UserInfo) async throws {
         guard let name = registry.secretName else { return }
-        let attributes = RequestAttributes(
-            user: user, verb: "get", resource: Secret.definition.groupResource, namespace: registry.namespace,
-            name: name)
-        guard await authorizer.allows(attributes) else { throw attributes.forbiddenError }
+        try await authorizer.require(user, mayReadSecret: name, in: registry.namespace)
     }
 }

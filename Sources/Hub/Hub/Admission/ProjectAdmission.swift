@@ -10,7 +10,7 @@ struct ProjectAdmission: AdmissionPlugin {
 
     func admit(_ request: AdmissionRequest) -> Unstructured { request.object }
 
-    func admitDeletion(of object: Unstructured) async throws {
+    func admitDeletion(of object: Unstructured, by user: UserInfo) async throws {
         guard !object.isDeleting else { return }
         let clusters = try await client.list(EdgeCluster.self, namespace: object.name).map(\.name)
         guard !clusters.isEmpty else { return }

@@ -9,8 +9,13 @@ struct ReportAdmission: AdmissionPlugin {
 
     func admit(_ request: AdmissionRequest) throws -> Unstructured {
         guard let old = request.old, request.user.groups.contains(HostIdentity.group) else { return request.object }
+        let stored = EdgeCluster(old)
+        var accepted = LinkExchange.accepted(EdgeCluster(request.object), over: stored)
+        // Members of the control plane may read the cluster's Secrets, so only users can add a host to them.
+        let members = accepted.controlPlaneMembers.filter(stored.isOfControlPlane)
+        if members != accepted.controlPlaneMembers { accepted.controlPlaneMembers = members }
         var admitted = request.object
-        admitted.status = LinkExchange.accepted(EdgeCluster(request.object), over: EdgeCluster(old)).status
+        admitted.status = accepted.status
         return admitted
     }
 }

@@ -21,10 +21,7 @@ struct SitePropertiesAdmission: AdmissionPlugin {
         }
         guard problems.isEmpty else { throw request.invalid(problems) }
         if site.proxy != old.proxy, let name = site.proxy?.credentialsFrom?.name {
-            let attributes = RequestAttributes(
-                user: request.user, verb: "get", resource: Secret.definition.groupResource,
-                namespace: request.object.namespace, name: name)
-            guard await authorizer.allows(attributes) else { throw attributes.forbiddenError }
+            try await authorizer.require(request.user, mayReadSecret: name, in: request.object.namespace)
         }
         return request.object
     }

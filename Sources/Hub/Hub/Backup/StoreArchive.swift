@@ -1,4 +1,5 @@
 import CorbelAPI
+import EffectsLinux
 import ResourceStore
 import StoreSQLite
 
@@ -6,12 +7,12 @@ import StoreSQLite
 struct StoreArchive: Sendable {
     /// Copies a consistent snapshot of the store in a directory into an empty file, while a hub continues to use it.
     func copyStore(of directory: String, to path: String) async throws {
-        try SQLiteArchive.copy(storeIn: directory, to: path)
+        try await BlockingWork.run { try SQLiteArchive.copy(storeIn: directory, to: path) }
     }
 
     /// Checks a copy without changing it.
     func check(_ path: String) async throws -> ArchivedStore {
-        let contents = try SQLiteArchive.check(path)
+        let contents = try await BlockingWork.run { try SQLiteArchive.check(path) }
         return ArchivedStore(revision: contents.revision, objects: contents.objects)
     }
 

@@ -1,3 +1,4 @@
+import ClusterControllers
 import CorbelAPI
 import Effects
 import Logging
@@ -25,16 +26,21 @@ struct CatalogSync: Sendable {
 
     /// Syncs the registries that have changed or are due.
     ///
-    /// - Parameter due: The uptime of each registry's next sync, by its UID.
+    /// - Parameter due: The uptime of each registry's next sync, by its UID and the last request for a sync.
     func pass(_ due: inout [String: Duration]) async throws {
         let registries = try await client.list(PackRegistry.self)
-        due = due.filter { entry in registries.contains { $0.uid == entry.key } }
+        due = due.filter { entry in registries.contains { Self.key(of: $0) == entry.key } }
         for registry in registries {
             let isCurrent = registry.observedGeneration == registry.generation
-            if isCurrent, let next = due[registry.uid], time.uptime < next { continue }
+            if isCurrent, let next = due[Self.key(of: registry)], time.uptime < next { continue }
             let synced = try await client.updateStatus(try await sync(registry), by: "corbel-catalog-sync")
-            due[registry.uid] = time.uptime + (synced.isTrue(.ready) ? Self.syncInterval : Self.retryInterval)
+            let interval = synced.isTrue(.ready) ? Self.syncInterval : Self.retryInterval
+            due[Self.key(of: registry)] = time.uptime + interval
         }
+    }
+
+    private static func key(of registry: PackRegistry) -> String {
+        "\(registry.uid)/\(registry.annotation(Annotation.syncRequested) ?? "")"
     }
 
     /// Returns the registry with its new status. After a failure, the last catalogue of the same spec stays.

@@ -101,6 +101,7 @@ struct HostSystemReconciler: Reconciler {
         case .unapproved, .revoked:
             (ConditionReason(named: host.state), "the host starts once it is approved and not revoked")
         case .maintenance: (ConditionReason(named: host.state), "the host starts once its maintenance has ended")
+        case .unregistered: (ConditionReason(named: host.state), "the host starts once it has registered")
         case .ready, .inUse:
             host.isTrue(.reachable)
                 ? (.requested, "the host starts after its next heartbeat, unless it runs Kubernetes")
@@ -113,11 +114,5 @@ extension EdgeCluster {
     /// The EdgeHosts that the pools list, with their spares.
     var listedHostKeys: [ObjectKey] {
         self.pools.flatMap { $0.hosts + $0.spares }.map { EdgeHost.key(namespace: self.namespace, name: $0) }
-    }
-
-    /// Whether a host is a spare of one of the pools, and has not taken over.
-    func holdsInReserve(_ host: String) -> Bool {
-        self.pools.contains { $0.spares.contains(host) } && !self.members.contains(host)
-            && !awaitingReset.contains(host)
     }
 }

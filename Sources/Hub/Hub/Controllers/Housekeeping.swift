@@ -3,7 +3,7 @@ import Effects
 import HostRegistration
 
 /// Background work that exactly one hub per store runs: marking hosts unreachable, garbage collection, signing
-/// certificates and revisions, compaction, and deleting expired events, signing requests and host requests.
+/// certificates and revisions, tenants, compaction, and deleting expired events, signing requests and host requests.
 struct Housekeeping: Sendable {
     let monitor: HeartbeatMonitor
     let collector: GarbageCollector
@@ -13,6 +13,7 @@ struct Housekeeping: Sendable {
     let hostRequests: HostRequestCleaner
     let clientCertificates: ClientCertificateSigner
     let revisions: RevisionSigner
+    let tenants: TenantController
     /// Collects the garbage of the registry.
     let blobs: @Sendable () async throws -> Void
 
@@ -20,7 +21,7 @@ struct Housekeeping: Sendable {
     func run() async throws {
         try await runTogether([
             { try await monitor.lead() }, collector.run, compactor.run, events.run, signingRequests.run,
-            hostRequests.run, clientCertificates.run, revisions.run, blobs,
+            hostRequests.run, clientCertificates.run, revisions.run, tenants.run, blobs,
         ])
     }
 }

@@ -17,6 +17,7 @@ import YAML
 ///     store.sqlite       unless the store is shared
 ///     audit/             the audit log
 ///     registry/          OCI content, unless it is in a bucket
+///     uploads/           bundles that the console is receiving
 ///     last-backup        when `corbel backup` last succeeded
 ///
 /// Missing files are created, existing ones are kept. Private keys have mode 0600, in a directory of mode 0700.
@@ -211,6 +212,13 @@ struct DataDirectory: Sendable {
             return
         }
         try await files.writeDurably(kubeconfigPath, text, mode: 0o600)
+    }
+
+    /// Returns the hub's URL and its CA, as the administrator's kubeconfig has them.
+    func endpoint() async throws -> (url: String, ca: [UInt8]) {
+        let text = String(decoding: try await files.read(kubeconfigPath, limit: 1 << 20), as: UTF8.self)
+        let kubeconfig = try Kubeconfig(json: try JSONValue(yaml: text))
+        return (kubeconfig.server, kubeconfig.caBundle)
     }
 
     private func read(_ name: String) async throws -> (certificate: PEM, key: PEM)? {

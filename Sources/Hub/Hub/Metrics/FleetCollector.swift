@@ -3,8 +3,6 @@ import CorbelAPI
 
 /// Collects the fleet's metrics. It keeps the samples of each object, so that a scrape does not read the store.
 struct FleetCollector: Sendable {
-    static let kinds = [EdgeHost.groupKind, EdgeCluster.groupKind, ClusterUpdate.groupKind]
-
     private var samples: [ObjectKey: [MetricSample]] = [:]
 
     /// Replaces all known objects of a kind.

@@ -1,4 +1,5 @@
 import APIServer
+import Console
 import CorbelAPI
 import Effects
 import Logging
@@ -6,8 +7,10 @@ import PKI
 import ResourceClient
 import Synchronization
 
-/// Keeps a `FleetCollector` up to date, and adds samples from the hub's own files.
+/// Keeps a `FleetCollector` and the console's `FleetIndex` up to date, with one watch for each kind. Adds samples from
+/// the hub's own files.
 final class FleetMetrics: Sendable {
+    let index = FleetIndex()
     private let reflector: Reflector
     private let directory: DataDirectory
     private let hasOwnStore: Bool
@@ -24,19 +27,24 @@ final class FleetMetrics: Sendable {
     /// Runs until it is cancelled. While the store is unavailable, the samples are kept, so that alerts do not resolve
     /// for lack of data.
     func run() async throws {
-        try await runTogether(FleetCollector.kinds.map { kind in { try await self.watch(kind) } })
+        try await runTogether(FleetIndex.kinds.map { kind in { try await self.watch(kind) } })
     }
 
     private func watch(_ kind: GroupKind) async throws {
         try await reflector.listAndWatch(kind) { objects in
             collector.withLock { $0.replace(kind, with: objects) }
+            index.replace(kind, with: objects)
         } change: { object, isDeleted in
             collector.withLock { if isDeleted { $0.remove(object) } else { $0.upsert(object) } }
+            index.apply(object, isDeleted: isDeleted)
         }
     }
 
-    func gauges() async -> [Gauge] {
+    func gauges(customCertificateExpiry: Timestamp? = nil) async -> [Gauge] {
         var hubSamples = await directory.certificateSamples()
+        if let expiry = customCertificateExpiry {
+            hubSamples.append(MetricSample(.certificates, ["", "", "custom"], expiry))
+        }
         if hasOwnStore {
             // An unreadable file counts as no backup, which fires the alert.
             let last = try? await directory.lastBackup()

@@ -1,4 +1,5 @@
 import APIMachinery
+import Administration
 import ClusterControllers
 import CorbelAPI
 import Effects
@@ -8,12 +9,7 @@ import Registry
 import ResourceClient
 
 /// Removes the blobs that no manifest and no object refers to, and the content of deleted projects.
-public struct BlobCollector: Sendable {
-    /// Where a POST request starts a collection. Its parameters are `project`, `gracePeriodSeconds` and `dryRun`.
-    public static let path = "/v2/_corbel/gc"
-    /// How long a blob is kept after it was pushed. Pushing a bundle over a slow link takes hours.
-    public static let gracePeriod = Duration.seconds(24 * 3600)
-
+struct BlobCollector: Sendable {
     private static let interval = Duration.seconds(3600)
     /// The kinds whose objects refer to blobs.
     private static let kinds = [
@@ -28,7 +24,7 @@ public struct BlobCollector: Sendable {
         // A hub that was started with the wrong store must not empty the registry at once.
         try await time.sleep(for: Self.interval)
         try await runPeriodically(to: "collect unused blobs", every: Self.interval, time: time, logger: logger) {
-            let garbage = try await collect(in: nil, gracePeriod: Self.gracePeriod, isDryRun: false)
+            let garbage = try await collect(in: nil, gracePeriod: Garbage.gracePeriod, isDryRun: false)
             guard !garbage.isEmpty else { return }
             let bytes = garbage.reduce(0) { $0 + $1.size }
             logger.notice("removed unused blobs", metadata: ["count": "\(garbage.count)", "bytes": "\(bytes)"])

@@ -1,4 +1,5 @@
 import APIServer
+import Administration
 import CorbelAPI
 import HostRegistration
 import Registry
@@ -33,7 +34,7 @@ struct HubRegistryHandler: RequestHandler {
 
     func handle(_ request: APIRequest) async -> APIResponse {
         do {
-            if request.path == BlobCollector.path, request.method == "POST" { return try await collect(request) }
+            if request.path == Garbage.path, request.method == "POST" { return try await collect(request) }
             let response = await distribution.handle(request)
             guard bandwidth.isLimited, case .content(let content) = response,
                 let site = try await site(of: request.user)
@@ -54,7 +55,7 @@ struct HubRegistryHandler: RequestHandler {
         }
         let project = request.parameter("project")
         try await authorizer.require("delete", in: project ?? "", request.user)
-        let text = request.parameter("gracePeriodSeconds") ?? "\(BlobCollector.gracePeriod.components.seconds)"
+        let text = request.parameter("gracePeriodSeconds") ?? "\(Garbage.gracePeriod.components.seconds)"
         guard let seconds = UInt32(text) else {
             throw StatusError(
                 .badRequest, "query parameter gracePeriodSeconds: \"\(text)\" is not a number of 0 or more")

@@ -39,7 +39,7 @@ struct RegistryAuthorizer: Sendable {
             }
         try await require(verb, in: repository.project, user)
         let project = try await client.find(Namespace.self, name: repository.project)
-        guard let project, !project.isDeleting else {
+        guard let project, !project.isDeleting, TenantName.isProject(project.name) else {
             throw StatusError(
                 .notFound, "there is no project \(repository.project): the name of a repository is PROJECT/NAME")
         }

@@ -85,18 +85,12 @@ struct RequestFulfiller: Sendable {
         return rendering.result
     }
 
-    /// Returns the digest of the file, which is the only layer of a system image or a Kubernetes image.
     private func digest(of reference: String, _ type: MediaType, in project: String) async throws -> ResolutionResult {
-        let noun = type == .systemImage ? "system image" : "Kubernetes image"
-        guard let image = ImageReference(reference), let mirror = image.mirror(in: project) else {
-            return .failure("\(reference) is not the name of an image")
-        }
-        guard let manifest = try await registry.manifest(image.manifest, in: mirror) else {
+        guard let image = ImageReference(reference) else { return .failure("\(reference) is not the name of an image") }
+        guard let digest = try await registry.imageFile(image, of: type, in: project) else {
+            let noun = type == .systemImage ? "system image" : "Kubernetes image"
             return .failure("the project \(project) has no \(noun) \(reference): add it with `corbel image push`")
         }
-        guard manifest.descriptor.artifactType == type, let file = manifest.layers.first else {
-            return .failure("\(reference) is not a \(noun) of Corbel")
-        }
-        return .text(file.digest.description)
+        return .text(digest.description)
     }
 }

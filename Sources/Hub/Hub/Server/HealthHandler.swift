@@ -8,7 +8,7 @@ import Synchronization
 /// Serves `/livez`, `/healthz` and `/readyz`, as kube-apiserver does. `?verbose` adds a line for each check, and a
 /// further path segment selects a single check.
 final class HealthHandler: RequestHandler {
-    private struct Check {
+    struct Check {
         var name: String
         /// Why the check fails; `nil` if it passes.
         var problem: String?
@@ -35,7 +35,7 @@ final class HealthHandler: RequestHandler {
             return .failure(StatusError(.methodNotAllowed, "health checks accept only GET and HEAD"))
         }
         var checks = [Check(name: "ping")]
-        if page == "readyz" { checks += [await storeCheck(), await auditCheck()] }
+        if page == "readyz" { checks += await readinessChecks() }
         if parts.count == 2 {
             guard let check = checks.first(where: { $0.name == parts[1] }) else {
                 return .failure(StatusError(.notFound, "there is no check \(parts[1])"))
@@ -44,6 +44,9 @@ final class HealthHandler: RequestHandler {
         }
         return response(checks, page: page, isVerbose: request.query.contains { $0.name == "verbose" })
     }
+
+    /// Returns the results of the checks that only `/readyz` has.
+    func readinessChecks() async -> [Check] { [await storeCheck(), await auditCheck()] }
 
     private func storeCheck() async -> Check {
         do {

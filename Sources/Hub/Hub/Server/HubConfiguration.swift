@@ -1,4 +1,6 @@
 import CorbelAPI
+public import Identity
+public import PKI
 
 /// The settings of a hub. All paths are absolute.
 public struct HubConfiguration: Sendable {
@@ -13,10 +15,14 @@ public struct HubConfiguration: Sendable {
     public var heartbeatTimeout: Duration = Defaults.heartbeatTimeout
     /// The store that this hub shares with others; `nil` for SQLite in the data directory.
     public var etcd: EtcdConfiguration?
+    /// Where the hub lists and creates backups on request; `nil` if it does not.
+    public var backupDirectory: String?
     /// The bucket of the registry; `nil` for the data directory.
     public var bucket: BucketConfiguration?
     /// The OpenID Connect provider whose users are accepted, in addition to the hub's own.
     public var oidc: OIDCConfiguration?
+    /// The cost of the hashes of new passwords. Only tests lower it.
+    public var passwordCost = PasswordHash.Cost.recommended
     /// The limit for sending content to all hosts together, in megabits per second; `nil` for no limit.
     public var imageRate: Double?
     /// The limit for sending content to the hosts of one cluster, in megabits per second.

@@ -2,6 +2,7 @@ import CorbelAPI
 import Daemon
 import Effects
 import EffectsLinux
+import Identity
 public import Logging
 import StoreEtcd
 import StoreSQLite

@@ -3,7 +3,13 @@ public import CorbelAPI
 /// The permissions from roles and bindings (Kubernetes' RBAC), prepared for lookup. The policy is rebuilt whenever a
 /// role or binding changes.
 ///
-/// Roles only grant permissions. Another authorizer may still allow what no rule does.
+/// Roles only grant permissions. Another authorizer may still allow what no rule does. Unlike in Kubernetes, bindings
+/// stop at the boundary of a tenant (`TenantName`):
+///
+///     binding                             applies to               in
+///     RoleBinding in a project            the project's tenant     that project
+///     RoleBinding in a system namespace   that namespace's tenant  all projects of the tenant
+///     ClusterRoleBinding                  the tenant `default`     all namespaces, and at the cluster scope
 public struct AccessPolicy: Sendable {
     /// The rules that one binding grants to one subject.
     struct Grant: Sendable {
@@ -19,9 +25,26 @@ public struct AccessPolicy: Sendable {
     private var byUser: [JSONValue: Grants] = [:]
     private var byGroup: [JSONValue: Grants] = [:]
 
-    /// The grants of one subject by the namespace in which they apply; empty for all. A group may have one in each of
-    /// very many namespaces.
-    private typealias Grants = [String: [Grant]]
+    /// The grants of one subject by where they apply. A group may have one in each of very many namespaces.
+    private typealias Grants = [Scope: [Grant]]
+
+    private enum Scope: Hashable {
+        case everywhere
+        case namespace(String)
+        case projects(of: TenantName)
+
+        /// The only tenant whose users get a grant of this scope.
+        var tenant: TenantName {
+            switch self {
+            case .everywhere: .default
+            case .namespace(let name): TenantName(ofProject: name)
+            case .projects(let tenant): tenant
+            }
+        }
+    }
+
+    /// What replaces the default ClusterRoleBindings for the users to whom none apply.
+    private static let commonGrant = Grant(rules: DefaultRoles.commonRules, reason: "allowed to every user")
 
     public init() {}
 
@@ -42,19 +65,42 @@ public struct AccessPolicy: Sendable {
 
     private mutating func add(_ binding: RoleBinding) {
         guard let rules = rules(of: binding.role, in: binding.namespace) else { return }
+        let scopes = Self.scopes(of: rules, boundIn: binding.namespace)
         for subject in binding.subjects {
-            let grant = Grant(rules: rules, reason: Self.reason(of: binding, giving: subject))
-            let scope = binding.namespace
-            switch subject.kind {
-            case .user: byUser[.string(subject.name), default: [:]][scope, default: []].append(grant)
-            case .group: byGroup[.string(subject.name), default: [:]][scope, default: []].append(grant)
-            case .serviceAccount:
-                let namespace = subject.namespace.isEmpty ? binding.namespace : subject.namespace
-                guard !namespace.isEmpty else { continue }
-                let name = "system:serviceaccount:\(namespace):\(subject.name)"
-                byUser[.string(name), default: [:]][scope, default: []].append(grant)
-            }
+            let reason = Self.reason(of: binding, giving: subject)
+            for (scope, rules) in scopes { add(Grant(rules: rules, reason: reason), to: subject, of: binding, scope) }
         }
+    }
+
+    private mutating func add(_ grant: Grant, to subject: RoleSubject, of binding: RoleBinding, _ scope: Scope) {
+        switch subject.kind {
+        case .user: byUser[.string(subject.name), default: [:]][scope, default: []].append(grant)
+        case .group: byGroup[.string(subject.name), default: [:]][scope, default: []].append(grant)
+        case .serviceAccount:
+            let namespace = subject.namespace.isEmpty ? binding.namespace : subject.namespace
+            guard !namespace.isEmpty else { return }
+            let name = "system:serviceaccount:\(namespace):\(subject.name)"
+            byUser[.string(name), default: [:]][scope, default: []].append(grant)
+        }
+    }
+
+    /// Returns where the rules of a role apply if it is bound in a namespace.
+    ///
+    /// The Secrets and bindings of a system namespace give control of the tenant's accounts. So a role such as `edit`
+    /// does not apply to them just because it is bound there: only a role does that may change users anyway.
+    private static func scopes(of rules: [PolicyRule], boundIn namespace: String) -> [(Scope, [PolicyRule])] {
+        if namespace.isEmpty { return [(.everywhere, rules)] }
+        guard TenantName.isSystemNamespace(namespace) else { return [(.namespace(namespace), rules)] }
+        let changeUsers = ResourceAccess(verb: "update", group: APIGroup.corbel, resource: User.definition.plural)
+        let managesUsers = rules.contains { $0.allows(changeUsers) }
+        let ownRules = managesUsers ? rules : rules.filter { $0.resources.allSatisfy(isOfSystemNamespace) }
+        return [(.projects(of: TenantName(ofProject: namespace)), rules), (.namespace(namespace), ownRules)]
+    }
+
+    /// Whether a resource, or the one that a subresource belongs to, exists only in system namespaces.
+    private static func isOfSystemNamespace(_ resource: String) -> Bool {
+        let name = String(resource.prefix { $0 != "/" })
+        return name == GroupResource.auditRecords.resource || Tenant.accountKinds.contains { $0.plural == name }
     }
 
     /// Returns the rules of the role that a binding in `namespace` refers to, or `nil` if there is none. Without a
@@ -72,6 +118,14 @@ public struct AccessPolicy: Sendable {
         grants(of: user, groups, in: access.namespace).first { $0.rules.contains { $0.allows(access) } }?.reason
     }
 
+    /// Returns whether a user has an access in at least one namespace. The namespace of `access` is ignored.
+    public func allowsInSomeNamespace(_ access: ResourceAccess, user: String, groups: [String]) -> Bool {
+        let tenant = TenantName(ofUser: user)
+        return subjects(of: user, groups, in: tenant).joined().contains { scope, grants in
+            scope.tenant == tenant && grants.contains { $0.rules.contains { $0.allows(access) } }
+        }
+    }
+
     /// Returns why a user may access a path that names no resource, or `nil` if no role allows it.
     public func reason(allowingVerb verb: String, path: String, user: String, groups: [String]) -> String? {
         grants(of: user, groups, in: "").first { $0.rules.contains { $0.allows(verb: verb, path: path) } }?.reason
@@ -84,9 +138,20 @@ public struct AccessPolicy: Sendable {
 
     /// Returns the grants that apply to a user in a namespace, including those that apply everywhere.
     private func grants(of user: String, _ groups: [String], in namespace: String) -> [Grant] {
-        let subjects = [byUser[.string(user)]] + groups.map { byGroup[.string($0)] }
-        let scopes = namespace.isEmpty ? [""] : ["", namespace]
-        return subjects.compactMap(\.self).flatMap { grants in scopes.flatMap { grants[$0] ?? [] } }
+        let tenant = TenantName(ofUser: user)
+        var scopes: [Scope] = tenant == .default ? [.everywhere] : []
+        if !namespace.isEmpty, TenantName(ofProject: namespace) == tenant {
+            scopes.append(.namespace(namespace))
+            if TenantName.isProject(namespace) { scopes.append(.projects(of: tenant)) }
+        }
+        let bound = subjects(of: user, groups, in: tenant).flatMap { grants in scopes.flatMap { grants[$0] ?? [] } }
+        return tenant == .default ? bound : bound + [Self.commonGrant]
+    }
+
+    /// Returns the grants of a user and of those of its groups that count in its tenant.
+    private func subjects(of user: String, _ groups: [String], in tenant: TenantName) -> [Grants] {
+        let own = groups.filter { $0 == DefaultRoles.authenticated || TenantName(ofUser: $0) == tenant }
+        return ([byUser[.string(user)]] + own.map { byGroup[.string($0)] }).compactMap(\.self)
     }
 }
 

@@ -1,7 +1,7 @@
 public import CorbelAPI
 
 /// The default ClusterRoles and bindings of a server: Kubernetes' own names, with Corbel's kinds in `admin`,
-/// `edit` and `view`.
+/// `edit` and `view`, and `tenant-admin`.
 public struct DefaultRoles: Sendable {
     public var roles: [ClusterRole]
     public var bindings: [ClusterRoleBinding]
@@ -17,31 +17,36 @@ public struct DefaultRoles: Sendable {
         ]
     }
 
-    private static let authenticated = "system:authenticated"
+    /// The roles that are meant to be granted to people, each of which includes those before it.
+    public static let userRoles = ["view", "edit", "admin", "tenant-admin"]
+
+    /// What the default roles allow every authenticated user: discovery, health checks, and reviews of oneself.
+    public static let commonRules = discoveryRules + selfReviewRules
+
+    static let authenticated = "system:authenticated"
     private static let readVerbs = ["get", "list", "watch"]
     private static let writeVerbs = ["create", "delete", "deletecollection", "patch", "update"]
     private static let publicPaths = ["/healthz", "/livez", "/readyz", "/version", "/version/"]
 
+    private static let discoveryRules = [
+        PolicyRule(
+            ["get"],
+            paths: [
+                "/api", "/api/*", "/apis", "/apis/*", "/healthz", "/livez", "/openapi", "/openapi/*", "/readyz",
+                "/version", "/version/",
+            ])
+    ]
+
+    private static let selfReviewRules = [
+        PolicyRule(
+            ["create"], of: ["selfsubjectaccessreviews", "selfsubjectrulesreviews"], in: [APIGroup.authorization]),
+        PolicyRule(["create"], of: ["selfsubjectreviews"], in: [APIGroup.authentication]),
+    ]
+
     private static let fixed = [
         role("cluster-admin", PolicyRule.everything),
-        role(
-            "system:discovery",
-            [
-                PolicyRule(
-                    ["get"],
-                    paths: [
-                        "/api", "/api/*", "/apis", "/apis/*", "/healthz", "/livez", "/openapi", "/openapi/*", "/readyz",
-                        "/version", "/version/",
-                    ])
-            ]),
-        role(
-            "system:basic-user",
-            [
-                PolicyRule(
-                    ["create"], of: ["selfsubjectaccessreviews", "selfsubjectrulesreviews"],
-                    in: [APIGroup.authorization]),
-                PolicyRule(["create"], of: ["selfsubjectreviews"], in: [APIGroup.authentication]),
-            ]),
+        role("system:discovery", discoveryRules),
+        role("system:basic-user", selfReviewRules),
         role("system:public-info-viewer", [PolicyRule(["get"], paths: publicPaths)]),
         role(
             "system:monitoring",
@@ -50,16 +55,12 @@ public struct DefaultRoles: Sendable {
                     ["get"],
                     paths: ["/healthz", "/healthz/*", "/livez", "/livez/*", "/metrics", "/readyz", "/readyz/*"])
             ]),
-        // CertificateSigningRequests are cluster-scoped, so users need this role besides their role in a project to get
-        // certificates for sites. With `delete`, they could replace another user's request just before it is approved.
-        role(
-            "site-access",
-            [PolicyRule(["create"] + readVerbs, of: ["certificatesigningrequests"], in: [APIGroup.certificates])]),
     ]
 
-    /// `admin` aggregates `edit`, and `edit` aggregates `view`.
+    /// `tenant-admin` aggregates `admin`, which aggregates `edit`, which aggregates `view`.
     private static let aggregated = [
-        aggregatedRole("admin", []), aggregatedRole("edit", ["admin"]), aggregatedRole("view", ["edit"]),
+        aggregatedRole("tenant-admin", []), aggregatedRole("admin", ["tenant-admin"]),
+        aggregatedRole("edit", ["admin"]), aggregatedRole("view", ["edit"]),
     ]
 
     // MARK: Corbel's kinds
@@ -76,7 +77,8 @@ public struct DefaultRoles: Sendable {
     ]
 
     private static func sources(_ registry: ResourceRegistry) -> [ClusterRole] {
-        let kinds = registry.definitions.filter(\.isNamespaced)
+        let accountKinds = Set(Tenant.accountKinds.map(\.groupKind))
+        let kinds = registry.definitions.filter { $0.isNamespaced && !accountKinds.contains($0.groupKind) }
         let otherKinds = kinds.filter { !adminOnly.contains($0.groupResource) }
         let namespaces = PolicyRule(readVerbs, of: ["namespaces"], in: [APIGroup.core])
         let visible = otherKinds.filter { $0.groupResource != Secret.definition.groupResource }
@@ -91,8 +93,16 @@ public struct DefaultRoles: Sendable {
             // A user who writes a cluster's manifests and its hosts' user data is already its administrator.
             source("edit", [secrets, access(to: .admin), push] + rules(writeVerbs, writable, withStatus: false)),
             source("admin", rules(readVerbs + writeVerbs, adminKinds, withStatus: false) + [reviews]),
+            source("tenant-admin", tenantRules),
         ]
     }
+
+    /// What a tenant's administrators may do besides administering each of its projects.
+    private static let tenantRules =
+        rules(readVerbs + writeVerbs, Tenant.accountKinds, withStatus: false) + [
+            PolicyRule(["create", "delete", "patch", "update"], of: ["namespaces"], in: [APIGroup.core]),
+            PolicyRule(["get", "list"], of: [GroupResource.auditRecords.resource], in: [APIGroup.corbel]),
+        ]
 
     /// Returns the rule that lets users obtain certificates for the sites.
     private static func access(to role: CertificateSigningRequest.SiteRole) -> PolicyRule {

@@ -17,11 +17,11 @@ public protocol AdmissionPlugin: Sendable {
     /// Checks whether an object may be deleted, by a client or by the garbage collector.
     ///
     /// - Throws: A `StatusError` that says what still uses the object, and what to do instead.
-    func admitDeletion(of object: Unstructured) async throws
+    func admitDeletion(of object: Unstructured, by user: UserInfo) async throws
 }
 
 extension AdmissionPlugin {
-    public func admitDeletion(of object: Unstructured) async throws {}
+    public func admitDeletion(of object: Unstructured, by user: UserInfo) async throws {}
 
     public func warnings(_ request: AdmissionRequest) -> [String] { [] }
 }

@@ -27,6 +27,20 @@ public struct RoleAdmission: AdmissionPlugin {
         return try await admitBinding(request)
     }
 
+    /// Warns of the subjects of a binding that it cannot apply to, because they belong to another tenant.
+    public func warnings(_ request: AdmissionRequest) -> [String] {
+        let tenant = TenantName(ofProject: request.object.namespace)
+        let foreign = RoleBinding(request.object).subjects.filter {
+            $0.kind != .serviceAccount && $0.name != UserInfo.authenticatedGroup
+                && TenantName(ofUser: $0.name) != tenant
+        }
+        let example = tenant == .default ? "" : ", such as \(tenant.userName("ada"))"
+        return foreign.prefix(10).map {
+            "subjects: \"\($0.name)\" gets nothing: this binding applies only to users and groups of the tenant "
+                + "\(tenant)\(example)"
+        }
+    }
+
     // MARK: Roles
 
     private func admitRole(_ request: AdmissionRequest) async throws -> Unstructured {

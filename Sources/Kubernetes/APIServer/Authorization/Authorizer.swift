@@ -44,6 +44,9 @@ public enum AuthorizationDecision: Sendable, Hashable {
 
     public var isAllowed: Bool { self != .denied }
 
+    /// Whether the request is allowed without being confined to some objects.
+    public var showsEverything: Bool { if case .allowed = self { true } else { false } }
+
     public var reason: String {
         switch self {
         case .allowed(let reason), .confined(let reason): reason
@@ -66,6 +69,10 @@ public protocol Authorizer: Sendable {
     /// Returns whether the request is allowed, why, and whether reads return every object.
     func decide(_ attributes: RequestAttributes) async -> AuthorizationDecision
 
+    /// Returns whether a request without a namespace would be allowed in at least one. A list or a watch across
+    /// namespaces then returns the objects of those in which it is.
+    func allowsInSomeNamespace(_ attributes: RequestAttributes) -> Bool
+
     /// Returns whether a request for a path that names no resource is allowed.
     func decide(_ attributes: PathAttributes) async -> AuthorizationDecision
 
@@ -87,6 +94,8 @@ public struct RuleList: Sendable, Hashable {
 
 extension Authorizer {
     public func seesEverything(_ user: UserInfo) -> Bool { false }
+
+    public func allowsInSomeNamespace(_ attributes: RequestAttributes) -> Bool { false }
 
     public func decide(_ attributes: RequestAttributes) async -> AuthorizationDecision {
         guard await allows(attributes) else { return .denied }
@@ -135,6 +144,10 @@ public struct UnionAuthorizer: Authorizer {
     }
 
     public func seesEverything(_ user: UserInfo) -> Bool { authorizers.contains { $0.seesEverything(user) } }
+
+    public func allowsInSomeNamespace(_ attributes: RequestAttributes) -> Bool {
+        authorizers.contains { $0.allowsInSomeNamespace(attributes) }
+    }
 
     public func decide(_ attributes: RequestAttributes) async -> AuthorizationDecision {
         var best = AuthorizationDecision.denied

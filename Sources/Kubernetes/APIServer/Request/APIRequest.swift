@@ -36,8 +36,12 @@ public struct APIRequest: Sendable {
     public var ifNoneMatch = ""
     /// Whether a browser sent the request on behalf of a page of another site.
     public var isCrossOrigin = false
+    /// Whether a browser sent the request for no page: for a bookmark, or for a link in another program.
+    public var isOpenedDirectly = false
+    /// The `Cookie` headers of a request for the console.
+    public var cookies: [String] = []
     /// The content of ``SignInCookie``; empty if the browser has not started to sign in.
-    public var signInCookie = ""
+    public var signInCookie: String { SignInCookie.content(in: cookies) }
 
     public init(
         method: String, path: String, query: [(name: String, value: String)] = [], accept: String = "",
@@ -175,6 +179,8 @@ public enum APIResponse: Sendable {
         public var reason = ""
         /// The name of the object that was written, if it is known.
         public var objectName = ""
+        /// The user who has signed in with this request, whom the audit log names in place of its anonymous sender.
+        public var signedInUser: UserInfo?
         /// The methods that the path supports, for the `Allow` header of a 405 response.
         public var allowedMethods: [String] = []
         /// Identifies this version of the content at its address, without quotes; empty if there is no entity tag.

@@ -48,7 +48,12 @@ struct ReviewHandler: Sendable {
         case "SelfSubjectReview": return ["userInfo": request.user.json]
         case "SelfSubjectRulesReview": return rules(in: review.spec["namespace"]?.stringValue ?? "")
         case "TokenReview": return await tokenStatus(review.spec["token"]?.stringValue ?? "")
-        default: return try await decision(review.spec, for: try subject(of: review.spec))
+        default:
+            let user = try subject(of: review.spec)
+            let status = try await decision(review.spec, for: user)
+            // The decision and its reason would reveal the names of system administrators and of their bindings.
+            let tenant = TenantName(ofUser: request.user.name)
+            return tenant == .default || tenant == TenantName(ofUser: user.name) ? status : ["allowed": false]
         }
     }
 

@@ -85,7 +85,10 @@ extension ResourceService {
 
     private func isVisible(_ entry: StoreEntry?, _ query: ListQuery, _ visibility: Visibility) async throws -> Bool {
         guard let entry else { return false }
-        if query.selectsEverything && visibility.isEverything { return true }
+        if case .namespaces(let isVisible) = visibility, await !isVisible(StoreKeys.namespace(of: entry.key)) {
+            return false
+        }
+        if query.selectsEverything && !visibility.dependsOnObject { return true }
         let object = try shared.object(entry)
         guard query.selects(object) else { return false }
         return await visibility.shows(object)

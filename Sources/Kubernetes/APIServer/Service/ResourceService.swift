@@ -253,7 +253,7 @@ final class ResourceService: Sendable {
             let outcome = try ObjectWriting.prepareDelete(
                 old, options: options, now: clock.now, definition: target.definition)
             for plugin in plugins where plugin.kinds?.contains(target.definition.groupKind) ?? true {
-                try await plugin.admitDeletion(of: old)
+                try await plugin.admitDeletion(of: old, by: context.user)
             }
             switch outcome {
             case .remove(let last):

@@ -68,9 +68,10 @@ struct SelectedEntries: Sendable {
         revision = page.revision
         remaining = page.remaining
         position = page.entries.last?.key ?? position
-        if showsEverything { return page.entries.map { Element(entry: $0) } }
+        let entries = await visibility.inVisibleNamespaces(page.entries)
+        if query.selectsEverything, !visibility.dependsOnObject { return entries.map { Element(entry: $0) } }
         var selected: [Element] = []
-        for entry in page.entries where try hasSelectedLabels(entry) {
+        for entry in entries where try hasSelectedLabels(entry) {
             let object = try entry.decoded()
             if query.fields.matches(object), await visibility.shows(object) {
                 selected.append(Element(entry: entry, decodedObject: object))

@@ -54,7 +54,7 @@ struct HTTP1Responder: Sendable {
         // The request stays in memory until its response has been created.
         defer { withExtendedLifetime(reservation) {} }
         var streamedBody: APIRequest.StreamedBody?
-        if head.isForRegistry, request.hasBody {
+        if request.hasBody, RequestHead.isStreamed(head.target, head.fields) {
             streamedBody = { [reader = HTTP1StreamedBody(request.body)] in try await reader.next() }
         }
         var apiResponse = try await responder.respond(

@@ -188,7 +188,7 @@ final class HTTP2Streams: ChannelInboundHandler {
                 reset(id, .refusedStream)
                 return
             }
-            if !headers.endStream, headers.headers.first(name: ":path")?.hasPrefix(APIRequest.registryPrefix) == true {
+            if !headers.endStream, RequestHead.isStreamed(headers.headers.first(name: ":path") ?? "", headers.headers) {
                 startStreamedBody(of: id)
             }
         }

@@ -3,10 +3,10 @@ import Audit
 import CorbelAPI
 import Effects
 
-/// `corbel audit`: checks whether a hub's audit log is unaltered.
+/// `corbel audit`: searches a hub's audit log, and checks whether it is unaltered.
 struct AuditCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "audit", abstract: "Verify the audit log of a hub.",
+        commandName: "audit", abstract: "Search or verify the audit log of a hub.",
         discussion: """
             A hub logs every write and every denied request to DIR/audit, with the user, the source address \
             and the result. Each line is a JSON object, and the files are named \
@@ -15,12 +15,11 @@ struct AuditCommand: ParsableCommand {
             can be detected:
 
               corbel audit verify --data-dir /var/lib/corbel
-              jq -c 'select(.code == 403) | [.time, .user.name, .verb, .path]' \\
-                /var/lib/corbel/audit/audit-*.log
+              corbel audit search --outcome denied --since 24h
 
             When there are more than 32 files of 32 MiB, the oldest are deleted. The chain of digests continues.
             """,
-        subcommands: [Verify.self])
+        subcommands: [Search.self, Verify.self])
 
     struct Verify: TerminalCommand {
         static let configuration = CommandConfiguration(

@@ -151,14 +151,9 @@ struct BundleCommand: ParsableCommand {
         func run(in context: CommandContext) async throws -> Int32 {
             let bundle = try await context.bundle(file, publicKey: publicKey)
             return try await context.connected(options) { connection in
-                let client = try await connection.discovering().client
-                for pack in bundle.contents.packs {
-                    try await client.checkReplacement(by: pack, in: connection.namespace, isForced: forces)
-                }
                 let applier = try await connection.applier(force: forcesConflicts)
-                let manifests = try applier.prepare(bundle.manifests(file: file))
-                try await context.withMirror(of: connection) { mirror in
-                    try await bundle.push(to: mirror) { try await dryRun(manifests, over: connection) }
+                let manifests = try await context.withMirror(of: connection) { mirror in
+                    try await bundle.upload(file: file, to: mirror, applier: applier, replacesPacks: forces)
                 }
                 var report = ApplyReport()
                 try await applier.apply(manifests, of: nil, into: &report) { outcome in
@@ -168,14 +163,6 @@ struct BundleCommand: ParsableCommand {
                     options.output.render(report.json, text: report.applied.map { $0.line + "\n" }.joined()))
                 return report.hasFailed ? 1 : 0
             }
-        }
-
-        /// Throws the first failure that applying the manifests would have.
-        private func dryRun(_ manifests: [Manifest], over connection: Connection) async throws {
-            let applier = try await connection.applier(force: forcesConflicts, isDryRun: true)
-            var report = ApplyReport()
-            try await applier.apply(manifests, of: nil, into: &report) { _ in }
-            if let first = report.failed.first { throw first.failure }
         }
     }
 }

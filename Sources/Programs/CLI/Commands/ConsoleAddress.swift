@@ -1,34 +1,40 @@
+import Accounts
 import ArgumentParser
 import CorbelAPI
-import Effects
-import Kubeconfig
 
 /// `corbel console`.
 struct ConsoleAddress: TerminalCommand {
     static let configuration = CommandConfiguration(
-        commandName: "console", abstract: "Print a sign-in URL for the console.",
+        commandName: "console", abstract: "Print a one-time code that sets the administrator's password.",
         discussion: """
-            Run this on the hub's machine, for the administrator or another user. The token is in the URL's \
-            fragment, which browsers do not send with the request. Browsers do not trust the hub's CA by default: \
+            Run this on the hub's machine while the hub is running: for the first visit to the console, or if the \
+            password of admin is lost. The code is valid for a day. Browsers do not trust the hub's CA by default: \
             import DIR/pki/ca.pem, or compare the certificate when the browser warns.
 
-              corbel console --data-dir /var/lib/corbel --ttl 8h
-              corbel console --data-dir /var/lib/corbel --user ada --group team
+              corbel console --data-dir /var/lib/corbel
             """)
 
-    @OptionGroup var bearer: BearerOptions
+    @Option(name: .customLong("data-dir"), help: "The data directory of the hub.", completion: .directory)
+    var dataDirectory: String
 
     @Option(name: [.short, .long], help: "The output format.")
     var output = OutputFormat.table
 
     func run(in context: CommandContext) async throws -> Int32 {
-        let token = try await bearer.token(in: context)
-        let path = context.absolute(bearer.dataDirectory) + "/admin.kubeconfig"
-        let text = String(decoding: try await context.files.read(path, limit: 1 << 20), as: UTF8.self)
-        let server = try KubeconfigFile(parsing: text, from: path).context(nil).server
-        let address = "\(server)/console/session#\(token.text)"
-        let json: JSONValue = ["address": .string(address), "expires": .string(token.expires.rfc3339)]
-        context.terminal.writeResult(output.render(json, text: address + "\n"))
-        return 0
+        let options = try GlobalOptions.parse(["--kubeconfig", context.absolute(dataDirectory) + "/admin.kubeconfig"])
+        return try await context.connected(options) { connection in
+            let accounts = AccountClient(server: connection.server, http: connection.httpClient, tenant: .default)
+            let code = try await accounts.createSetupCode()
+            let json: JSONValue = [
+                "address": .string(connection.server + "/setup"), "code": .string(code.token),
+                "expires": .string(code.expires.rfc3339),
+            ]
+            context.terminal.writeResult(output.render(json, text: Self.instructions(connection.server, code.token)))
+            return 0
+        }
+    }
+
+    static func instructions(_ server: String, _ code: String) -> String {
+        "to set the password of admin, open \(server)/setup and enter the one-time code \(code)\n"
     }
 }

@@ -74,11 +74,7 @@ extension Host {
             try await context.connected(options) { connection in
                 let client = HostCommandClient(target, connection, context)
                 var host = try await client.host()
-                guard let bootID = host.bootID else {
-                    throw UserFacingError(
-                        "\(host.name) has not reported its boot ID yet",
-                        hint: "corbel-agent reports it when it starts; try again in a minute")
-                }
+                let bootID = try host.bootToEnd()
                 let request = HostRequest.restart(
                     endingBoot: bootID, id: context.random.uuid(), expires: context.time.now + client.timeout)
                 try await client.send(request)

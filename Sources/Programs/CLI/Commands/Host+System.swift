@@ -108,11 +108,7 @@ extension Host {
         }
 
         private func patch(_ host: EdgeHost) -> JSONValue {
-            var system = HostSystem()
-            (system.pack, system.version) = (pack[0], pack[1])
-            system.validateTimeout = validateTimeout.duration
-            if retry { system.retries = max(host.system?.retries ?? 0, host.observedRetries) + 1 }
-            return EdgeHost.mergePatch { $0.system = system }
+            host.patch(installing: pack[0], version: pack[1], validateTimeout: validateTimeout.duration, isRetry: retry)
         }
 
         /// - Throws: ``UserFacingError`` if the host has failed, or has joined a cluster.

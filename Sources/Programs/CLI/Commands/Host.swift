@@ -64,11 +64,7 @@ struct Host: ParsableCommand {
                 let client = connection.client
                 let approval = try HostApproval(code: code)
                 let hostKey = EdgeHost.key(namespace: connection.namespace, name: name)
-                if try await !client.exists(hostKey) {
-                    _ = try await client.create(approval.newHost(hostKey), by: ObjectApplier.fieldManager)
-                }
-                let approved = try await client.amend(hostKey) { try approval.patch(EdgeHost($0)) }
-                let host = EdgeHost(approved)
+                let host = try await client.approveHost(hostKey, approval, by: ObjectApplier.fieldManager)
                 if let digest = host.signingRequestDigest {
                     context.progress.event("approved the pairing code \(PairingCode(ofKey: digest))")
                 }
@@ -142,7 +138,7 @@ struct Host: ParsableCommand {
             do {
                 let known = try await connection.client.find(
                     RegistrationToken.self, namespace: connection.namespace, name: token)
-                guard let known, known.isValid(at: context.time.now), let end = known.expires else { return }
+                guard let known, known.state(at: context.time.now) == .valid, let end = known.expires else { return }
                 context.progress.event(
                     "\(host) registered with token \(token), which is valid until \(end.rfc3339); if it may have "
                         + "been stolen too, run \(command)")
@@ -153,12 +149,5 @@ struct Host: ParsableCommand {
                         + "too, ask an administrator to run \(command)")
             }
         }
-    }
-}
-
-extension RegistrationToken {
-    /// Whether more hosts may register with the token.
-    fileprivate func isValid(at now: Timestamp) -> Bool {
-        !self.isRevoked && self.expires.map { now < $0 } ?? false && self.maxUses.map { self.uses < $0 } ?? true
     }
 }

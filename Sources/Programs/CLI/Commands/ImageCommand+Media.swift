@@ -1,11 +1,13 @@
 import ArgumentParser
 import Bundles
 import CloudConfig
+import ContentStore
 import CorbelAPI
 import Effects
 import EffectsLinux
 import HostDisk
 import ImageBuilder
+import OCI
 import PKI
 import Reports
 import YAML
@@ -23,12 +25,7 @@ extension ImageCommand {
         func write(
             in context: CommandContext, _ body: (MediaBuilder, String) async throws -> Void
         ) async throws -> Int32 {
-            let builder = MediaBuilder(
-                files: context.files, devices: LinuxDevices(), commands: SubprocessRunner(), random: context.random
-            ) { [progress = context.progress] line in
-                if line.hasSuffix("%") { progress.status(line) } else { progress.event(line) }
-            }
-            try await body(builder, context.absolute(out))
+            try await body(context.mediaBuilder, context.absolute(out))
             context.progress.end()
             context.terminal.writeResult(output.render(["file": .string(out)], text: out + "\n"))
             return 0
@@ -42,9 +39,11 @@ extension ImageCommand {
         var system: String
 
         @Option(
-            help: ArgumentHelp("The hosts' cloud-config, or - for standard input.", valueName: "file"),
+            help: ArgumentHelp(
+                "The hosts' cloud-config, or - for standard input. Without it, they need their site's.",
+                valueName: "file"),
             completion: .file())
-        var userData: String
+        var userData: String?
 
         @Option(
             name: .customLong("trusted-key"),
@@ -55,11 +54,12 @@ extension ImageCommand {
         var trustedKeys: [String] = []
 
         func host(in context: CommandContext) async throws -> (host: MediaBuilder.Host, document: JSONValue) {
-            let document = try await context.userData(userData)
+            var document: JSONValue = [:]
+            if let userData { document = try await context.userData(userData) }
             let registration = try HostUserData(document).registration
             let required = ["url": registration.hubURL, "ca": registration.ca, "token": registration.token]
             let missing = required.filter { $0.value == nil }.keys.sorted().map { "corbel.hub.\($0)" }
-            if !missing.isEmpty {
+            if let userData, !missing.isEmpty {
                 context.progress.event(
                     "warning: \(userData) lacks \(missing.joined(separator: ", ")): hosts need that from their site's "
                         + "user data (`corbel image user-data`) to register unattended")
@@ -82,8 +82,14 @@ extension ImageCommand {
                 machine's only empty disk. The host then registers, and downloads what its profile names.
 
                   corbel image iso --system base.img --user-data hub.yaml --out installer.iso
+
+                With --push, the project's users can download it in the console, under the name of the file. Its \
+                user data may then have only `install`: the hub and the token come from each site's user data.
+
+                  corbel image iso --system base.img --out installer-1.0.0.iso --push
                 """)
 
+        @OptionGroup var options: GlobalOptions
         @OptionGroup var new: NewHostOptions
 
         @Option(
@@ -92,10 +98,15 @@ extension ImageCommand {
             completion: .file())
         var bundle: String?
 
-        @OptionGroup var medium: MediumOptions
+        @Option(help: ArgumentHelp("The file to write, which must not exist.", valueName: "file"), completion: .file())
+        var out: String
+
+        @Flag(help: "Also store the installer in the project's registry.")
+        var push = false
 
         func run(in context: CommandContext) async throws -> Int32 {
-            let host = try await new.host(in: context).host
+            let (host, document) = try await new.host(in: context)
+            let name = push ? try await nameToPush(with: document, context) : nil
             let bundlePath = bundle.map { context.absolute($0) }
             if let bundlePath {
                 let bundle = try await AirGapBundle(path: bundlePath, files: context.files, verifier: nil)
@@ -104,9 +115,44 @@ extension ImageCommand {
                 }
                 try await bundle.verify(progress: context.steps)
             }
-            return try await medium.write(in: context) {
-                try await $0.writeInstaller(for: host, bundle: bundlePath, to: $1)
+            let path = context.absolute(out)
+            try await context.mediaBuilder.writeInstaller(for: host, bundle: bundlePath, to: path)
+            var json: JSONValue = ["file": .string(out)]
+            if let name {
+                let stored = try await context.connected(options) { connection in
+                    try await context.withMirror(of: connection) {
+                        try await $0.pushInstaller(path, files: context.files, as: name)
+                    }
+                }
+                context.progress.event("the console now offers \(stored.fileName) under Add hosts")
+                json["digest"] = .string(stored.file.digest.description)
             }
+            context.progress.end()
+            context.terminal.writeResult(options.output.render(json, text: out + "\n"))
+            return 0
+        }
+
+        /// Returns the installer's name in the registry. Refuses now what would fail only after the build.
+        private func nameToPush(with document: JSONValue, _ context: CommandContext) async throws -> String {
+            // Any other key may have a secret, and users who may not read secrets may pull.
+            let keys = (document.objectValue ?? [:]).map { $0.key }.filter { $0 != "install" }
+            guard keys.isEmpty else {
+                throw UserFacingError(
+                    "--push: the user data may have only `install`, since every user of the project can download it",
+                    hint: "move \(keys.sorted().joined(separator: ", ")) to the sites' user data")
+            }
+            let file = String(out.split(separator: "/").last ?? "")
+            let name = file.hasSuffix(".iso") ? String(file.dropLast(".iso".count)) : file
+            guard ManifestReference(name) == .tag(name) else {
+                throw UserFacingError("--out: with --push, \"\(file)\" may have only letters, digits, '.', '-' and '_'")
+            }
+            try await context.connected(options) { connection in
+                guard try await connection.registry.installer(name, of: connection.namespace) != nil else { return }
+                throw UserFacingError(
+                    "the project \(connection.namespace) has an installer \(name) already",
+                    hint: "name a new file with --out")
+            }
+            return name
         }
     }
 
@@ -209,6 +255,13 @@ extension ImageCommand {
 }
 
 extension CommandContext {
+    fileprivate var mediaBuilder: MediaBuilder {
+        MediaBuilder(files: files, devices: LinuxDevices(), commands: SubprocessRunner(), random: random) {
+            [progress] line in
+            if line.hasSuffix("%") { progress.status(line) } else { progress.event(line) }
+        }
+    }
+
     /// Reads and validates the user data of hosts, and shows its warnings.
     fileprivate func userData(_ path: String) async throws -> JSONValue {
         let title = Self.title(of: path)

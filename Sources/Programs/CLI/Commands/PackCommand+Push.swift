@@ -102,20 +102,13 @@ extension PackCommand {
         private func push(
             _ draft: PackDraft, _ connection: Connection, _ context: CommandContext
         ) async throws -> (line: String, json: JSONValue) {
-            var pack = draft.pack
-            pack.namespace = connection.namespace
+            let pack = draft.pack
             let client = try await connection.discovering().client
-            let existing = try await client.checkReplacement(by: pack, in: pack.namespace, isForced: forces)
             context.progress.status("pushing \(pack.packName) \(pack.version)")
-            let digest = try await draft.push(to: connection.registry, project: pack.namespace)
-            var applied = Pack(try await client.apply(Unstructured(pack), by: ObjectApplier.fieldManager, force: true))
-            if applied.spec != pack.spec {
-                // An apply keeps the fields of other managers.
-                applied.spec = pack.spec
-                applied = try await client.update(applied, by: ObjectApplier.fieldManager)
-            }
-            context.progress.end()
-            let action = existing.map { $0.spec == pack.spec ? "unchanged" : "configured" } ?? "created"
+            defer { context.progress.end() }
+            let (result, digest) = try await draft.publish(
+                in: connection.namespace, client: client, registry: connection.registry, replaces: forces)
+            let action = result.rawValue
             let json: JSONValue = [
                 "name": .string(pack.packName), "version": .string(pack.version), "action": .string(action),
                 "digest": .string(digest.description), "warnings": JSONValue(draft.warnings),

@@ -1,7 +1,6 @@
+import Administration
 import ArgumentParser
 import CorbelAPI
-import Effects
-import Hub
 import Revisions
 
 /// `corbel registry`: maintains the hub's registry.
@@ -35,40 +34,20 @@ struct RegistryCommand: ParsableCommand {
             name: .customLong("grace-period"),
             help: ArgumentHelp(
                 "Keep blobs that were pushed within this time; a short one can break a running push or update. "
-                    + "(default: \(BlobCollector.gracePeriod.goNotation))", valueName: "duration"),
+                    + "(default: \(Garbage.gracePeriod.goNotation))", valueName: "duration"),
             transform: { try DurationArgument($0) })
-        var gracePeriod = DurationArgument(BlobCollector.gracePeriod)
+        var gracePeriod = DurationArgument(Garbage.gracePeriod)
 
         func run(in context: CommandContext) async throws -> Int32 {
-            let result = try await context.connected(options) { try await collect(over: $0) }
-            let blobs = result["blobs"]?.arrayValue ?? []
-            let sizes = blobs.map { Int64($0["size"]?.intValue ?? 0) }
-            let lines = zip(blobs, sizes).map { blob, size in
-                "\(blob["project"]?.stringValue ?? "")  \(blob["digest"]?.stringValue ?? "")  \(ByteCount.text(size))\n"
+            let garbage = try await context.connected(options) {
+                try await $0.administration.collectGarbage(
+                    in: isForAllProjects ? nil : $0.namespace, gracePeriod: gracePeriod.duration, isDryRun: isDryRun)
             }
-            let total = ByteCount.text(sizes.reduce(0, +))
-            let summary = "unused blobs \(isDryRun ? "to remove" : "removed"): \(blobs.count), \(total)\n"
-            context.terminal.writeResult(options.output.render(result, text: lines.joined() + summary))
+            let lines = garbage.blobs.map { "\($0.project)  \($0.digest)  \(ByteCount.text($0.size))\n" }
+            let total = ByteCount.text(garbage.size)
+            let summary = "unused blobs \(isDryRun ? "to remove" : "removed"): \(lines.count), \(total)\n"
+            context.terminal.writeResult(options.output.render(garbage.json, text: lines.joined() + summary))
             return 0
-        }
-
-        private func collect(over connection: Connection) async throws -> JSONValue {
-            let query = FormEncoding.encode([
-                ("project", isForAllProjects ? "" : connection.namespace), ("dryRun", isDryRun ? "All" : ""),
-                ("gracePeriodSeconds", "\(gracePeriod.duration.components.seconds)"),
-            ])
-            let request = HTTPRequest(
-                "POST", "\(connection.server)\(BlobCollector.path)?\(query)", timeout: .seconds(3600))
-            let response = try await connection.httpClient.send(request, limit: 256 << 20)
-            guard let json = try? JSONValue(parsing: response.body) else {
-                throw StatusError(.internalError, "the server responded with status \(response.status); is it a hub?")
-            }
-            // Rejected credentials are reported in the format of a registry.
-            if let message = json["errors"]?.arrayValue?.first?["message"]?.stringValue {
-                throw StatusError(.unauthorized, message)
-            }
-            guard response.status == 200 else { throw StatusError(json: json) }
-            return json
         }
     }
 }

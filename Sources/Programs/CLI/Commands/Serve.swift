@@ -44,6 +44,13 @@ struct Serve: AsyncParsableCommand, Sendable {
     @OptionGroup var bucket: BucketOptions
 
     @Option(
+        name: .customLong("backup-dir"),
+        help: ArgumentHelp(
+            "The directory in which the console and the API list, create and verify backups.", valueName: "directory"),
+        completion: .directory)
+    var backupDirectory: String?
+
+    @Option(
         name: .customLong("tls-san"),
         help: """
             An additional name or address that clients and hosts use for the hub. May be repeated. If omitted, the \
@@ -109,6 +116,9 @@ struct Serve: AsyncParsableCommand, Sendable {
         guard !dataDirectory.isEmpty else { throw ValidationError("--data-dir: must not be empty") }
         _ = try level
         _ = try ListenAddress(listen)
+        guard store == nil || backupDirectory == nil else {
+            throw ValidationError("--backup-dir: cannot be used with --store; back up etcd with its own tools")
+        }
         if let store { try etcd.validate(store, option: "--store") }
     }
 
@@ -137,6 +147,7 @@ struct Serve: AsyncParsableCommand, Sendable {
             alternativeNames: alternativeNames, version: CorbelVersion.current)
         configuration.heartbeatTimeout = heartbeatTimeout.duration
         configuration.etcd = store.map { etcd.configuration(of: $0, in: context) }
+        configuration.backupDirectory = backupDirectory.map(context.absolute)
         configuration.bucket = bucket.configuration(in: context)
         configuration.oidc = try oidc.configuration(in: context)
         configuration.imageRate = imageRate
@@ -146,17 +157,23 @@ struct Serve: AsyncParsableCommand, Sendable {
 
     private func announce(_ ready: HubServer.Readiness, _ logger: Logger) {
         switch logFormat {
-        case .text: ProcessTerminal().writeProgress(banner(url: ready.url, kubeconfigPath: ready.kubeconfigPath))
+        case .text:
+            let text = banner(url: ready.url, kubeconfigPath: ready.kubeconfigPath, setupCode: ready.setupCode)
+            ProcessTerminal().writeProgress(text)
         case .json:
             logger.notice("serving", metadata: ["url": "\(ready.url)", "kubeconfig": "\(ready.kubeconfigPath)"])
+            // Structured logs are collected and kept, so the code stays out of them.
+            if ready.setupCode != nil { logger.notice("there is no administrator yet; run `corbel console`") }
             if lacksPublicName(url: ready.url) {
                 logger.warning("the serving certificate has no external name; pass --tls-san")
             }
         }
     }
 
-    func banner(url: String, kubeconfigPath: String) -> String {
-        "serving on \(url)\n" + (lacksPublicName(url: url) ? Self.publicNameWarning + "\n" : "")
+    func banner(url: String, kubeconfigPath: String, setupCode: String? = nil) -> String {
+        let warning = lacksPublicName(url: url) ? Self.publicNameWarning + "\n" : ""
+        let console = setupCode.map { ConsoleAddress.instructions(url, $0) } ?? ""
+        return "serving on \(url)\n" + warning + console
             + "try: kubectl --kubeconfig \(kubeconfigPath) get namespaces\n"
     }
 

@@ -1,3 +1,4 @@
+import Administration
 import CorbelAPI
 import Effects
 import KubeClient
@@ -36,6 +37,9 @@ struct Connection: Sendable {
         return ObjectApplier(client: client, kinds: kinds, namespace: namespace, force: force, isDryRun: isDryRun)
     }
 
+    /// The hub's endpoints for administrators.
+    var administration: AdministrationClient { AdministrationClient(server: server, http: httpClient) }
+
     /// The operating-system images at the server.
     var images: ImageCatalog { ImageCatalog(registry: registry) }
 }
@@ -71,11 +75,17 @@ extension CommandContext {
         let http = login.httpClient
         let registry = RegistryClient(url: context.server, http: http, reachesOtherHosts: false, time: time)
         return Connection(
-            client: KubeClient(server: context.server, httpClient: http, registry: .site), httpClient: http,
+            client: KubeClient(server: context.server, httpClient: http, registry: .hubOrSite), httpClient: http,
             server: context.server, contextName: context.name, namespace: namespace ?? context.namespace ?? "default",
             user: login.user, certificateExpiry: login.certificateExpiry, registry: registry,
             planning: PlanningClient(server: context.server, http: http, registry: registry, time: time) {
                 [progress] in progress.event($0)
             })
     }
+}
+
+extension ResourceRegistry {
+    /// A kubeconfig may lead to either.
+    fileprivate static let hubOrSite = ResourceRegistry(
+        site.definitions + hub.definitions.filter { site[$0.groupKind] == nil })
 }

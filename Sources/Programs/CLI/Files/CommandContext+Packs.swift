@@ -26,7 +26,7 @@ extension CommandContext {
         }
         if source.hasSuffix(".tgz") || source.hasSuffix(".tar.gz") {
             let package = try await files.read(path, limit: Chart.sizeLimit)
-            return PackDraft(chart: try await Chart(package: package, commands: commands))
+            return try await PackDraft(archive: package, commands: commands)
         }
         let names = Set(((try? await files.list(path)) ?? []).map(\.name))
         if names.contains(PalettePack.marker) {

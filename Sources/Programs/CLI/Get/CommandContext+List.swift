@@ -10,8 +10,7 @@ extension CommandContext {
         try await connected(options) { connection in
             let query = ListOptions(namespace: connection.namespace)
             if options.output.isStructured {
-                let items = try await connection.client.list(kind, query).items.map(\.withoutManagedFields)
-                let json: JSONValue = ["apiVersion": "v1", "kind": "List", "metadata": [:], "items": .array(items)]
+                let json = try await connection.client.list(kind, query).items.listJSON
                 terminal.writeResult(options.output.render(json, text: ""))
                 return 0
             }

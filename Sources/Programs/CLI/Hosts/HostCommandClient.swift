@@ -22,13 +22,10 @@ struct HostCommandClient: Sendable {
 
     /// Returns the host.
     ///
-    /// - Throws: ``UserFacingError`` if the host is unapproved or revoked. Requests travel in the responses to
-    ///   heartbeats, which the hub rejects from such hosts.
+    /// - Throws: ``UserFacingError`` if the host cannot receive requests.
     func host() async throws -> EdgeHost {
         let host = EdgeHost(try await client.get(key))
-        guard host.isApproved, !host.isRevoked else {
-            throw UserFacingError("cannot send requests to \(host.name): it is \(host.state.rawValue)")
-        }
+        try host.checkReceivesRequests()
         return host
     }
 
@@ -60,23 +57,14 @@ struct HostCommandClient: Sendable {
                     hint: "check the clock, then try again")
             }
             if current.response != nil { return host }
-            progress.event(Self.deliveryStatus(of: host))
+            progress.event(host.requestDelivery)
             return nil
         }
     }
 
-    /// Describes when the host will receive a request.
-    private static func deliveryStatus(of host: EdgeHost) -> String {
-        let reachable = host.condition(.reachable)
-        if reachable?.status == .isTrue { return "\(host.name) receives the request with its next heartbeat" }
-        let since = reachable?.lastTransitionTime.map { " since \($0)" } ?? ""
-        return "\(host.name) has been unreachable\(since); it receives the request when it reconnects"
-    }
-
     /// Returns the logs that the host has sent, and deletes the hub's copy.
     func logs(of host: EdgeHost) async throws -> String {
-        let secret = try await client.find(host.logsKey).map { Secret($0) }
-        guard let bytes = secret?.encodedData["logs"].flatMap(Base64.decode) else {
+        guard let logs = try await client.logs(of: host) else {
             throw UserFacingError(
                 "another command has fetched the logs of \(host.name) first", hint: "try again")
         }
@@ -85,6 +73,6 @@ struct HostCommandClient: Sendable {
         } catch let error as StatusError {
             context.progress.event("the hub deletes its copy of the logs later: \(error.message)")
         }
-        return String(decoding: bytes, as: UTF8.self)
+        return logs
     }
 }

@@ -1,7 +1,10 @@
 public import ArgumentParser
+public import Audit
 public import Daemon
 public import ImageBuilder
 public import Simulator
+
+extension AuditEntry.Outcome: ExpressibleByArgument {}
 
 extension LogFormat: ExpressibleByArgument {}
 

@@ -1,4 +1,5 @@
 import ArgumentParser
+import HostRegistration
 
 /// The arguments of the commands that send a request to a host.
 struct HostCommandOptions: ParsableArguments, Sendable {
@@ -12,7 +13,7 @@ struct HostCommandOptions: ParsableArguments, Sendable {
             "How long to wait for the host, such as 90s or 1h30m. After that, the request expires. (default: 15m)",
             valueName: "duration"),
         transform: { try DurationArgument($0) })
-    var timeout = DurationArgument(.seconds(900))
+    var timeout = DurationArgument(HostRequest.usualLifetime)
 
     func validate() throws {
         guard Self.timeouts.contains(timeout.duration) else {

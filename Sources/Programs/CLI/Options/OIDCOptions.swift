@@ -1,6 +1,7 @@
 import ArgumentParser
 import CorbelAPI
 import Hub
+import Identity
 
 /// The options for an OpenID Connect provider, with the names, meanings and defaults of kube-apiserver's.
 struct OIDCOptions: ParsableArguments {
@@ -57,7 +58,7 @@ struct OIDCOptions: ParsableArguments {
         help: ArgumentHelp(
             """
             The address at which the provider returns users to the console, as registered for the client: \
-            https://HOST:PORT/console/session/oidc/callback. (default: the console accepts only tokens)
+            https://HOST:PORT/session/oidc/callback. (default: no single sign-on in the console)
             """, valueName: "url"))
     var redirectURL = ""
 

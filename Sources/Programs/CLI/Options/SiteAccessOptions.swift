@@ -2,7 +2,6 @@ import ArgumentParser
 import CorbelAPI
 import Effects
 import KubeClient
-import PKI
 import Planning
 import ResourceClient
 import YAML
@@ -63,10 +62,7 @@ struct SiteAccessOptions: ParsableArguments, Sendable {
         let request = try AccessRequest(
             cluster: edgeCluster, user: try await connection.client.userName(), role: role.siteRole,
             validity: ttl.duration)
-        let privateKey = PrivateKey()
-        let certificate = try await context.certificate(
-            for: request, privateKey, connection.client, timeout: timeout.duration)
-        return try request.kubeconfig(certificate, privateKey)
+        return try await context.kubeconfig(for: request, connection.client, timeout: timeout.duration)
     }
 
     /// Prints the kubeconfig, or writes it to the file that the arguments name.

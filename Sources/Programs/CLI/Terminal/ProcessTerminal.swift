@@ -38,6 +38,18 @@ struct ProcessTerminal: Terminal {
     /// A terminal delivers one line at a time.
     func readLine() async throws -> String { String(decoding: try await Self.readChunk(), as: UTF8.self) }
 
+    func readSecret(after prompt: String) async throws -> String {
+        var original = termios()
+        guard tcgetattr(STDIN_FILENO, &original) == 0 else { throw UserFacingError("standard input is not a terminal") }
+        var hidden = original
+        hidden.c_lflag = hidden.c_lflag & ~tcflag_t(ECHO) | tcflag_t(ECHONL)
+        _ = tcsetattr(STDIN_FILENO, TCSAFLUSH, &hidden)
+        // Ctrl-C cancels the task, so this runs then too.
+        defer { _ = tcsetattr(STDIN_FILENO, TCSANOW, &original) }
+        writeProgress(prompt)
+        return try await readLine()
+    }
+
     /// Returns what has arrived on standard input; empty at its end.
     private static func readChunk() async throws -> [UInt8] {
         var buffer = [UInt8](repeating: 0, count: 64 << 10)

@@ -8,3 +8,10 @@ extension Resource {
         return json
     }
 }
+
+extension Array where Element: Resource {
+    /// The objects as a `List`, as kubectl prints several.
+    var listJSON: JSONValue {
+        ["apiVersion": "v1", "kind": "List", "metadata": [:], "items": .array(map(\.withoutManagedFields))]
+    }
+}

@@ -17,6 +17,9 @@ protocol Terminal: Sendable {
     /// Reads a line that the user types at the terminal.
     func readLine() async throws -> String
 
+    /// Writes a prompt, and reads a line that the terminal does not display.
+    func readSecret(after prompt: String) async throws -> String
+
     /// Reads all of standard input.
     ///
     /// - Throws: ``UserFacingError`` if it has more than `limit` bytes.
@@ -30,6 +33,11 @@ enum TerminalStream: Sendable {
 extension Terminal {
     var writeFailure: String? { nil }
     var isOutputClosed: Bool { false }
+
+    func readSecret(after prompt: String) async throws -> String {
+        writeProgress(prompt)
+        return try await readLine()
+    }
 
     func writeResult(_ text: String) { write(TerminalText.visible(text), to: .results) }
     func writeProgress(_ text: String) { write(TerminalText.visible(text), to: .progress) }

@@ -4,7 +4,7 @@ import Testing
 @Suite("EdgeHost")
 struct EdgeHostTests {
     @Test(
-        "The state follows from the spec, by precedence",
+        "The state follows from the spec, by precedence, and only a host that has registered is ready",
         arguments: [
             ([:], .unapproved), (["approved": true], .ready),
             (["approved": true, "consumerRef": ["name": "shop-1"]], .inUse),
@@ -15,6 +15,8 @@ struct EdgeHostTests {
     func derivesStateFromSpec(spec: JSONValue, expected: EdgeHost.State) {
         var host = EdgeHost(namespace: "default", name: "host-1")
         host.spec = spec
+        #expect(host.state == (expected == .ready ? .unregistered : expected))
+        host.certificateExpiry = Timestamp(seconds: 0)
         #expect(host.state == expected)
     }
 

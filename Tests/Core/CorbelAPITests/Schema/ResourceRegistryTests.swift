@@ -31,11 +31,12 @@ struct ResourceRegistryTests {
                 == ResourceRegistry.site.definitions.count)
     }
 
-    @Test("The hub has no workloads, and a few additional kinds for clients")
+    @Test("The hub has no workloads, and additional kinds for accounts and for clients")
     func hubRegistryHasNoWorkloads() {
         let site = Set(ResourceRegistry.site.definitions.map(\.groupKind))
         let hub = Set(ResourceRegistry.hub.definitions.map(\.groupKind))
-        #expect(hub.subtracting(site).map(\.kind).sorted() == ["Event", "MachinePool", "Service"])
+        let accounts = ["APIKey", "IdentityProvider", "Session", "Team", "Tenant", "User"]
+        #expect(Set(hub.subtracting(site).map(\.kind)) == Set(accounts + ["Event", "MachinePool", "Service"]))
         let workloads = ["Pod", "Deployment", "DaemonSet", "PodDisruptionBudget"]
         #expect(site.subtracting(hub).map(\.kind).sorted() == workloads.sorted())
         #expect(ResourceRegistry.hub[Node.groupKind]?.isReadOnly == true)

@@ -236,6 +236,40 @@ struct AccessPolicyTests {
         }
     }
 
+    @Test(
+        "A binding applies only within its tenant, and one in a system namespace to all of the tenant's projects",
+        arguments: [
+            ("a--x", "corbel:tenant:a:ada", ["a--x"]), ("a--system", "corbel:tenant:a:ada", ["a--x", "a--y"]),
+            ("corbel-system", "ada", ["x"]), ("a--x", "ada", []), ("a--system", "corbel:tenant:ab:ada", []),
+            ("x", "corbel:tenant:a:ada", []), ("", "corbel:tenant:a:ada", []), ("x", "corbel:tenant:a:\u{301}", []),
+            ("x", "system:serviceaccount:a--x:bot", []),
+        ] as [(String, String, [String])])
+    func bindingsStopAtTenant(namespace: String, user: String, expected: [String]) {
+        let all = ["", "x", "..", "kube-system", "corbel-system", "a--x", "a--y", "a--system", "ab--x"]
+        for subject in [RoleSubject(.user, user), RoleSubject(.group, "system:authenticated")] {
+            let binding = Self.binding(Self.cluster("reader"), in: namespace, to: subject)
+            let policy = AccessPolicy([Self.role("reader", [Self.pods]), binding])
+            var access = ResourceAccess(verb: "list", group: "", resource: "pods")
+            let groups = ["system:authenticated"]
+            #expect(policy.allowsInSomeNamespace(access, user: user, groups: groups) == !expected.isEmpty)
+            let allowed = all.filter { namespace in
+                access.namespace = namespace
+                return policy.reason(allowing: access, user: user, groups: groups) != nil
+            }
+            #expect(allowed == expected)
+        }
+    }
+
+    @Test(
+        "In the system namespace itself, a role applies to more than accounts only if it may change users",
+        arguments: [("update", true), ("list", false)])
+    func protectsSystemNamespace(verb: String, appliesFully: Bool) {
+        let rules = [Self.pods, PolicyRule([verb], of: ["users"], in: ["corbel.dev"])]
+        let binding = Self.binding(Self.cluster("r"), in: "corbel-system", to: RoleSubject(.user, "ada"))
+        let held = AccessPolicy([Self.role("r", rules), binding]).rules(user: "ada", groups: [], in: "corbel-system")
+        #expect(held == (appliesFully ? rules : [rules[1]]))
+    }
+
     @Test("Only ClusterRoleBindings grant access to paths")
     func onlyClusterBindingsGrantPaths() {
         let role = Self.role("paths", [PolicyRule(["get"], paths: ["/metrics"])])

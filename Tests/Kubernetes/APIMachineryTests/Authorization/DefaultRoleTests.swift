@@ -43,11 +43,12 @@ struct DefaultRoleTests {
             ("admin", "escalate", "rbac.authorization.k8s.io", "roles", false),
             ("admin", "update", "", "namespaces", false),
             ("edit", "create", "certificates.k8s.io", "certificatesigningrequests", false),
-            ("site-access", "create", "certificates.k8s.io", "certificatesigningrequests", true),
-            ("site-access", "watch", "certificates.k8s.io", "certificatesigningrequests", true),
-            ("site-access", "delete", "certificates.k8s.io", "certificatesigningrequests", false),
-            ("site-access", "update", "certificates.k8s.io", "certificatesigningrequests/approval", false),
-            ("site-access", "admin", "corbel.dev", "edgeclusters/kubeconfig", false),
+            ("view", "list", "corbel.dev", "users", false), ("admin", "update", "corbel.dev", "users", false),
+            ("tenant-admin", "update", "corbel.dev", "users", true), ("tenant-admin", "create", "", "namespaces", true),
+            ("tenant-admin", "get", "corbel.dev", "edgeclusters", true),
+            ("tenant-admin", "list", "corbel.dev", "auditrecords", true),
+            ("tenant-admin", "update", "corbel.dev", "tenants", false),
+            ("tenant-admin", "escalate", "rbac.authorization.k8s.io", "roles", false),
             ("cluster-admin", "escalate", "any", "thing/part", true),
         ])
     func userRolesMatchKubernetes(role: String, verb: String, group: String, resource: String, isAllowed: Bool) throws {

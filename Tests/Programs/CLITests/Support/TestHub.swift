@@ -8,6 +8,7 @@ import KubeClient
 import Logging
 import Networking
 import OCI
+import PKI
 import RegistryClient
 import ResourceClient
 import ResourceStore
@@ -36,10 +37,11 @@ struct TestHub: Sendable {
         _ body: @escaping @Sendable (TestHub) async throws -> Value
     ) async throws -> Value {
         try await ScratchDirectory.with { directory in
+            var configuration = HubConfiguration(
+                dataDirectory: directory, host: "127.0.0.1", port: 0, alternativeNames: names, version: "test")
+            configuration.passwordCost = PasswordHash.Cost(exponent: 4)
             let server = HubServer(
-                .init(
-                    dataDirectory: directory, host: "127.0.0.1", port: 0, alternativeNames: names, version: "test"),
-                files: LinuxFiles(), time: SystemClock(), random: SystemRandom(), plugins: plugins,
+                configuration, files: LinuxFiles(), time: SystemClock(), random: SystemRandom(), plugins: plugins,
                 logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
             try await server.prepare()
             let store = MemoryStore()

@@ -16,6 +16,13 @@ extension EdgeCluster {
     /// Returns the name of the hub's Secret with the same user data as a JSON document, the form that hosts apply.
     public static func userDataDocumentName(_ cluster: String) -> String { "\(cluster)-user-data" }
 
+    /// Returns whether a Secret only has the name of the cluster's user data: the hub has not created it, and the
+    /// cluster does not name it. It may belong to another cluster, so the site must not get it.
+    public func isLookalikeOfUserData(_ secret: some Resource) -> Bool {
+        secret.name == Self.userDataDocumentName(name) && secret.label(WellKnown.clusterName) != name
+            && !siteSecretNames.contains(secret.name)
+    }
+
     /// The Secrets whose entries are the values of sensitive variables, in order.
     public var variableSecretNames: [String] { self.variablesFrom.map { $0.name } }
 

@@ -89,6 +89,9 @@ public struct EdgeCluster: TypedResource, JSONView {
             "status.controlPlaneMembers",
             "The members of the control plane, including those that are leaving it or await their reset.", .hostNames,
             .siteToHub)
+        public let memberDetails = Field<[MemberStatus]>(
+            "status.memberDetails", "The state of the first \(MemberStatus.limit) members, control plane first.",
+            .extensible, .count(0...1000), .siteToHub)
         public let membersGeneration = Field<Int>(
             "status.membersGeneration", "The generation of the spec whose pools determined the members.", .siteToHub)
         public let pendingReset = Field<[String]>(
@@ -112,6 +115,8 @@ public struct EdgeCluster: TypedResource, JSONView {
             "status.dynamicDNS", "The result of the last update of the endpoint's name.", .extensible, .siteToHub)
         public let health = Field<HealthStatus?>(
             "status.health", "The health of the cluster and the reasons for it.", .extensible, .siteToHub)
+        public let healthChecks = Field<[HealthCheck]>(
+            "status.healthChecks", "The result of each health check.", .extensible, .count(0...64), .siteToHub)
 
         // What the hub adds to `status.health` while the site is unreachable.
         public let reportedHealth = Field<HealthStatus?>(

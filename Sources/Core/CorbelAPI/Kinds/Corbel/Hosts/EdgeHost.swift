@@ -68,7 +68,7 @@ public struct EdgeHost: TypedResource, JSONView {
         group: APIGroup.corbel, version: "v1alpha1", kind: "EdgeHost", plural: "edgehosts", shortNames: ["eh"],
         categories: ["corbel"], schema: schema("A machine that has registered or has been announced."),
         columns: [
-            .init("State", .hostState, "The state of the host: Unapproved, Ready, InUse, Maintenance or Revoked."),
+            .init("State", .hostState, "Unapproved, Unregistered, Ready, InUse, Maintenance or Revoked."),
             .init("Reachable", .condition(.reachable), "Whether the host sends heartbeats."),
             .init("Cluster", field: Consumer.fields.name, in: fields.consumer),
             .init("OS", field: BootedSystem.fields.version, in: fields.os),
@@ -109,19 +109,25 @@ public struct EdgeHost: TypedResource, JSONView {
     /// The state of a host.
     public enum State: String, Sendable, Hashable {
         case unapproved = "Unapproved"
+        /// Approved and in no cluster, but the machine has not fetched its certificate yet.
+        case unregistered = "Unregistered"
         case ready = "Ready"
         case inUse = "InUse"
         case maintenance = "Maintenance"
         case revoked = "Revoked"
     }
 
-    /// The host's state according to its spec. If several apply, the most restrictive one counts.
+    /// The host's state. If several apply, the most restrictive one counts.
     public var state: State {
         if self.isRevoked { return .revoked }
         if !self.isApproved { return .unapproved }
         if self.isInMaintenance { return .maintenance }
-        return consumerCluster == nil ? .ready : .inUse
+        if consumerCluster != nil { return .inUse }
+        return hasRegistered ? .ready : .unregistered
     }
+
+    /// Whether the machine has a certificate. A restored hub may know that only from its heartbeats.
+    public var hasRegistered: Bool { self.certificateExpiry != nil || isTrue(.reachable) }
 
     /// `spec.system` and the state of its installation, such as `edge-os:2.1.0 (Downloading)`; `nil` unless it applies.
     public var systemSummary: String? {

@@ -25,8 +25,9 @@ public struct Pack: TypedResource, JSONView {
             "spec.dependencies", "Constraints on the other packs of a cluster.", .count(0...128), .omitEmpty)
         public let kubernetesVersions = Field<[String]>(
             "spec.kubernetesVersions",
-            "The versions of Kubernetes that the image of an operating system contains. Clusters can use no others; "
-                + "without this field, they can use any.", .each(.semanticVersion), .set, .count(1...100), .omitEmpty)
+            "The versions of Kubernetes that the image of an operating system contains. Clusters can use no others. "
+                + "If the list is empty, the Kubernetes layer must name an image. Without it, nothing is checked.",
+            .each(.semanticVersion), .set, .count(0...100))
         public let images = Field<[String]>(
             "spec.images", "Container images that an air-gapped site needs.", .set, .omitEmpty)
     }
@@ -46,7 +47,7 @@ public struct Pack: TypedResource, JSONView {
             .init("Manifests", "integer", .count(fields.manifests.path), "The number of manifests."),
             .age,
             .init("Registry", field: fields.registry, wide: true),
-        ], selectableFields: [fields.packName.path, fields.version.path])
+        ], selectableFields: [fields.packName.path, fields.version.path, fields.layer.path])
 
     /// The blobs of the pack's charts and manifests.
     public var blobs: [BlobReference] { self.charts.map(\.archive) + self.manifests.compactMap(\.blob) }

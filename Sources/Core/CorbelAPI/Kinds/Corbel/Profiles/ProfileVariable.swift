@@ -14,7 +14,7 @@ public struct ProfileVariable: NestedObject {
         public let isSensitive = Field<Bool>(
             "sensitive", "Whether the value comes from a Secret and is never shown.", default: false)
         public let isHidden = Field<Bool>(
-            "hidden", "Whether forms should leave the variable out. Corbel has none yet.", default: false)
+            "hidden", "Whether the console's forms leave the variable out.", default: false)
         public let regex = Field<String?>(
             "regex", "A regular expression in RE2 syntax that must match some part of the text.", .length(0...512))
         public let inputType = Field<InputType>(

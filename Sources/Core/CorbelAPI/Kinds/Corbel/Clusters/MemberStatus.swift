@@ -1,0 +1,25 @@
+/// What a cluster's owner observes of one host: an element of `EdgeCluster.status.memberDetails`.
+public struct MemberStatus: NestedObject {
+    public final class Fields: Sendable {
+        public let name = Field<String>("name", "The host's name.", .length(0...253))
+        public let isReady = Field<Bool>("ready", "Whether the host's Machine is ready.")
+        public let slots = Field<SlotStatus?>("slots", "The operating-system slots, without their digests.")
+        public let datastore = Field<DatastoreState?>("datastore", "The state of the host's member of the datastore.")
+        public let resources = Field<ResourceUsage>(
+            "resources", "The usage of the host over the last five minutes, in steps of ten per cent.", .omitEmpty)
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+
+    /// The maximum number of hosts whose details a cluster reports. Each change sends the whole status to the hub.
+    public static let limit = 64
+
+    /// The states of a member of the datastore. Which member leads is in `status.datastoreLeader`.
+    public enum DatastoreState: String, CaseIterable, FieldValue {
+        case voter = "Voter"
+        case learner = "Learner"
+        case unhealthy = "Unhealthy"
+    }
+}

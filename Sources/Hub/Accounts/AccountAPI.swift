@@ -1,0 +1,28 @@
+public import CorbelAPI
+
+/// The hub's requests about passwords, sessions and API keys, which are not plain writes of objects.
+///
+/// Their paths have the form of resource paths, so that the audit log names the tenant's system namespace and the user.
+/// Below `/apis/accounts.corbel.dev/v1alpha1/namespaces/NAMESPACE/`:
+///
+/// | Request | Effect |
+/// |---|---|
+/// | `GET signins` | Describes how users of `default` can sign in. |
+/// | `POST signins/USER` | Signs in with a password. |
+/// | `POST tokensignins` | Checks a bearer token. |
+/// | `GET providersignins`, `POST providersignins` | Starts and completes a sign-in at the identity provider. |
+/// | `POST setupcodes`, `POST setups` | Creates a one-time code, and uses it. |
+/// | `PUT passwords/USER`, `DELETE lockouts/USER` | Sets a password, and lifts a lockout. |
+/// | `POST apikeys` | Creates an API key. |
+/// | `GET apikeys`, `DELETE apikeys/NAME`; the same for `sessions` | Lists and deletes them. |
+public enum AccountAPI {
+    public static let group = "accounts.corbel.dev"
+    public static let pathPrefix = "/apis/\(group)/"
+
+    /// Returns why a password is not allowed, without repeating it; `nil` if it is allowed.
+    public static func problem(ofPassword password: String) -> FieldError? {
+        let allowed = User.passwordLength
+        guard !allowed.contains(password.unicodeScalars.count) else { return nil }
+        return FieldError(.invalid, "password", "must have \(allowed.lowerBound) to \(allowed.upperBound) characters")
+    }
+}

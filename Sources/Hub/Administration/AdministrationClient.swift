@@ -1,0 +1,95 @@
+public import Audit
+public import CorbelAPI
+public import Effects
+
+/// A client of the hub's endpoints for administrators. Its methods throw the hub's `StatusError`s.
+///
+///     GET              /admin/v1/audit?QUERY           AuditResults
+///     GET              /admin/v1/status                HubStatus
+///     GET              /admin/v1/storage               StorageUsage
+///     GET, PUT, DELETE /admin/v1/certificate           ServingCertificates; PUT takes {"chain", "key"}
+///     GET, POST        /admin/v1/backups[?verify=NAME] BackupStatus; POST starts a job
+public struct AdministrationClient: Sendable {
+    public static let pathPrefix = "/admin/v1/"
+    /// The cluster-scoped resource by which roles grant all but the search, with the last segment as the subresource.
+    public static let resource = GroupResource(APIGroup.corbel, "hubs")
+
+    private let server: String
+    private let http: any HTTPClient
+
+    /// - Parameter server: The hub's URL, such as `https://hub:7443`.
+    public init(server: String, http: any HTTPClient) {
+        self.server = server
+        self.http = http
+    }
+
+    /// Returns a page of the audit log's records.
+    public func search(_ query: AuditQuery) async throws -> AuditResults {
+        AuditResults(json: try await send("GET", "audit?" + FormEncoding.encode(query.parameters)))
+    }
+
+    public func status() async throws -> HubStatus { HubStatus(json: try await send("GET", "status")) }
+
+    public func storage() async throws -> StorageUsage { StorageUsage(json: try await send("GET", "storage")) }
+
+    /// Removes the blobs that nothing refers to, and returns them.
+    ///
+    /// - Parameter project: `nil` for all projects.
+    public func collectGarbage(
+        in project: String?, gracePeriod: Duration = Garbage.gracePeriod, isDryRun: Bool
+    ) async throws -> Garbage {
+        let query = FormEncoding.encode([
+            ("project", project ?? ""), ("dryRun", isDryRun ? "All" : ""),
+            ("gracePeriodSeconds", "\(gracePeriod.components.seconds)"),
+        ])
+        let request = HTTPRequest("POST", "\(server)\(Garbage.path)?\(query)", timeout: .seconds(3600))
+        return Garbage(json: try await send(request))
+    }
+
+    public func certificates() async throws -> ServingCertificates {
+        ServingCertificates(json: try await send("GET", "certificate"))
+    }
+
+    /// Makes the hub present a certificate for the names that its own does not have.
+    ///
+    /// - Parameters:
+    ///   - chain: The certificate and then its intermediate CAs, as PEM.
+    ///   - key: Its unencrypted private key, as PEM.
+    /// - Throws: `invalid`, with a cause for the field `chain` or `key`.
+    public func setCertificate(chain: String, key: String) async throws -> ServingCertificates {
+        let body: JSONValue = ["chain": .string(chain), "key": .string(key)]
+        return ServingCertificates(json: try await send("PUT", "certificate", body.encoded))
+    }
+
+    /// Makes the hub present only its own certificate.
+    public func resetCertificate() async throws -> ServingCertificates {
+        ServingCertificates(json: try await send("DELETE", "certificate"))
+    }
+
+    public func backups() async throws -> BackupStatus { BackupStatus(json: try await send("GET", "backups")) }
+
+    /// Starts to create a backup, or to verify the one with this name. ``backups()`` reports the progress.
+    ///
+    /// - Throws: `conflict` while another job runs, or if the hub cannot make backups.
+    public func startBackupJob(verifying name: String? = nil) async throws -> BackupStatus {
+        BackupStatus(json: try await send("POST", "backups?" + FormEncoding.encode([("verify", name ?? "")])))
+    }
+
+    private func send(_ method: String, _ path: String, _ body: [UInt8] = []) async throws -> JSONValue {
+        let headers = [HTTPRequest.Header("Content-Type", "application/json")]
+        return try await send(HTTPRequest(method, server + Self.pathPrefix + path, headers: headers, body: body))
+    }
+
+    private func send(_ request: HTTPRequest) async throws -> JSONValue {
+        let response = try await http.send(request, limit: 256 << 20)
+        guard let json = try? JSONValue(parsing: response.body) else {
+            throw StatusError(.internalError, "the server responded with status \(response.status); is it a hub?")
+        }
+        // The registry reports rejected credentials in its own format.
+        if let message = json["errors"]?.arrayValue?.first?["message"]?.stringValue {
+            throw StatusError(.unauthorized, message)
+        }
+        guard response.status == 200 else { throw StatusError(json: json) }
+        return json
+    }
+}

@@ -1,0 +1,58 @@
+public import CorbelAPI
+
+/// The backups that a hub knows of.
+public struct BackupStatus: NestedObject {
+    public final class Fields: Sendable {
+        public let lastBackupTime = Field<Timestamp?>(
+            "lastBackupTime", "When the last backup succeeded, whoever made it.")
+        public let directory = Field<String>("directory", "The value of `corbel serve --backup-dir`.")
+        public let problem = Field<String?>("problem", "Why the hub cannot list or create backups, and what to do.")
+        public let backups = Field<[BackupSummary]>("backups", "The newest backups in the directory, newest first.")
+        public let job = Field<BackupJob?>("job", "The running job, or else the last one since the hub started.")
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+}
+
+/// A complete backup.
+public struct BackupSummary: NestedObject {
+    public final class Fields: Sendable {
+        public let name = Field<String>("name", "The name of its directory.")
+        public let time = Field<Timestamp?>("time", "When it was made.")
+        public let version = Field<String>("version", "The version of Corbel that made it.")
+        public let objects = Field<Int>("objects", "The number of objects in its store.")
+        public let size = Field<Int64>("size", "Its size in bytes.")
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+}
+
+/// The creation or the verification of a backup.
+public struct BackupJob: NestedObject {
+    public final class Fields: Sendable {
+        public let backup = Field<String>("backup", "The name of the backup.")
+        public let isVerification = Field<Bool>("isVerification", "Whether an existing backup is verified.")
+        public let startTime = Field<Timestamp?>("startTime", "When the job started.")
+        public let endTime = Field<Timestamp?>("endTime", "When the job ended.")
+        public let progress = Field<String>("progress", "The last step that has been completed.")
+        public let failure = Field<String?>("failure", "Why the job failed.")
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+
+    public var isRunning: Bool { self.endTime == nil }
+
+    /// What the job is doing, or how it ended.
+    public var summary: String {
+        let activity = "\(self.isVerification ? "verifying" : "creating") \(self.backup)"
+        if let failure = self.failure { return "\(activity) failed: \(failure)" }
+        if isRunning { return self.progress.isEmpty ? activity : "\(activity); copied \(self.progress)" }
+        return self.isVerification ? "\(self.backup) is intact" : "\(self.backup) was created and verified"
+    }
+}

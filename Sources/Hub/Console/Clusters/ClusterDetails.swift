@@ -1,0 +1,77 @@
+import CorbelAPI
+import HTML
+import Reports
+
+/// A cluster with its hosts and open updates, and the header that all its tabs share.
+struct ClusterDetails: Sendable {
+    let object: EdgeCluster
+    /// The EdgeHosts of the first ``MemberStatus/limit`` hosts, as far as they exist and the user may read them.
+    var hosts: [EdgeHost] = []
+    /// The unfinished updates, and the one to the desired revision.
+    var updates: [ClusterUpdate] = []
+    /// Whether the user may change the cluster, which also requires that it is not being deleted.
+    var mayEdit = false
+    var mayDelete = false
+    var mayConnect = false
+    let now: Timestamp
+
+    var site: SiteConnectivity { SiteConnectivity(object, hosts: hosts) }
+
+    /// Returns the status of a host that a pool names or that is a member; `nil` if its EdgeHost was not read.
+    func status(ofHost name: String) -> DisplayStatus? {
+        guard let host = hosts.first(where: { $0.name == name }) else { return nil }
+        let isActive = object.scaled(object.pools).contains { $0.activeHosts.contains(name) }
+        let reported = object.memberDetails.first { $0.name == name }?.isReady
+        return DisplayStatus(host, isReady: reported ?? (!isActive || object.members.contains(name)))
+    }
+
+    /// Returns a tab of the cluster's page.
+    func page(@HTMLBuilder _ content: () -> HTML) -> any Page {
+        let project = "Project " + TenantName.shortName(object.namespace)
+        var page = BasicPage(object.name, section: .fleet, subtitle: project, tabs: tabs) {
+            if let notice = site.notice(now: now) { HTML.notice(notice) }
+            content()
+        }
+        let desired = updates.first { $0.key == object.desiredUpdateKey }
+        page.status = DisplayStatus(object, site: site, desiredUpdate: desired)
+        page.actions = actions
+        page.isLive = true
+        return page
+    }
+
+    private var tabs: [PageLink] {
+        let others = [
+            ("Machine Pools", "pools"), ("Layers", "layers"), ("Variables", "variables"), ("Events", "events"),
+            ("Updates", "updates"),
+        ]
+        return [PageLink("Overview", ConsolePath.cluster(object))]
+            + others.map { PageLink($0.0, ConsolePath.cluster(object, page: $0.1)) }
+    }
+
+    @HTMLBuilder private var actions: HTML {
+        if mayConnect {
+            HTML.button("Download Kubeconfig", link: ConsolePath.cluster(object, page: "kubeconfig"), icon: .download)
+        }
+        if mayDelete {
+            HTML.button("Delete", link: ConsolePath.cluster(object, page: "delete"), style: .danger, icon: .trash)
+        }
+    }
+}
+
+extension ClusterDetails {
+    /// Reads the cluster that the route names.
+    init(_ context: PageContext) async throws {
+        let cluster = try await context.read(EdgeCluster.self)
+        let project = cluster.namespace
+        self.init(object: cluster, now: context.now)
+        let hostNames = HostGroup.all(of: cluster).flatMap(\.hosts).prefix(MemberStatus.limit)
+        hosts = try await context.find(EdgeHost.self, in: project, names: Array(hostNames))
+        let updateNames = Set(cluster.openUpdates + [cluster.desiredUpdateKey?.name].compactMap(\.self))
+        updates = try await context.find(ClusterUpdate.self, in: project, names: updateNames.sorted())
+        guard !cluster.isDeleting else { return }
+        mayEdit = await context.may("patch", EdgeCluster.self, in: project, name: cluster.name)
+        mayDelete = await context.may("delete", EdgeCluster.self, in: project, name: cluster.name)
+        let roles = await KubeconfigForm.roles(for: cluster, context)
+        mayConnect = cluster.isAtSite && !roles.isEmpty
+    }
+}

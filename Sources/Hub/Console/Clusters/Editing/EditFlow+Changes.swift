@@ -1,0 +1,73 @@
+import CorbelAPI
+import Planning
+
+// The changes to an existing cluster.
+extension EditFlow {
+    private static let joining =
+        "Each new host installs the cluster's system, which may reboot it, and then joins. This needs no approval."
+    private static let leaving = [
+        "Each host that leaves is cordoned and drained, so its pods move to other hosts. This needs no approval.",
+        "It is then reset, and becomes free for another cluster. Data on its disks stays there, and is not moved.",
+    ]
+    private static let updating = [
+        "If the cluster's content changes, the hub creates an update. Nothing runs differently before it is approved."
+    ]
+
+    static func changingProfiles(of cluster: EdgeCluster, _: PageContext) -> EditFlow {
+        EditFlow(
+            title: "Change profiles", start: ClusterEdit(changing: cluster), steps: [ProfileStep(), VariableStep()],
+            action: "Save the profiles", consequences: updating, destination: (nil, "The profiles are saved."))
+    }
+
+    static func changingVariables(of cluster: EdgeCluster, _: PageContext) -> EditFlow {
+        EditFlow(
+            title: "Edit variables", start: ClusterEdit(changing: cluster), steps: [VariableStep()],
+            action: "Save the variables", consequences: updating, destination: (nil, "The variables are saved."))
+    }
+
+    static func addingHosts(to cluster: EdgeCluster, _ context: PageContext) throws -> EditFlow {
+        let pool = try namedPool(of: cluster, context)
+        return EditFlow(
+            title: "Add hosts to \(pool.name)", start: ClusterEdit(changing: cluster),
+            steps: [PoolStep(operation: .add(pool))], action: "Add the hosts", consequences: [joining],
+            destination: ("pools", "The hosts are added to \(pool.name)."))
+    }
+
+    static func removingHosts(from cluster: EdgeCluster, _ context: PageContext) throws -> EditFlow {
+        let pool = try namedPool(of: cluster, context)
+        return EditFlow(
+            title: "Remove hosts from \(pool.name)", start: ClusterEdit(changing: cluster),
+            steps: [PoolStep(operation: .remove(pool))], action: "Remove the hosts", isDestructive: true,
+            consequences: leaving, destination: ("pools", "The hosts are leaving \(pool.name)."))
+    }
+
+    static func replacingHost(of cluster: EdgeCluster, _ context: PageContext) throws -> EditFlow {
+        let (pool, host) = (try namedPool(of: cluster, context), context.parameter("host"))
+        let revoke = "If \(host) is gone for good, revoke it afterwards. Otherwise the hub keeps waiting to reset it."
+        return EditFlow(
+            title: "Replace \(host)", start: ClusterEdit(changing: cluster),
+            steps: [PoolStep(operation: .replace(host, pool))], action: "Replace the host", isDestructive: true,
+            consequences: [joining] + leaving + [revoke], destination: ("pools", "\(host) is being replaced."))
+    }
+
+    static func addingPool(to cluster: EdgeCluster, _: PageContext) -> EditFlow {
+        EditFlow(
+            title: "Add a worker pool", start: ClusterEdit(changing: cluster), steps: [PoolStep(operation: .create)],
+            action: "Add the pool", consequences: [joining], destination: ("pools", "The pool is added."))
+    }
+
+    static func removingPool(of cluster: EdgeCluster, _ context: PageContext) throws -> EditFlow {
+        let name = context.parameter("pool")
+        var edit = ClusterEdit(changing: cluster)
+        edit.cluster.pools = try PoolChange.removePool(name).applied(to: cluster.pools)
+        return EditFlow(
+            title: "Remove the pool \(name)", start: edit, action: "Remove the pool", isDestructive: true,
+            consequences: leaving, destination: ("pools", "The pool \(name) is being removed."))
+    }
+
+    private static func namedPool(of cluster: EdgeCluster, _ context: PageContext) throws -> HostPool {
+        let name = context.parameter("pool")
+        if let pool = cluster.pools.first(where: { $0.name == name }) { return pool }
+        throw StatusError(.notFound, "the cluster \(cluster.name) has no pool \(name)")
+    }
+}

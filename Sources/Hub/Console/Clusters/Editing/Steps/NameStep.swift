@@ -1,0 +1,42 @@
+import APIMachinery
+import CorbelAPI
+import HTML
+import Planning
+
+/// The first step of a new cluster: its name and labels, and its profiles.
+struct NameStep: EditStep {
+    private static let nameField = "profiles.name"
+    private static let labelsField = "profiles.labels"
+    private let profiles = ProfileStep()
+
+    var title: String { profiles.title }
+    var prefix: String { profiles.prefix }
+    var paths: [String] { ["metadata"] + profiles.paths }
+
+    func fields(for edit: ClusterEdit, _ context: PageContext) async throws -> HTML {
+        let form = context.form
+        let identity = HTML.card("Cluster") {
+            form.text(
+                Self.nameField, "Name", hint: "Lower-case letters, digits and hyphens.", placeholder: "shop-1",
+                path: "metadata.name", isRequired: true)
+            form.text(
+                Self.labelsField, "Labels", hint: "For selecting clusters of a fleet. Separate them with commas.",
+                placeholder: "region=north", path: "metadata.labels")
+        }
+        return HTML([identity, try await profiles.fields(for: edit, context)])
+    }
+
+    func apply(to edit: inout ClusterEdit, _ context: PageContext) async throws {
+        let name = try context.form.required(Self.nameField)
+        if let problem = Schema.name("").validate(.string(name), old: nil, at: "name").first {
+            throw FormError("The name \(problem.detail).", field: Self.nameField)
+        }
+        guard try await context.find(EdgeCluster.self, in: edit.cluster.namespace, name: name) == nil else {
+            throw FormError("The project already has a cluster \(name).", field: Self.nameField)
+        }
+        edit.cluster.name = name
+        let labels = try LabelLines.labels(in: Self.labelsField, of: context.form)
+        if !labels.isEmpty { edit.cluster.labels = labels }
+        try await profiles.apply(to: &edit, context)
+    }
+}

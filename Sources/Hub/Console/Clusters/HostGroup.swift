@@ -1,0 +1,35 @@
+import CorbelAPI
+
+/// The hosts of a pool, or those that are still members although no pool names them.
+struct HostGroup: Sendable {
+    /// The pool as it is scaled; `nil` for the hosts that are leaving.
+    let pool: HostPool?
+    let hosts: [String]
+
+    /// Returns the control plane, the worker pools, and the leaving hosts if there are any.
+    static func all(of cluster: EdgeCluster) -> [HostGroup] {
+        let pools = cluster.scaled(cluster.pools)
+        let ordered = pools.filter { $0.role == .controlPlane } + pools.filter { $0.role != .controlPlane }
+        let groups = ordered.map { HostGroup(pool: $0, hosts: $0.hosts + $0.spares) }
+        let named = Set(groups.flatMap(\.hosts))
+        let leaving = cluster.members.filter { !named.contains($0) }
+        return groups + (leaving.isEmpty ? [] : [HostGroup(pool: nil, hosts: leaving)])
+    }
+
+    var title: String { pool?.name ?? "Leaving the cluster" }
+
+    /// The role of the pool and its size, in words.
+    var summary: String {
+        guard let pool else { return "These hosts are drained and reset, and then become free." }
+        let count = pool.activeHosts.count
+        return (pool.role == .controlPlane ? "Control plane" : "Workers") + ", \(count) host\(count == 1 ? "" : "s")"
+    }
+
+    /// Returns what a host is to its pool.
+    func role(of host: String) -> String {
+        guard let pool else { return "Leaving" }
+        if pool.spares.contains(host) { return "Spare" }
+        guard pool.activeHosts.contains(host) else { return "Standby" }
+        return pool.role == .controlPlane ? "Control plane" : "Worker"
+    }
+}

@@ -1,0 +1,92 @@
+import CorbelAPI
+import HTML
+import Reports
+
+/// The health of a cluster, and each check with its findings and its age.
+struct HealthCard {
+    let cluster: ClusterDetails
+    /// The messages of findings that the page shows elsewhere.
+    let omitted: [String]
+
+    var html: HTML {
+        let level = isCurrent ? cluster.object.health?.level ?? .unknown : .unknown
+        let others = findings.filter { $0.reason?.check == nil }
+        return HTML.card("Health", subtitle: summary(level), actions: Self.badge(level)) {
+            HTML.table(["Check", "Result", "Last change", "Data"], HealthCheck.Name.allCases.map(row))
+            if !others.isEmpty { HTML.bullets(others.map { "\($0.level.rawValue): \($0.message)" }) }
+        }
+    }
+
+    private var findings: [HealthStatus.Finding] {
+        (cluster.object.lastKnownHealth?.findings ?? []).filter { !omitted.contains($0.message) }
+    }
+
+    /// Whether the owner's report still holds. An owner reports every change at once, and nothing in between.
+    private var isCurrent: Bool {
+        cluster.object.reportedHealth == nil && (cluster.site == .reachable || cluster.site == .notPivoted)
+    }
+
+    private func summary(_ level: HealthStatus.Level) -> String {
+        switch level {
+        case .green: "All components are healthy."
+        case .yellow: "The cluster is available, but has the warnings below."
+        case .red: "An error below needs attention."
+        case .unknown: cluster.site.staleReportWarning ?? "The hub has no current report."
+        }
+    }
+
+    private func row(_ name: HealthCheck.Name) -> [HTML] {
+        let check = cluster.object.healthChecks.first { $0.name == name }
+        let level = check?.level ?? .unknown
+        let messages = findings.filter { $0.reason?.check == name }.map { $0.message }
+        let notes = messages.isEmpty ? [HTML.detail(name.condition)] : messages.map(HTML.paragraph)
+        let isOutdated = !isCurrent && level != .unknown
+        return [
+            HTML([HTML("strong") { name.title }] + notes),
+            isOutdated ? .badge("Was \(level.rawValue.lowercased())", .neutral) : Self.badge(level),
+            .ago(check?.since, now: cluster.now),
+            level == .unknown && messages.isEmpty ? .muted("None yet") : age,
+        ]
+    }
+
+    private var age: HTML {
+        if isCurrent { return HTML(text: "Current") }
+        var lastContact = cluster.object.lastHeartbeatTime
+        if case .unreachable(let since) = cluster.site { lastContact = lastContact ?? since }
+        return lastContact.map { HTML.ago($0, now: cluster.now) } ?? HTML(text: "Out of date")
+    }
+
+    private static func badge(_ level: HealthStatus.Level) -> HTML {
+        let tone: Tone =
+            switch level {
+            case .green: .success
+            case .yellow: .warning
+            case .red: .danger
+            case .unknown: .neutral
+            }
+        return .badge(level.rawValue, tone)
+    }
+}
+
+extension HealthCheck.Name {
+    fileprivate var title: String {
+        switch self {
+        case .nodeHeartbeat: "Node heartbeat"
+        case .podStatus: "Pod status"
+        case .profileDrift: "Profile drift"
+        case .datastore: "etcd health"
+        case .resourceUsage: "Resource utilization"
+        }
+    }
+
+    /// What holds while the check is green.
+    fileprivate var condition: String {
+        switch self {
+        case .nodeHeartbeat: "Every node reports and is ready"
+        case .podStatus: "No container crashes or fails to start"
+        case .profileDrift: "The cluster matches its profiles"
+        case .datastore: "Every member is healthy"
+        case .resourceUsage: "No host is short of CPU, memory or disk"
+        }
+    }
+}

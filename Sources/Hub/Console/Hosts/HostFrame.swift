@@ -1,0 +1,87 @@
+import APIMachinery
+import CorbelAPI
+import HTML
+import HostRegistration
+import Reports
+
+/// What all pages of a host share: the host, what the user may do with it, and the header.
+struct HostFrame: Sendable {
+    let host: EdgeHost
+    let now: Timestamp
+    let mayChange: Bool
+    let mayDelete: Bool
+    /// Logs pass through a Secret.
+    let mayFetchLogs: Bool
+
+    /// Reads the host of the route's parameters.
+    init(_ context: PageContext) async throws {
+        let host = try await context.read(EdgeHost.self)
+        let mayChange = await context.may("patch", EdgeHost.self, in: host.namespace, name: host.name)
+        let mayReadLogs = await context.may("get", Secret.self, in: host.namespace, name: host.logsKey.name)
+        self.host = host
+        self.mayChange = mayChange
+        now = context.now
+        mayDelete = await context.may("delete", EdgeHost.self, in: host.namespace, name: host.name)
+        mayFetchLogs = mayChange && mayReadLogs
+    }
+
+    var path: String { ConsolePath.host(host) }
+
+    func path(of page: String) -> String { ConsolePath.host(host, page: page) }
+
+    /// Returns one of the host's tabs.
+    func tab(isLive: Bool = true, @HTMLBuilder content: () -> HTML) -> any Page {
+        let subtitle = "Project \(TenantName.shortName(host.namespace))"
+        var page = BasicPage(host.name, section: .hosts, subtitle: subtitle, tabs: tabs) {
+            outageNotice
+            restartNotice
+            content()
+        }
+        page.status = DisplayStatus(host)
+        page.actions = actions
+        page.isLive = isLive
+        return page
+    }
+
+    /// Returns the page of a form about the host.
+    func form(_ title: String, @HTMLBuilder content: () -> HTML) -> any Page {
+        BasicPage(title, section: .hosts, breadcrumbs: [PageLink(host.name, path)], content: content)
+    }
+
+    /// Returns a small button for a card; nothing if the user may not change the host.
+    func editButton(_ label: String, page: String) -> HTML {
+        mayChange ? .button(label, link: path(of: page), style: .small, icon: .edit) : HTML()
+    }
+
+    private var tabs: [PageLink] {
+        let logs = mayFetchLogs ? [PageLink("Logs", path(of: "logs"))] : []
+        return [
+            PageLink("Overview", path), PageLink("Site properties", path(of: "site")),
+            PageLink("Events", path(of: "events")),
+        ] + logs
+    }
+
+    @HTMLBuilder private var actions: HTML {
+        if mayChange, host.receivesRequests {
+            if host.bootID != nil { HTML.button("Restart", link: path(of: "restart"), icon: .restart) }
+            HTML.button(host.isInMaintenance ? "End maintenance" : "Start maintenance", link: path(of: "maintenance"))
+        }
+        if mayChange, !host.isRevoked { HTML.button("Revoke", link: path(of: "revoke"), style: .danger) }
+        if mayDelete, host.consumerCluster == nil { HTML.button("Delete", link: path(of: "delete"), style: .danger) }
+    }
+
+    private var outageNotice: HTML {
+        guard host.hasRegistered || host.bootID != nil, let since = host.outageStart else { return HTML() }
+        return .notice(
+            "The host has been unreachable for \(HumanDuration.text(max(now - since, .zero))). Check its power, its "
+                + "network and its corbel-agent. The information below is from its last report.")
+    }
+
+    private var restartNotice: HTML {
+        guard let request = host.request(.restart), request.bootID == host.bootID, !request.hasExpired(at: now) else {
+            return HTML()
+        }
+        if let reason = request.response { return .notice(reason, .warning, title: "The host rejected the restart") }
+        return .notice("This notice goes away when the host is back.", .progress, title: "A restart is requested")
+    }
+}

@@ -1,0 +1,89 @@
+import CorbelAPI
+import HTML
+import Planning
+import Revisions
+import YAML
+
+/// What saving a profile would change, in the profile and in the clusters that use it.
+struct ProfileReview: Sendable {
+    /// `nil` for a new profile.
+    let stored: ClusterProfile?
+    /// The profile as the API would store it.
+    let result: ClusterProfile
+    /// The names of the clusters that use the profile.
+    let clusters: [String]
+    /// The plans of the first clusters; `nil` if the user may not plan.
+    let previews: [ProfilePreview]?
+
+    /// Duplicate keys, the problems of the plans, and then their warnings about the layers of this profile; each once.
+    var findings: [ProfileFinding] {
+        var (seen, findings) = (Set<String>(), duplicateKeys)
+        for preview in previews ?? [] {
+            guard case .invalid(let problems, let refuses) = preview.effect else { continue }
+            for problem in problems where seen.insert(problem).inserted && findings.count < ProfileFinding.limit {
+                var finding = ProfileFinding(planned: problem, isError: refuses, in: result)
+                finding.message += " (cluster \(preview.cluster))"
+                findings.append(finding)
+            }
+        }
+        for warning in (previews ?? []).flatMap(\.warnings).map(\.message)
+        where seen.insert(warning).inserted && findings.count < ProfileFinding.limit {
+            let finding = ProfileFinding(planned: warning, isError: false, in: result)
+            if !finding.field.isEmpty { findings.append(finding) }
+        }
+        return findings
+    }
+
+    /// The first duplicate key in each layer's values. The hub accepts these, as Helm does, since packs have them.
+    private var duplicateKeys: [ProfileFinding] {
+        result.layers.enumerated().compactMap { index, layer in
+            let documents = try? YAMLDocument.stream(parsing: layer.values.replacing(/\{\{.*?\}\}/, with: "macro"))
+            return documents?.first?.duplicateKey.map {
+                ProfileFinding(
+                    field: "spec.layers[\(index)].values", line: $0.line,
+                    message: "\($0.message): only the last one counts", isError: false)
+            }
+        }
+    }
+
+    /// The result of a check without findings. Only a plan reads the packs, so without one it promises less.
+    var verdict: HTML {
+        if let previews, !previews.isEmpty { return HTML.notice("The hub has found no problems.", .success) }
+        return HTML.notice(
+            "The profile can be saved. Its values have not been checked against its packs: that happens in the plan "
+                + "of a cluster that uses it.")
+    }
+
+    var html: HTML {
+        let diff = ProfileDiff(from: stored, to: result, oldTitle: "Stored", newTitle: "Yours")
+        let rows = (previews ?? []).map { row($0) }
+        return HTML.stack {
+            HTML.card("Changes") { diff.html }
+            HTML.card("Clusters", subtitle: summary) { HTML.table(["Cluster", "Effect"], rows) }
+        }
+    }
+
+    private var summary: String {
+        guard !clusters.isEmpty else {
+            return "No cluster uses this version. Its values are checked against its packs when one does."
+        }
+        let users = clusters.count == 1 ? "1 cluster uses" : "\(clusters.count) clusters use"
+        guard let previews else {
+            return "\(users) this version, and may get an update. To plan them, you need to be allowed to list the "
+                + "project's packs and Secrets."
+        }
+        let rest = clusters.count > previews.count ? " Only the first \(previews.count) were planned." : ""
+        return "\(users) this version. An update starts as the cluster's update policy says.\(rest)"
+    }
+
+    private func row(_ preview: ProfilePreview) -> [HTML] {
+        let name = HTML(text: preview.cluster)
+        switch preview.effect {
+        case .unchanged: return [name, .badge("No update", .neutral)]
+        case .invalid: return [name, .badge("Cannot be planned", .warning)]
+        case .update(let plan):
+            let notes = ["Impact: \(plan.impact.rawValue)"] + plan.irreversible + [plan.downtime].compactMap(\.self)
+            return [name, HTML([HTML.badge("Gets an update", .attention)] + notes.map { HTML.detail($0) })]
+        }
+    }
+}

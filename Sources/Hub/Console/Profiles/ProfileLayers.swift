@@ -1,0 +1,58 @@
+import CorbelAPI
+import HTML
+
+/// The stack of a profile beside the content of one layer, and the profile's variables.
+struct ProfileLayers {
+    let profile: ClusterProfile
+    /// The name of the layer to show; by default, the top one.
+    let selected: String?
+
+    var html: HTML {
+        let layers = profile.layers
+        let shown = layers.first { $0.name == selected } ?? layers.last
+        let stack = layers.map { layer -> LayerStack.Layer in
+            var row = LayerStack.Layer(layer)
+            row.link = ConsolePath.profile(profile) + "?layer=\(layer.name)"
+            row.isCurrent = layer.name == shown?.name
+            return row
+        }
+        let columns = HTML("div", .class("profile-columns")) {
+            HTML.card("Layers") { LayerStack(layers: stack).html }
+            if let shown { card(of: shown) }
+        }
+        return HTML([columns, variables])
+    }
+
+    private func card(of layer: ProfileLayer) -> HTML {
+        let texts = [("Values", layer.values)] + layer.manifests.map { ("Manifest \($0.name)", $0.content) }
+        let blocks = texts.filter { !$0.1.isEmpty }.map { title, text in
+            HTML([HTML("h3") { title }, HTML.codeBlock(text)])
+        }
+        return HTML.card("Layer \(layer.name)") {
+            HTML.facts {
+                HTML.fact("Type", layer.type.title)
+                HTML.fact("Pack") { pack(of: layer) }
+                HTML.fact("Presets", layer.presets.joined(separator: ", "))
+                if layer.type == .addon { HTML.fact("Install priority", layer.priorityText) }
+                HTML.fact("Probes", layer.readyToProceed.map(\.name).joined(separator: ", "))
+            }
+            HTML(blocks)
+        }
+    }
+
+    private func pack(of layer: ProfileLayer) -> HTML {
+        guard let pack = layer.pack else { return HTML.dash }
+        let path = ConsolePath.pack(profile.namespace, pack.name, version: pack.version, registry: pack.registry)
+        return HTML.link(path, "\(pack.name) \(pack.version)")
+    }
+
+    private var variables: HTML {
+        let rows = profile.variables.map { variable -> [HTML] in
+            let name = HTML([HTML.code(variable.name), HTML.detail(variable.summary ?? variable.displayName ?? "")])
+            let value = variable.defaultValue.map { HTML.code(String($0.plainText.prefix(200))) } ?? HTML.dash
+            return [name, HTML(text: variable.format.rawValue), value, HTML.tags(variable.enabledFlags)]
+        }
+        guard !rows.isEmpty else { return HTML() }
+        return HTML.card("Variables") { HTML.table(["Name", "Format", "Default", "Rules"], rows) }
+    }
+}

@@ -1,0 +1,84 @@
+import CorbelAPI
+import HTML
+
+/// One version of a profile: its layers and variables, the clusters that use it, or its other versions.
+struct ProfilePage: Page {
+    enum Tab { case layers, clusters, versions }
+
+    private let profile: ClusterProfile
+    private let clusterCount: Int
+    private let mayEdit: Bool
+    private let mayCreate: Bool
+    private let mayDelete: Bool
+    let isLive: Bool
+    let content: HTML
+
+    init(_ tab: Tab, _ context: PageContext) async throws {
+        let profile = try await context.read(ClusterProfile.self)
+        let (project, query) = (profile.namespace, context.query)
+        let clusters = try await context.clusters(in: project)
+        let users = clusters.filter(profile.isUsed)
+        self.profile = profile
+        clusterCount = users.count
+        mayEdit = await context.may("update", ClusterProfile.self, in: project, name: profile.name)
+        mayCreate = await context.may("create", ClusterProfile.self, in: project)
+        mayDelete = await context.may("delete", ClusterProfile.self, in: project, name: profile.name)
+        isLive = tab == .clusters
+        switch tab {
+        case .layers: content = ProfileLayers(profile: profile, selected: query["layer"]).html
+        case .clusters:
+            let next = "Choose it when you create a cluster, or on the tab Layers of an existing one."
+            let empty = HTML.emptyState("No cluster uses this version", next, icon: .cluster)
+            content = users.isEmpty ? empty : Self.table(of: users, query: query)
+        case .versions:
+            let all = try await context.profiles(in: project)
+            content = ProfileVersions(of: profile, among: all, usage: ProfileUsage(clusters), context).html
+        }
+    }
+
+    private var path: String { ConsolePath.profile(profile) }
+
+    var title: String { profile.title }
+    var section: Section? { .profiles }
+
+    var subtitle: String {
+        profile.summary
+            ?? "A profile of type \(profile.type?.rawValue ?? "") in \(TenantName.shortName(profile.namespace))."
+    }
+
+    var status: DisplayStatus? {
+        profile.isDeleting ? DisplayStatus(.warning, "Deleting", detail: "It stays until no cluster uses it.") : nil
+    }
+
+    var tabs: [PageLink] {
+        [
+            PageLink("Layers", path), PageLink("Clusters", path + "/clusters", count: clusterCount),
+            PageLink("Versions", path + "/versions"),
+        ]
+    }
+
+    var actions: HTML {
+        HTML.menu("More") {
+            if mayCreate { HTML.button("Clone", link: path + "/clone") }
+            HTML.button("Export", link: path + "/export")
+            HTML.button("Export with packs", link: path + "/export?packs=yes")
+            if mayDelete, !profile.isDeleting { HTML.button("Delete", link: path + "/delete", style: .danger) }
+        }
+        if mayCreate { HTML.button("New version", link: path + "/new-version") }
+        if mayEdit { HTML.button("Edit", link: path + "/edit", style: .primary) }
+    }
+
+    /// Lists clusters with their pending updates.
+    static func table(of clusters: [ClusterRow], query: PageQuery) -> HTML {
+        let name = TableColumn<ClusterRow>("Cluster", sortedBy: { $0.name }, cell: { HTML.link($0.path, $0.name) })
+        let status = TableColumn<ClusterRow>("Status", sortedBy: { $0.status.tone }, cell: { $0.status.badge })
+        let update = TableColumn<ClusterRow>("Pending update") { cluster in
+            if let update = cluster.pendingUpdate {
+                HTML.row { HTML([HTML.link(update.path, update.name), update.status.badge]) }
+            } else {
+                HTML.dash
+            }
+        }
+        return HTML.table(clusters, query: query, id: { $0.path }, columns: [name, status, update])
+    }
+}

@@ -1,0 +1,59 @@
+import CorbelAPI
+import HTML
+import Reports
+import Revisions
+
+/// The progress of an approved update: a lane for each host, what it waits for, and what the hosts report.
+struct RolloutView {
+    let update: ClusterUpdate
+    let waits: [RecordedWait]
+    let now: Timestamp
+
+    var html: HTML {
+        guard !update.awaitsApproval else { return HTML() }
+        let card = HTML.card("Rollout", subtitle: approval) {
+            HTML.stack {
+                if update.totalHosts > 0 {
+                    HTML.progress("Progress", done: update.updatedHosts, of: update.totalHosts, text: update.completion)
+                }
+                if let chart = RolloutChart(update, now: now) { HTML([chart.svg, chart.legend]) }
+                if !timing.isEmpty { HTML.paragraph(timing) }
+            }
+        }
+        return HTML([WaitList(waits: waits, now: now).section, update.isApproved ? card : HTML(), hosts])
+    }
+
+    private var approval: String {
+        guard let approver = update.approval.approver else { return "" }
+        let time = update.approval.time.map { " on \($0.dateAndTime)" } ?? ""
+        return "Approved by \(TenantName.shortName(ofUser: approver))\(time)"
+    }
+
+    /// The expected duration, followed by the actual one once it is known.
+    private var timing: String {
+        let expected = ForecastRecord(of: update)?.total.map { "The forecast is \($0.text)." }
+        let actual = ForecastCalibration(of: update).map { "It took \($0.total.actual.goNotation)." }
+        return [expected, actual].compactMap(\.self).joined(separator: " ")
+    }
+
+    private var hosts: HTML {
+        let rows = update.orderedHostStatuses.map { host -> [HTML] in
+            [
+                HTML.link(ConsolePath.host(update.namespace, host.name), host.name),
+                HTML.badge(host.phaseName, Self.tone(of: host.phase)), HTML.value(host.taskPhase?.rawValue),
+                HTML.ago(host.since, now: now), host.message.isEmpty ? HTML.dash : HTML.prose(host.message),
+            ]
+        }
+        guard !rows.isEmpty else { return HTML() }
+        return HTML.card("Progress of each host") { HTML.table(["Host", "Phase", "Step", "Since", "Details"], rows) }
+    }
+
+    private static func tone(of phase: HostRolloutStatus.Phase?) -> Tone {
+        switch phase {
+        case .done: .success
+        case .failed, .reverted: .danger
+        case .pending, .prepared, nil: .neutral
+        case .preparing, .draining, .drained, .applying, .settling: .progress
+        }
+    }
+}

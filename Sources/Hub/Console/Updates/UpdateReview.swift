@@ -1,0 +1,51 @@
+import CorbelAPI
+import Reports
+import Revisions
+
+/// An update, and what its cluster and hosts say about it. The user may be allowed to read only the update.
+struct UpdateReview: Sendable {
+    let update: ClusterUpdate
+    var site = SiteConnectivity.notPivoted
+    /// What would delay the update, while it awaits approval.
+    var preflight: Preflight?
+    /// Whether the user may approve, pause, resume and abort the update.
+    var mayDecide = false
+    /// Whether the update is the cluster's latest change, is not under way, and the user may change the cluster.
+    var mayRevert = false
+}
+
+extension UpdateReview {
+    /// Reads the update that the route's parameters identify.
+    init(_ context: PageContext) async throws {
+        let update = try await context.read(ClusterUpdate.self)
+        let namespace = update.namespace
+        self.init(update: update)
+        mayDecide = await context.may("patch", ClusterUpdate.self, in: namespace, name: update.name)
+        guard let cluster = try await context.find(EdgeCluster.self, in: namespace, name: update.clusterName) else {
+            return
+        }
+        // A project may have thousands of hosts, so they are read by name.
+        let names = Set(cluster.members + cluster.pools.flatMap { $0.hosts + $0.spares }).sorted()
+        let hosts = try await context.find(EdgeHost.self, in: namespace, names: names)
+        site = SiteConnectivity(cluster, hosts: hosts)
+        if update.awaitsApproval, !hosts.isEmpty {
+            preflight = try await Self.preflight(of: update, cluster, hosts, context)
+        }
+        if update.toRevision == cluster.latestRevision, !update.mayBeUnderWay, !cluster.isDeleting {
+            mayRevert = await context.may("patch", EdgeCluster.self, in: namespace, name: cluster.name)
+        }
+    }
+
+    private static func preflight(
+        of update: ClusterUpdate, _ cluster: EdgeCluster, _ hosts: [EdgeHost], _ context: PageContext
+    ) async throws -> Preflight? {
+        let listed = try await context.updates(of: cluster)
+        let updates = listed.isEmpty ? [update] : listed
+        // The revisions of earlier updates matter only if a host has rolled back.
+        let hasRolledBack = updates.contains { $0.hostStatuses.contains { $0.phase == .reverted } }
+        let names = Set((hasRolledBack ? updates : [update]).flatMap { [$0.fromRevision, $0.toRevision] }).sorted()
+        let revisions = try await context.find(ClusterRevision.self, in: update.namespace, names: names)
+        return Preflight(
+            of: update, cluster: cluster, hosts: hosts, updates: updates, revisions: revisions, now: context.now)
+    }
+}

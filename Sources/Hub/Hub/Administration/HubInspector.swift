@@ -1,0 +1,53 @@
+import Administration
+import CorbelAPI
+import Effects
+import Registry
+import ResourceClient
+
+/// Reports the health of a hub and the space that it uses.
+struct HubInspector: Sendable {
+    let configuration: HubConfiguration
+    let directory: DataDirectory
+    let health: HealthHandler
+    let registry: Registry
+    let client: any ResourceClient
+    let startTime: Timestamp
+
+    func status() async throws -> HubStatus {
+        var status = HubStatus()
+        status.version = configuration.version
+        status.startTime = startTime
+        status.store = configuration.etcd?.address.text ?? "SQLite"
+        status.isStoreShared = configuration.sharesStore
+        status.checks = await health.readinessChecks().map { check in
+            ReadinessCheck(with: {
+                $0.name = check.name
+                $0.problem = check.problem
+            })
+        }
+        // Counting needs the store, whose failure the status has to report.
+        guard status.isReady else { return status }
+        let tenants = try await client.list(Tenant.self)
+        var counts = ["tenants": tenants.count]
+        for limit in Tenant.Limit.allCases { counts[limit.rawValue] = tenants.reduce(0) { $0 + $1[usage: limit] } }
+        status.counts = counts
+        return status
+    }
+
+    func storage() async throws -> StorageUsage {
+        var usage = StorageUsage()
+        let sizes = try await registry.sizes().map { (TenantName(ofProject: $0.key).rawValue, $0.value) }
+        usage.registry = Dictionary(sizes, uniquingKeysWith: +)
+        usage.isRegistryInBucket = configuration.bucket != nil
+        if !configuration.sharesStore { usage.store = try await size(of: BackupManifest.store, in: directory.path) }
+        usage.auditLog = try await size(of: "audit-", in: directory.auditPath)
+        usage.diskFree = try await directory.files.freeBytes(at: directory.path)
+        usage.diskSize = try await directory.files.totalBytes(at: directory.path)
+        return usage
+    }
+
+    /// Returns the bytes of the files whose names start with `prefix`.
+    private func size(of prefix: String, in path: String) async throws -> Int64 {
+        try await directory.files.list(path).filter { $0.name.hasPrefix(prefix) }.reduce(0) { $0 + Int64($1.size) }
+    }
+}

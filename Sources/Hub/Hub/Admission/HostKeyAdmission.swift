@@ -1,0 +1,37 @@
+import APIServer
+import CorbelAPI
+import ResourceClient
+
+/// Rejects a user's approval of a key that another host of the project is approved for, or was revoked with.
+///
+/// The machine could fetch a certificate for each name, so revoking one would not lock it out.
+struct HostKeyAdmission: AdmissionPlugin {
+    let kinds: Set<GroupKind>? = [EdgeHost.groupKind]
+    let client: any ResourceClient
+
+    func admit(_ request: AdmissionRequest) async throws -> Unstructured {
+        let host = EdgeHost(request.object)
+        // Hosts register by the thousand, and the check reads all hosts of the project.
+        guard !request.isFromHub, request.subresource.isEmpty, let code = Self.approvedCode(of: host),
+            code != request.old.flatMap({ Self.approvedCode(of: EdgeHost($0)) })
+        else { return request.object }
+        let other = try await client.list(EdgeHost.self, namespace: host.namespace).first {
+            $0.name != host.name && Self.isBound($0, to: code)
+        }
+        guard let other else { return request.object }
+        let detail =
+            other.isRevoked
+            ? "is the pairing code of the revoked host \(other.name); install the machine again to give it a new key"
+            : "is already approved as the host \(other.name); if that name was a mistake, delete that host first"
+        throw request.invalid([.invalid("spec.signingRequestDigest", .string(code.description), detail)])
+    }
+
+    private static func approvedCode(of host: EdgeHost) -> PairingCode? {
+        host.isApproved ? host.signingRequestDigest.map { PairingCode(ofKey: $0) } : nil
+    }
+
+    private static func isBound(_ host: EdgeHost, to code: PairingCode) -> Bool {
+        let keys = [host.signingRequestDigest, host.publicKeyDigest].compactMap(\.self)
+        return (host.isApproved || host.isRevoked) && keys.contains(where: code.matches)
+    }
+}

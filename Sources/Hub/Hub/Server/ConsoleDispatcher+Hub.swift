@@ -1,0 +1,26 @@
+import APIServer
+import Audit
+import Console
+import HostRegistration
+
+extension ConsoleDispatcher {
+    /// Puts the console beside the hub's API.
+    ///
+    /// - Parameter api: The audited API. The console is outside its limits, so a page holds no permit that its own
+    ///   requests to the API could wait for.
+    init(_ hub: HubComponents, api: any RequestHandler, fleet: FleetIndex) async throws {
+        let (environment, access) = (hub.environment, hub.access)
+        var services = ConsoleServices(
+            authorizer: access.authorizer, userOfToken: { try await access.authenticator.user(ofToken: $0) },
+            fleet: fleet, time: environment.time, random: environment.random)
+        services.endpoint = { try await environment.directory.endpoint() }
+        services.media = HostMedia(hub.identity, port: environment.configuration.port)
+        services.uploads = try await environment.directory.uploadArea()
+        // The API records what a form has changed. Of the browser's own requests, only the denied ones add anything.
+        let console = AuditHandler(
+            ConsoleHandler(api: api, services: services), log: hub.audit, time: environment.time,
+            readOnlyPaths: ConsoleHandler.sessionPaths, isRoutine: { _, code in code != 401 && code != 403 },
+            hostGroup: HostIdentity.group)
+        self.init(console: console, api: api)
+    }
+}

@@ -1,0 +1,111 @@
+import APIServer
+import Accounts
+import Administration
+import Audit
+import CorbelAPI
+import HostRegistration
+import Identity
+import PKI
+import Planning
+import Registry
+import ResourceClient
+import Revisions
+
+/// All that a hub serves except the console: the handler of each path, its limits, and what a request passes first.
+struct HubAPI: Sendable {
+    private typealias Routes = [String: any RequestHandler]
+
+    let metrics = RequestMetrics(registry: .hub)
+    let fleet: FleetMetrics
+    let administration: AdministrationHandler
+
+    private let hub: HubComponents
+    private let health: HealthHandler
+
+    init(_ hub: HubComponents) {
+        let environment = hub.environment
+        let (directory, logger) = (environment.directory, environment.logger)
+        self.hub = hub
+        health = HealthHandler(store: hub.store, audit: hub.audit, logger: logger)
+        fleet = FleetMetrics(
+            Reflector(client: hub.client, time: environment.time, logger: logger), directory: directory,
+            hasOwnStore: !environment.configuration.sharesStore)
+        administration = AdministrationHandler(
+            environment.configuration, directory: directory, health: health, registry: hub.registry, client: hub.client,
+            authorizer: hub.access.authorizer, logger: logger)
+    }
+
+    /// Returns the handler of all paths. It holds the limits and the connections to sites, so a hub makes only one.
+    func makeHandler() throws -> any RequestHandler {
+        let routes = try [userRoutes(), hostRoutes(), operatorRoutes()].joined()
+        let router = PathRouter(Routes(uniqueKeysWithValues: routes.map { ($0.key, $0.value) }))
+        // A request passes these from the last to the first.
+        let impersonation = ImpersonationHandler(router, authorizer: hub.access.authorizer)
+        let sessions = hub.access.identities.endingStreams(of: impersonation)
+        let revocation = RevocationHandler(sessions, client: hub.client)
+        return AuditHandler(
+            revocation, log: hub.audit, time: hub.environment.time,
+            readOnlyPaths: [
+                RegistrationHandler.pathPrefix + "heartbeat", SiteConnectionHandler.bytesPath, DryRunVerdict.path,
+            ], isRoutine: HubRegistryHandler.isRoutine, hostGroup: HostIdentity.group)
+    }
+
+    /// The objects, the registry, plans and accounts.
+    private func userRoutes() -> Routes {
+        let (configuration, authorizer) = (hub.environment.configuration, hub.access.authorizer)
+        let bandwidth = ImageBandwidth(
+            total: configuration.imageRate, perSite: configuration.imageRatePerSite, time: hub.environment.time)
+        let registry = HubRegistryHandler(
+            registry: hub.registry, bandwidth: bandwidth, client: hub.client, authorizer: authorizer)
+        let planning = PlanningHandler(resolver: hub.resolver, authorizer: authorizer)
+        return [
+            "/": OpenRequestLimitHandler(ConcurrencyLimitHandler(hub.server), limit: Self.openRequestLimit),
+            RegistryHandler.pathPrefix: OpenRequestLimitHandler(registry, limit: Self.transferLimit),
+            PlanningClient.pathPrefix: OpenRequestLimitHandler(planning, limit: { _ in 8 }),
+            AccountAPI.pathPrefix: OpenRequestLimitHandler(hub.access.accounts, limit: { $0.isAnonymous ? 1000 : 20 }),
+        ]
+    }
+
+    /// Registration and heartbeats, the pivot, connections to sites, and the dry runs of sites.
+    private func hostRoutes() throws -> Routes {
+        let (client, authorizer, time) = (hub.client, hub.access.authorizer, hub.environment.time)
+        let connections = SiteConnections(time: time)
+        let registration = RegistrationHandler(
+            client: client, ca: hub.keys.hostCA, time: time, random: hub.environment.random, monitor: hub.heartbeats,
+            budget: hub.hostBudget, revisionKey: try hub.keys.revisionSigner.verifier.pem, connections: connections)
+        // The response has all revisions of a cluster, which may take up more than a hundred megabytes.
+        let pivot = ConcurrencyLimitHandler(PivotHandler(client: client, budget: hub.hostBudget), width: 4)
+        let relay = SiteConnectionHandler(connections, client: client, authorizer: authorizer, time: time)
+        let dryRuns = SiteDryRunHandler(
+            hub.resolver.checker.dryRuns, client: client, authorizer: authorizer, time: time)
+        return [
+            RegistrationHandler.pathPrefix: registration,
+            PivotHandler.pathPrefix: OpenRequestLimitHandler(pivot, limit: { _ in 2 }),
+            // Separate limits, so that opening connections cannot block sending on existing ones.
+            SiteConnectionHandler.pathPrefix: OpenRequestLimitHandler(relay, limit: Self.connectionLimit),
+            SiteConnectionHandler.bytesPath: OpenRequestLimitHandler(relay, limit: Self.connectionLimit),
+            DryRunVerdict.path: OpenRequestLimitHandler(dryRuns, limit: { _ in 4 }),
+        ]
+    }
+
+    /// Administration, health checks and metrics.
+    private func operatorRoutes() -> Routes {
+        let page = MetricsPage(metrics: metrics, store: hub.store, authorizer: hub.access.authorizer) {
+            await fleet.gauges(customCertificateExpiry: administration.certificates.expiry)
+        }
+        return [
+            AdministrationClient.pathPrefix: OpenRequestLimitHandler(administration, limit: { _ in 4 }),
+            "/livez": health, "/healthz": health, "/readyz": health, "/metrics": page,
+        ]
+    }
+
+    /// Returns a user's limit of concurrent API requests. A host needs only a few; a controller may watch thousands of
+    /// objects individually.
+    private static func openRequestLimit(of user: UserInfo) -> Int { HostIdentity(user) == nil ? 20_000 : 100 }
+
+    /// Returns a user's limit of concurrent requests to the registry. Each holds a chunk of a blob in memory.
+    private static func transferLimit(of user: UserInfo) -> Int { user.isAnonymous ? 1000 : 100 }
+
+    /// Returns how many connections to sites a user or a host may have open. An agent opens 16.
+    private static func connectionLimit(of user: UserInfo) -> Int { 100 }
+}

@@ -1,0 +1,44 @@
+import APIServer
+import Daemon
+import HostRegistration
+import PKI
+
+extension HubComponents {
+    /// Returns the services that work without a request, in the order in which they start.
+    func backgroundServices() throws -> [NamedService?] {
+        let housekeeping = try makeHousekeeping()
+        // Of the hubs that share a store, only the leader does the housekeeping.
+        let isShared = environment.configuration.sharesStore
+        let controllers = makeControllers(leading: isShared ? housekeeping : nil)
+        return [
+            .cancelling("heartbeat monitor") { try await heartbeats.run() },
+            isShared ? nil : .cancelling("housekeeping", housekeeping.run),
+            .signalling("controllers") { try await controllers.run(until: $0) },
+        ]
+    }
+
+    private func makeControllers(leading housekeeping: Housekeeping?) -> HubControllers {
+        let (time, logger) = (environment.time, environment.logger)
+        return HubControllers(
+            client: client, rehearser: environment.rehearser, registry: registry, resolver: resolver,
+            catalogs: CatalogSync(client: client, importer: importer, time: time, logger: logger),
+            housekeeping: housekeeping, time: time, random: environment.random, logger: logger)
+    }
+
+    private func makeHousekeeping() throws -> Housekeeping {
+        let (time, logger) = (environment.time, environment.logger)
+        return Housekeeping(
+            monitor: heartbeats, collector: GarbageCollector(server: server, logger: logger),
+            compactor: HistoryCompactor(store: store, time: time, logger: logger),
+            events: EventCleaner(client: client, time: time, logger: logger),
+            signingRequests: SigningRequestCleaner(client: client, time: time, logger: logger),
+            hostRequests: HostRequestCleaner(client: client, time: time, logger: logger),
+            clientCertificates: ClientCertificateSigner(
+                ca: keys.ca, client: client, time: time, random: environment.random, logger: logger),
+            revisions: RevisionSigner(
+                client: client, key: try keys.revisionSigner.verifier, time: time, logger: logger),
+            tenants: TenantController(
+                client: client, usage: TenantUsage(store: store, client: client), time: time, logger: logger),
+            blobs: { try await BlobCollector(registry: registry, client: client).run(time: time, logger: logger) })
+    }
+}

@@ -1,0 +1,108 @@
+import APIServer
+import Audit
+import CorbelAPI
+import Helm
+import HostRegistration
+import Logging
+import PKI
+import Packs
+import Registry
+import ResourceClient
+import ResourceStore
+import YAML
+
+/// The parts of a hub that its request handlers and its background work share.
+struct HubComponents: Sendable {
+    let environment: HubEnvironment
+    let store: any ResourceStore
+    let keys: ServingKeys
+    let access: AccessControl
+    let registry: Registry
+    let hostBudget: HostWriteBudget
+    let server: APIServer
+    /// The API, as ``HubServer/systemUser``.
+    let client: any ResourceClient
+    let audit: AuditLog
+    let heartbeats: HeartbeatMonitor
+    let importer: RegistryImporter
+    let resolver: HubResolver
+
+    /// Opens the keys, the registry and the audit log, and creates the objects and roles that every hub has.
+    init(opening store: any ResourceStore, in environment: HubEnvironment) async throws {
+        let time = environment.time
+        self.environment = environment
+        self.store = store
+        keys = try await ServingKeys(in: environment.directory)
+        access = try environment.accessControl(for: store, keys)
+        registry = try await environment.openRegistry()
+        hostBudget = HostWriteBudget(time: time)
+        let plugins = HubAdmission.plugins(access, store, registry, keys.revisionSigner, hostBudget, in: environment)
+        server = environment.apiServer(for: store, access, plugins)
+        client = server.client(as: HubServer.systemUser)
+        try await BootstrapObjects(client: client).create()
+        try await access.bootstrap(client)
+        audit = try await environment.openAudit()
+        heartbeats = HeartbeatMonitor(environment.heartbeats, client: client, time: time, logger: environment.logger)
+        importer = RegistryImporter(store: registry, time: time)
+        // Unlike the signing keys, the CA's key lasts as long as the hub. Its backups and its peers have it too.
+        resolver = HubResolver(
+            client: client, registry: registry, importer: importer, helm: Helm.installed,
+            secret: try keys.ca.privateKey.bytes, time: time)
+    }
+
+    var identity: HubIdentity {
+        let configuration = environment.configuration
+        return HubIdentity(
+            directory: environment.directory, ca: keys.ca,
+            ownNames: ["localhost", "127.0.0.1", "::1", configuration.host],
+            alternativeNames: configuration.alternativeNames)
+    }
+}
+
+extension HubEnvironment {
+    fileprivate func accessControl(for store: any ResourceStore, _ keys: ServingKeys) throws -> AccessControl {
+        AccessControl(
+            store: store,
+            reader: HubServer.client(of: store, time: time, random: random, version: configuration.version),
+            tokens: AccessTokenVerifier(try keys.tokenSigner.verifier),
+            certificates: ClientCertificates(cas: [keys.ca.info], hostCAs: [keys.hostCA.info]), provider: provider,
+            passwordCost: configuration.passwordCost, time: time, random: random, logger: logger)
+    }
+
+    fileprivate func openRegistry() async throws -> Registry {
+        if let bucket = configuration.bucket {
+            return Registry(storage: try await bucket.open(files: files, time: time), time: time, random: random)
+        }
+        if configuration.sharesStore {
+            logger.warning("the registry is in the data directory; pass --registry-bucket before you add another hub")
+        }
+        return Registry(directory: directory.registryPath, files: files, time: time, random: random)
+    }
+
+    fileprivate func apiServer(
+        for store: any ResourceStore, _ access: AccessControl, _ plugins: [any AdmissionPlugin]
+    ) -> APIServer {
+        let settings = APIServer.Configuration(
+            registry: .hub, authorizer: access.authorizer, plugins: plugins, version: configuration.version,
+            tokenReviewer: { try await access.authenticator.user(ofToken: $0) },
+            readYAML: { try JSONValue(yaml: $0) })
+        return APIServer(settings, store: store, clock: time, random: random)
+    }
+
+    fileprivate func openAudit() async throws -> AuditLog {
+        try await AuditLog.open(
+            AuditDirectory(path: directory.auditPath), files: files, time: time, version: configuration.version,
+            logger: logger)
+    }
+
+    fileprivate var heartbeats: HeartbeatMonitor.Configuration {
+        var heartbeats = HeartbeatMonitor.Configuration(
+            timeout: configuration.heartbeatTimeout, isShared: configuration.sharesStore)
+        guard heartbeats.isShared else { return heartbeats }
+        // Heartbeats to other hubs become visible only with their checkpoints, so several checkpoints must fit into the
+        // timeout.
+        heartbeats.checkInterval = min(heartbeats.checkInterval, heartbeats.timeout / 10)
+        heartbeats.checkpointInterval = min(heartbeats.checkpointInterval, heartbeats.timeout / 5)
+        return heartbeats
+    }
+}

@@ -1,0 +1,21 @@
+import APIServer
+import Effects
+import Identity
+import Logging
+
+/// What a ``HubServer`` is given: its settings, and its access to the world outside its store.
+struct HubEnvironment: Sendable {
+    let configuration: HubConfiguration
+    let files: any FileStore
+    let time: any TimeSource
+    let random: any RandomSource
+    /// Admission plugins in addition to the hub's own.
+    let plugins: [any AdmissionPlugin]
+    let rehearser: (any UpdateRehearser)?
+    let provider: OIDCProvider?
+    let logger: Logger
+
+    var directory: DataDirectory {
+        DataDirectory(path: configuration.dataDirectory, files: files, random: random, time: time)
+    }
+}

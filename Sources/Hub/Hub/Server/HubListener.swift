@@ -1,0 +1,56 @@
+import APIServer
+import Effects
+import HTTPServer
+import Identity
+import PKI
+
+/// The hub's HTTPS server, and the certificate that it presents.
+struct HubListener: Sendable {
+    let server: HTTPServer
+
+    private let hub: HubComponents
+    private let certificate: PEM
+    /// Has the port once the server listens on it.
+    private let ports: AsyncStream<Int>
+
+    /// - Parameter custom: The administrator's certificate, which is presented for the names that it covers.
+    init(_ hub: HubComponents, handler: any RequestHandler, custom: CertificateService) async throws {
+        let (configuration, logger) = (hub.environment.configuration, hub.environment.logger)
+        try await hub.identity.warnOfDroppedNames(logger)
+        let serving = try await hub.identity.serving()
+        let settings = HTTPServer.Configuration(
+            host: configuration.host, port: configuration.port, certificate: serving.certificate.bytes,
+            privateKey: serving.key.bytes, clientCAs: [hub.keys.ca, hub.keys.hostCA].map { $0.certificate.bytes },
+            namedCertificate: custom.presented)
+        let (ports, listening) = AsyncStream.makeStream(of: Int.self)
+        self.hub = hub
+        self.ports = ports
+        certificate = serving.certificate
+        server = try HTTPServer(
+            settings, handler: handler, authenticator: hub.access.authenticator, logger: logger,
+            onListening: { listening.yield($0) })
+    }
+
+    /// Once the server listens, writes the administrator's kubeconfig and calls `onReady`. Then renews the certificates
+    /// until it is cancelled.
+    func announceAndRenew(_ onReady: @Sendable (HubServer.Readiness) async -> Void) async throws {
+        guard let port = await ports.first(where: { _ in true }) else { return }
+        let identity = hub.identity
+        let url = "https://\(SocketEndpoint(host: try await reachableHost(), port: port))"
+        // A hub whose disk is full still starts, and `corbel console` can print a code later.
+        let setupCode = try? await hub.access.identities.setupCodeIfNeeded()
+        // An error here is fatal: without the kubeconfig, the administrator cannot reach the hub.
+        try await identity.writeKubeconfig(server: url)
+        await onReady(.init(url: url, kubeconfigPath: identity.directory.kubeconfigPath, setupCode: setupCode))
+        try await identity.renew(certificate, server: url, logger: hub.environment.logger) { certificate, key in
+            try server.replaceCertificate(certificate.bytes, privateKey: key.bytes)
+        }
+    }
+
+    /// Returns the host for the administrator's kubeconfig. For a wildcard listen address, prefers an external name.
+    private func reachableHost() async throws -> String {
+        let host = hub.environment.configuration.host
+        guard ["0.0.0.0", "::"].contains(host) else { return host }
+        return try await hub.identity.externalNames().first { !$0.hasPrefix("*") } ?? "127.0.0.1"
+    }
+}

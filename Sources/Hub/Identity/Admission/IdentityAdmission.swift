@@ -1,0 +1,85 @@
+import APIServer
+import CorbelAPI
+import Effects
+import Networking
+import ResourceClient
+
+/// Keeps the kinds of identity in system namespaces, and prevents privilege escalation through them.
+struct IdentityAdmission: AdmissionPlugin {
+    let kinds: Set<GroupKind>? = [
+        User.groupKind, Team.groupKind, APIKey.groupKind, Session.groupKind, IdentityProvider.groupKind,
+    ]
+
+    let credentials: Credentials
+    let escalation: EscalationCheck
+
+    func admit(_ request: AdmissionRequest) async throws -> Unstructured {
+        let object = request.object
+        let home = object.tenant.systemNamespace
+        guard object.namespace == home else {
+            let detail = "must be the tenant's system namespace, \(home)"
+            throw invalid(object, "metadata.namespace", object.namespace, detail)
+        }
+        // For metadata too: the garbage collector deletes an object that is given a missing owner.
+        try await escalation.require(request.user, controls: object)
+        if let old = request.old, old.spec == object.spec, old.status == object.status {
+            return completed(request)
+        }
+        switch object.groupKind {
+        case User.groupKind: try await endSessions(of: User(object), request)
+        case Team.groupKind: break
+        case IdentityProvider.groupKind: try validate(IdentityProvider(object))
+        default:
+            throw StatusError.forbidden(
+                request.definition.groupResource, object.name,
+                "only the hub writes these objects; use `corbel api-key create` or `corbel login`")
+        }
+        return completed(request)
+    }
+
+    /// Without this check, an administrator could delete a team, and then take over its unprotected members.
+    func admitDeletion(of object: Unstructured, by user: UserInfo) async throws {
+        try await escalation.require(user, controls: object)
+    }
+
+    private func completed(_ request: AdmissionRequest) -> Unstructured {
+        guard request.object.hasKind(IdentityProvider.groupKind) else { return request.object }
+        var provider = IdentityProvider(request.object)
+        provider.recordClient(replacing: request.old.map { IdentityProvider($0) }, at: request.now)
+        return Unstructured(provider)
+    }
+
+    /// Ends the sessions of a user who is disabled or enabled.
+    private func endSessions(of user: User, _ request: AdmissionRequest) async throws {
+        guard let old = request.old.map({ User($0) }), old.isDisabled != user.isDisabled, !request.isDryRun else {
+            return
+        }
+        // When enabling too, because a sign-in may have been under way while the user was disabled.
+        try await credentials.delete(Session.self, of: old)
+    }
+
+    private func validate(_ provider: IdentityProvider) throws {
+        guard provider.name == IdentityProvider.objectName else {
+            throw invalid(
+                provider, "metadata.name", provider.name,
+                "must be \(IdentityProvider.objectName), since a tenant has one identity provider")
+        }
+        let issuer = provider.issuerURL
+        guard credentials.providers.isConfigured(issuer: issuer) || (try? RemoteHTTPClient.check(issuer)) != nil else {
+            throw invalid(provider, "spec.issuerURL", issuer, "must be an https URL, and not loopback or link-local")
+        }
+        let callback = IdentityProvider.callbackPath(of: provider.tenant)
+        guard provider.redirectURL.dropFirst("https://".count).drop(while: { $0 != "/" }) == callback else {
+            throw invalid(provider, "spec.redirectURL", provider.redirectURL, "must be https://HOST:PORT\(callback)")
+        }
+        guard let caBundle = provider.caBundle else { return }
+        guard (try? TLSHTTPClient(ClientIdentity(caBundle: Array(caBundle.utf8)))) != nil else {
+            let problem = FieldError(.invalid, "spec.caBundle", "must be certificates in PEM format")
+            throw StatusError.invalid(provider.groupKind, provider.name, [problem])
+        }
+    }
+
+    private func invalid(_ object: some Resource, _ field: String, _ value: String, _ detail: String) -> StatusError {
+        .invalid(object.groupKind, object.name, [.invalid(field, .string(value), detail)])
+    }
+}

@@ -1,0 +1,20 @@
+extension APIRequest {
+    /// The first segments of the console's paths.
+    private static let consoleSegments: Set<Substring> = [
+        "assets", "audit", "clusters", "hosts", "packs", "profiles", "registration", "session", "settings", "setup",
+        "system", "updates",
+    ]
+
+    /// Whether the request is for the console and not for the API.
+    public var isForConsole: Bool { Self.isForConsole(path: path[...], accept: accept) }
+
+    /// Returns whether a request is for the console. Only for those does the ``SessionCookie`` count.
+    ///
+    /// Both answer at `/`: browsers get a page or its events, and other clients the list of the API's paths.
+    public static func isForConsole(path: Substring, accept: String) -> Bool {
+        if path == "/" { return accept.hasPrefix("text/html") || accept == "text/event-stream" }
+        guard path.hasPrefix("/"), consoleSegments.contains(path.dropFirst().prefix { $0 != "/" }) else { return false }
+        // Hosts register below the page about registration.
+        return !path.hasPrefix("/registration/v1")
+    }
+}

@@ -1,0 +1,35 @@
+import APIServer
+import CorbelAPI
+import ResourceClient
+import ResourceStore
+import Testing
+
+@testable import Hub
+
+@Suite("Admission of references to Secrets")
+struct SecretReferenceAdmissionTests {
+    private static let cases: [(JSONValue, StatusError.Reason?)] = [
+        (["variablesFrom": [["name": "known"], ["name": "other"]]], .forbidden),
+        (["userDataFrom": ["name": "other"]], .forbidden),
+        (["userDataFrom": ["name": "known"]], nil),
+    ]
+
+    @Test("A cluster gets another Secret only from a user who may read it", arguments: cases)
+    func admits(spec: JSONValue, refusal: StatusError.Reason?) async throws {
+        let store = MemoryStore()
+        let owner = APIServer.inMemory(store: store).client(as: HubServer.systemUser)
+        var cluster = EdgeCluster.sample()
+        cluster.spec["variablesFrom"] = [["name": "known"]]
+        _ = try await owner.create(Namespace(name: "default"), by: "test")
+        _ = try await owner.create(cluster, by: "test")
+        // This authorizer lets nobody read a Secret.
+        let plugin = SecretReferenceAdmission(authorizer: UnionAuthorizer([]))
+        let client = APIServer.inMemory(plugins: [plugin], store: store).client(as: HubServer.systemUser)
+        do {
+            _ = try await client.amend(cluster.key, by: "test") { _ in ["spec": spec] }
+            #expect(refusal == nil)
+        } catch let error as StatusError {
+            #expect(error.reason == refusal, "\(error.message)")
+        }
+    }
+}
