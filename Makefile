@@ -28,7 +28,8 @@ help:
 	@echo 'make corpus       tries the Palette packs in PACKS=DIR on a hub and kube-apiserver; ONLY=word selects some'
 	@echo 'make stack        the same for examples/, with copies of their charts in PACKS=DIR'
 	@echo 'make cloud-configs  loads the cloud-configs of checkouts in CANVOS=DIR and KAIROS_DOCS=DIR'
-	@echo 'make browser-test the console in a real browser, over the demo'
+	@echo 'make browser-test-short  the console in a real browser, with a hub alone'
+	@echo 'make browser-test the same, then with a real cluster and the demo; ONLY=word selects some'
 	@echo 'make vm-test      hosts as virtual machines: installs, upgrades, faults and power cuts; ONLY=word selects some'
 	@echo 'make root         prints a root tree of the Debian recipe RECIPE=debian-12, made without a container engine'
 	@echo 'make format       formats the Swift sources in place'
@@ -43,6 +44,7 @@ help:
 	@echo 'make bench-registry   builds, then pushes and pulls 1 GB at the hub and at docker-registry'
 	@echo 'make bench-delta      measures the download of a Debian security update, beside casync and the whole image'
 	@echo 'make bench-rehearsal  builds, then times plans and rehearsals in a fleet of a thousand clusters'
+	@echo 'make bench-console    builds, then times every page of the console with 15,000 hosts in 5,000 clusters'
 
 # `check` and `test` build the same products with the same flags, so the second one finds them built.
 .PHONY: check
@@ -130,11 +132,19 @@ $(PYTHONS)/%/installed: Tests/%/requirements.txt
 	$(@D)/bin/python -m pip install --quiet --disable-pip-version-check --requirement $<
 	touch $@
 
-# The console in a real browser, with the demo. SCREENSHOTS=DIR saves pictures of its pages there.
-.PHONY: browser-test
-browser-test: lab tools $(PYTHONS)/Browser/installed
+# The console in a real browser: docs/development/browser-tests.md.
+BROWSER_TESTS := $(PYTHONS)/Browser/bin/python -B -m pytest Tests/Browser --verbose -k '$(ONLY)'
+
+.PHONY: browser browser-test-short browser-test
+browser: $(PYTHONS)/Browser/installed
 	@$(MAKE) install-packages PACKAGES='chromium chromium-driver'
-	$(AS_ROOT) $(PYTHONS)/Browser/bin/python -B -m pytest Tests/Browser -k '$(ONLY)'
+
+browser-test-short: packages browser
+	[ -n '$(CORBEL)' ] || swift build --product corbel
+	$(BROWSER_TESTS) -m 'not lab and not demo'
+
+browser-test: lab tools browser
+	$(AS_ROOT) $(BROWSER_TESTS)
 
 # Hosts in QEMU, without KVM: docs/development/virtual-machines.md.
 .PHONY: vm-test
@@ -246,6 +256,11 @@ bench-delta: packages
 .PHONY: bench-rehearsal
 bench-rehearsal: build
 	python3 Tests/Bench/rehearsal.py bin/corbel
+
+# CORBEL names another program than the release build. BENCH has the script's options, such as `--clusters 500`.
+.PHONY: bench-console
+bench-console: $(if $(CORBEL),,build)
+	python3 Tests/Bench/console.py $(or $(CORBEL),bin/corbel) $(BENCH)
 
 # The lab runs as root: docs/development/lab.md.
 # It keeps the caller's PATH, for micromamba, and the variables that name mirrors.

@@ -1,105 +1,64 @@
-"""Fixtures: a browser, a hub, an identity provider and the demo."""
-
-import os
-import re
-import subprocess
-import sys
-import time
-from pathlib import Path
+"""Fixtures: one browser for all tests, and hubs that the tests share."""
 
 import pytest
-from provider import Provider
-from selenium import webdriver
-
-sys.path.append(str(Path(__file__).parents[1] / "Conformance"))
-import hub as conformance_hub  # noqa: E402  (it belongs to another suite)
-
-DEMO = Path(__file__).parents[2] / "Tools/demo.py"
-
-
-class Demo:
-    """The demo with a running cluster. The demo exits if its cluster fails to start."""
-
-    def __init__(self, program, directory):
-        self.program = program
-        self.directory = directory
-        self.os_upgrade = directory / "os-upgrade.yaml"
-        self.process = subprocess.Popen(
-            [sys.executable, DEMO, "--directory", directory], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-            text=True)
-        #: The addresses that the demo prints, by their titles.
-        self.addresses = {}
-        for line in self.process.stdout:
-            if found := re.match(r"  (\w.*?) +(https?://\S+)$", line):
-                self.addresses[found[1]] = found[2]
-            if line.startswith("Ctrl-C"):
-                break
-        assert self.addresses, "the demo has exited without a cluster"
-
-    def stop(self):
-        self.process.terminate()
-        assert self.process.wait(120) == 0
-
-    def corbel(self, *arguments):
-        environment = os.environ | {"CORBEL_KUBECONFIG": str(self.directory / "hub.kubeconfig")}
-        return subprocess.run(
-            [self.program, *arguments], check=True, stdout=subprocess.PIPE, text=True, env=environment).stdout
-
-    def screenshot(self, browser, name):
-        """Saves a screenshot of the page if `SCREENSHOTS` names a directory."""
-        if directory := os.environ.get("SCREENSHOTS"):
-            height = browser.execute_script("return document.documentElement.scrollHeight")
-            browser.set_window_size(1280, max(800, height + 140))
-            browser.save_screenshot(str(Path(directory) / f"{name}.png"))
+from console import SCREENSHOTS, Console
+from fleet import PROJECT, Fleet, Hub
 
 
 @pytest.fixture(scope="session")
-def demo(tmp_path_factory):
-    demo = Demo(conformance_hub.program(), tmp_path_factory.mktemp("demo"))
-    yield demo
-    demo.stop()
+def browser(tmp_path_factory):
+    browser = Console(tmp_path_factory.mktemp("downloads"))
+    yield browser
+    browser.driver.quit()
+
+
+def pytest_collection_modifyitems(items):
+    """Runs the tests that need only a hub first."""
+    items.sort(key=lambda item: [bool(item.get_closest_marker(name)) for name in ["demo", "lab"]])
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_call(item):
+    """Fails a test whose pages had errors in the browser's log, or findings of `Console.inspect`."""
+    browser = item.funcargs.get("browser")
+    try:
+        yield
+    except Exception:
+        if browser and SCREENSHOTS:
+            browser.screenshot(f"failed.{item.originalname}")
+        raise
+    finally:
+        if browser:
+            findings, browser.findings = browser.findings + browser.errors(), []
+            print(*findings, sep="\n")
+            # A live page would keep the hub busy, and log errors when it stops.
+            browser.driver.get("about:blank")
+    assert not (browser and findings), "the pages have the problems below"
+
+
+@pytest.fixture(scope="session")
+def fleet(tmp_path_factory):
+    """A hub with a shop in each state; for screenshots, with a few dozen."""
+    fleet = Fleet(tmp_path_factory.mktemp("fleet")).start()
+    fleet.fill(is_large=bool(SCREENSHOTS))
+    yield fleet
+    fleet.kill()
 
 
 @pytest.fixture
-def hub(tmp_path):
-    server = conformance_hub.Hub(conformance_hub.program(), tmp_path)
-    yield server.start()
-    server.kill()
+def console(browser, fleet):
+    """The fleet's first page, as the administrator sees it. The session is reused, since hashing a password is slow."""
+    browser.url = fleet.url
+    browser.use_cookie(fleet.session)
+    browser.open(f"/?project={PROJECT}")
+    return browser
 
 
 @pytest.fixture
-def provider(tmp_path):
-    provider = Provider(tmp_path)
-    yield provider
-    provider.stop()
-
-
-@pytest.fixture
-def browser():
-    """Headless Chromium. It accepts any certificate, since no browser knows the hub's CA."""
-    options = webdriver.ChromeOptions()
-    for argument in ["--headless=new", "--no-sandbox", "--disable-dev-shm-usage", "--window-size=1280,900"]:
-        options.add_argument(argument)
-    options.accept_insecure_certs = True
-    driver = webdriver.Chrome(options=options, service=webdriver.ChromeService("/usr/bin/chromedriver"))
-    yield driver
-    driver.quit()
-
-
-@pytest.fixture
-def wait(browser):
-    """Waits for a condition to hold, and otherwise fails with the text of the page."""
-
-    def until(seconds, condition, description):
-        deadline = time.monotonic() + seconds
-        while time.monotonic() < deadline:
-            try:
-                if condition():
-                    return
-            except Exception:  # The page was replaced while it was read.
-                pass
-            time.sleep(0.2)
-        page = browser.find_element("tag name", "body").text
-        raise AssertionError(f"not within {seconds} s: {description}; the page says:\n{page}")
-
-    return until
+def new_hub(browser, tmp_path):
+    """A hub that has just started for the first time. The browser has not visited it."""
+    hub = Hub(tmp_path).start()
+    browser.url = hub.url
+    browser.forget()
+    yield hub
+    hub.kill()
