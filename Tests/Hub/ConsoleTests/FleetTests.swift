@@ -49,6 +49,16 @@ struct FleetTests {
         #expect(try row(same).status.label == "Healthy")
     }
 
+    @Test("Rows stay in the order of their names through insertions, replacements and removals")
+    func keepsRowsSorted() {
+        var rows = SortedRows<Int>()
+        for (name, row) in [("c", 1), ("a", 2), ("d", 3), ("b", 4), ("c", 5), ("a", nil), ("x", nil)] {
+            rows[name] = row
+        }
+        #expect(rows.names == ["b", "c", "d"] && rows.rows == [4, 5, 3])
+        #expect(rows["c"] == 5 && rows["a"] == nil)
+    }
+
     @Test("A user's write is listed at once, and older events of the watch do not undo it")
     func anticipatesWrites() async throws {
         let (console, index) = (try await TestConsole(), index([]))

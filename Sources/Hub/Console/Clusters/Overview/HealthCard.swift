@@ -29,7 +29,7 @@ struct HealthCard {
     private func summary(_ level: HealthStatus.Level) -> String {
         switch level {
         case .green: "All components are healthy."
-        case .yellow: "The cluster is available, but has the warnings below."
+        case .yellow: "Nothing is critical, but there are warnings below."
         case .red: "An error below needs attention."
         case .unknown: cluster.site.staleReportWarning ?? "The hub has no current report."
         }
@@ -39,7 +39,7 @@ struct HealthCard {
         let check = cluster.object.healthChecks.first { $0.name == name }
         let level = check?.level ?? .unknown
         let messages = findings.filter { $0.reason?.check == name }.map { $0.message }
-        let notes = messages.isEmpty ? [HTML.detail(name.condition)] : messages.map(HTML.paragraph)
+        let notes = level == .green ? [HTML.detail(name.condition)] : messages.map(HTML.paragraph)
         let isOutdated = !isCurrent && level != .unknown
         return [
             HTML([HTML("strong") { name.title }] + notes),

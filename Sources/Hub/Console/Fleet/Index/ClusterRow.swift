@@ -59,7 +59,7 @@ struct ClusterRow: Sendable {
     var isUpToDate: Bool { desiredUpdate == nil }
 
     /// Sets what depends on the hosts and the updates of the cluster's project, which are given by name.
-    mutating func join(hosts: [String: HostRow], updates: [String: UpdateRow]) {
+    mutating func join(hosts: SortedRows<HostRow>, updates: [String: UpdateRow]) {
         let own = members.compactMap { hosts[$0] }.filter { $0.cluster == name }
         let heartbeats = own.map {
             SiteConnectivity.Member(name: $0.name, isReachable: $0.isReachable, since: $0.reachabilitySince)

@@ -80,16 +80,12 @@ public final class FleetIndex: Sendable {
 
     /// Returns the clusters of projects, sorted by project and name.
     func clusters(in projects: [String]) -> [ClusterRow] {
-        projects.sorted().flatMap { project in
-            state.withLock { $0.projects[project].map { Array($0.clusters.values) } ?? [] }.sorted { $0.name < $1.name }
-        }
+        projects.sorted().flatMap { project in state.withLock { $0.projects[project]?.clusters.rows ?? [] } }
     }
 
     /// Returns the hosts of projects, sorted by project and name.
     func hosts(in projects: [String]) -> [HostRow] {
-        projects.sorted().flatMap { project in
-            state.withLock { $0.projects[project].map { Array($0.hosts.values) } ?? [] }.sorted { $0.name < $1.name }
-        }
+        projects.sorted().flatMap { project in state.withLock { $0.projects[project]?.hosts.rows ?? [] } }
     }
 
     /// Returns a stream with an element after any change of a tenant's clusters, hosts or updates. Changes that happen

@@ -2,8 +2,8 @@ import CorbelAPI
 
 /// The rows of one project, by name. A change of a host or an update also changes the row of its cluster.
 struct ProjectRows: Sendable {
-    private(set) var clusters: [String: ClusterRow] = [:]
-    private(set) var hosts: [String: HostRow] = [:]
+    private(set) var clusters = SortedRows<ClusterRow>()
+    private(set) var hosts = SortedRows<HostRow>()
     private var updates: [String: UpdateRow] = [:]
 
     var isEmpty: Bool { clusters.isEmpty && hosts.isEmpty && updates.isEmpty }
@@ -29,8 +29,8 @@ struct ProjectRows: Sendable {
     /// Returns the names of the objects of a kind.
     func names(of kind: GroupKind) -> [String] {
         switch kind {
-        case EdgeCluster.groupKind: Array(clusters.keys)
-        case EdgeHost.groupKind: Array(hosts.keys)
+        case EdgeCluster.groupKind: clusters.names
+        case EdgeHost.groupKind: hosts.names
         default: Array(updates.keys)
         }
     }
