@@ -49,13 +49,21 @@ public struct AccountClient: Sendable {
     public func apiKeys() async throws -> [APIKey] { try await items("apikeys").map(APIKey.init(json:)) }
 
     /// Revokes one of the caller's API keys, or another if the caller may delete it.
-    public func revokeAPIKey(_ name: String) async throws { try await send("DELETE", "apikeys", name) }
+    public func revokeAPIKey(_ name: String) async throws { try await deleteCredential("apikeys", name) }
 
     /// Returns the caller's own sessions, which needs no role. A `ResourceClient` lists those of all users.
     public func sessions() async throws -> [Session] { try await items("sessions").map(Session.init(json:)) }
 
     /// Ends one of the caller's sessions, or another if the caller may delete it.
-    public func endSession(_ name: String) async throws { try await send("DELETE", "sessions", name) }
+    public func endSession(_ name: String) async throws { try await deleteCredential("sessions", name) }
+
+    private func deleteCredential(_ resource: String, _ name: String) async throws {
+        // The name is part of the request's path, and so of the audit log. Only tokens have underscores.
+        guard !name.contains("_") else {
+            throw StatusError(.invalid, "the name looks like a token: pass the name that the list shows instead")
+        }
+        try await send("DELETE", resource, name)
+    }
 
     // MARK: Signing in
 

@@ -30,6 +30,18 @@ import Testing
         return (PivotReconciler().reconcile(edgeCluster.key, in: snapshot, now: world.now).mutations, snapshot, world)
     }
 
+    @Test("A site gets the Secret with the name of its user data only if it is the cluster's own")
+    func copiesOnlyOwnUserData() {
+        var cluster = EdgeCluster(namespace: "site", name: "edge")
+        cluster.spec["userDataFrom"] = ["name": "cloud-init"]
+        for (owner, count) in [("edge", 1), ("other", 0)] {
+            var secret = Secret(namespace: "site", name: "edge-user-data")
+            secret.labels[WellKnown.clusterName] = owner
+            let bundle = PivotBundle(of: cluster, in: Snapshot([Unstructured(cluster), Unstructured(secret)]))
+            #expect(bundle.copied.count { $0.hasKind(Secret.groupKind) } == count)
+        }
+    }
+
     @Test("A Machine that is being deleted delays the pivot, and the Cluster is not paused until it is gone")
     func awaitsDeletions() throws {
         var (writes, snapshot, world) = try mutationsWhileDeleting(host: true)

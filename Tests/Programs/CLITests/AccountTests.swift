@@ -54,6 +54,9 @@ struct AccountTests {
             let (name, token) = (key["name"]?.stringValue ?? "", key["token"]?.stringValue ?? "")
             try await hub.write("key", try await Self.text("ada", hub).replacing(/corbel_session_\w+/, with: token))
             try await Self.corbel("get edgeclusters", as: "key", hub)
+            for command in ["api-key revoke", "session end"] {
+                try await Self.corbel("\(command) \(token)", as: "ada", hub, failsWith: "looks like a token")
+            }
             try await Self.corbel("api-key revoke \(name)", as: "ada", hub)
             try await Self.corbel("get edgeclusters", as: "key", hub, failsWith: "has ended")
 

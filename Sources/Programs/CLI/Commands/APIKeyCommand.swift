@@ -78,11 +78,6 @@ struct APIKeyCommand: ParsableCommand {
 
         @OptionGroup var options: AccountOptions
 
-        func validate() throws {
-            // The name is part of the request's path, and so of the audit log.
-            guard !name.contains("_") else { throw ValidationError("pass the key's name, and not the key itself") }
-        }
-
         func run(in context: CommandContext) async throws -> Int32 {
             try await context.inTenant(options) { hub in
                 try await hub.accounts.revokeAPIKey(name)
