@@ -1,5 +1,7 @@
 """`kubectl delete`, and its effects on dependents, finalizers and namespaces."""
 
+import time
+
 import pytest
 
 from objects import config_map
@@ -33,9 +35,10 @@ def test_selected(kubectl):
 def test_dependents_are_deleted(with_dependent, cascade):
     with_dependent("delete", "configmap", "owner", f"--cascade={cascade}")
     # In the foreground, dependents go before their owner; in the background, some time later.
-    if cascade == "background":
-        with_dependent("wait", "--for=delete", "configmap/child", "--timeout=30s")
-    assert with_dependent("get", "configmaps", "-o", "name") == ""
+    # `kubectl wait --for=delete` of version 1.20 fails if the object is gone already.
+    deadline = time.monotonic() + (30 if cascade == "background" else 0)
+    while left := with_dependent("get", "configmaps", "-o", "name"):
+        assert time.monotonic() < deadline, left
 
 
 def test_dependents_stay(with_dependent):
