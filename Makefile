@@ -54,7 +54,7 @@ check: packages
 	swift test --filter ArchitectureTests
 
 # The pure modules come first: they only need the processor, and would delay tests that wait for external events.
-PURE_TESTS := ^(CorbelAPI|YAML|ControlLoop|APIMachinery|Revisions|Profiles|CloudConfig|HostStateMachine|Distributions|ClusterControllers|Disruption|HubSync|EdgeClusterController|Reports|HTML|Digests|Architecture)Tests\.
+PURE_TESTS := ^(CorbelAPI|YAML|ControlLoop|APIMachinery|Revisions|Profiles|CloudConfig|HostStateMachine|Distributions|ClusterControllers|Disruption|HubSync|EdgeClusterController|Reports|Alerts|HTML|Digests|Architecture)Tests\.
 # Stores, the API server and its transport load this process heavily; programs started next to them would time out.
 SERVER_TESTS := ^(ResourceStore|StoreSQLite|StoreEtcd|APIServer|HTTPServer|ControllerRuntime|HostRegistration)Tests\.
 # Simulated worlds are pure, too, but take longer.
@@ -281,7 +281,7 @@ ifeq ($(SCENARIO),--list)
 e2e:
 	@$(LAB_PYTHON) python3 Tests/EndToEnd/run.py --list
 else
-e2e: lab
+e2e: lab packages
 	@$(AS_ROOT) python3 Tests/EndToEnd/run.py $(SCENARIO)
 endif
 
@@ -327,7 +327,7 @@ helm: packages
 	ln -srf "$$helm/LICENSE" $(TOOLS)/helm-LICENSE
 
 # Debian packages: SQLite and zlib for the build; etcd, openssl, skopeo, curl, Python, and GRUB's emulator with tools
-# for its disk for the tests. A policy prevents the installation from starting etcd as a service.
+# for its disk for the tests. A policy prevents the installation from starting etcd and Alertmanager.
 .PHONY: packages
 packages:
 	@missing=(); \
@@ -337,8 +337,11 @@ packages:
 	command -v etcdctl > /dev/null || missing+=(etcd-client); \
 	command -v openssl > /dev/null || missing+=(openssl); \
 	command -v skopeo > /dev/null || missing+=(skopeo); \
+	command -v age > /dev/null || missing+=(age); \
 	command -v curl > /dev/null || missing+=(curl); \
 	command -v python3 > /dev/null || missing+=(python3); \
+	command -v prometheus-alertmanager > /dev/null || missing+=(prometheus-alertmanager); \
+	[ -e /usr/lib/python3/dist-packages/aiosmtpd ] || missing+=(python3-aiosmtpd); \
 	command -v grub-emu > /dev/null || missing+=(grub-emu); \
 	[ -e /usr/sbin/sfdisk ] || missing+=(fdisk); \
 	command -v mcopy > /dev/null || missing+=(mtools); \
@@ -361,9 +364,10 @@ packages:
 	fi; \
 	$(SUDO) apt-get update -q; \
 	$(SUDO) env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "$${missing[@]}"; \
-	if [[ " $${missing[*]} " == *" etcd-server "* ]] && command -v systemctl > /dev/null; then \
-	    $(SUDO) systemctl disable --quiet etcd 2> /dev/null || true; \
-	fi
+	for package in etcd-server prometheus-alertmanager; do \
+	    [[ " $${missing[*]} " == *" $$package "* ]] && command -v systemctl > /dev/null || continue; \
+	    $(SUDO) systemctl disable --quiet $${package%-server} 2> /dev/null || true; \
+	done
 
 # kubectl, and the control plane that Tests/Support/control_plane.py runs. The programs stay in the lab's cache.
 TEST_KUBERNETES := 1.34.3
@@ -375,4 +379,4 @@ kubernetes: packages
 	kubernetes=$$(python3 -B -m lab.programs kubernetes $(TEST_KUBERNETES)); \
 	etcd=$$(python3 -B -m lab.programs etcd); \
 	ln -srf "$$kubernetes/kubectl" $(TOOLS); \
-	ln -srf "$$kubernetes"/kube-{apiserver,controller-manager} "$$etcd/etcd" $(TOOLS)/control-plane
+	ln -srf "$$kubernetes"/kube-{apiserver,controller-manager} "$$etcd"/etcd{,ctl,utl} $(TOOLS)/control-plane

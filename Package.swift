@@ -123,7 +123,7 @@ let package = Package(
         module("Kubernetes/StoreSQLite", ["CorbelAPI", "Effects", "EffectsLinux", "ResourceStore", grdb]),
 
         module("Content/Bundles", ["CorbelAPI", "Digests", "Effects", "PKI", "ContentStore", "ImageFormat", "OCI"]),
-        module("Content/ContentStore", ["CorbelAPI", "OCI"]),
+        module("Content/ContentStore", ["CorbelAPI", "Digests", "Effects", "OCI"]),
         module("Content/Helm", ["CorbelAPI", "Effects", "EffectsLinux", "YAML", "OCI"]),
         module(
             "Content/ImageFormat", ["CorbelAPI", "Digests", "Effects", "PKI", "ContentStore", "OCI"],
@@ -137,7 +137,9 @@ let package = Package(
             ]),
         module("Content/Registry", ["CorbelAPI", "Digests", "Effects", "APIServer", "ContentStore", "OCI"]),
         module("Content/RegistryClient", ["CorbelAPI", "Effects", "ContentStore", "OCI"]),
+        module("Content/Snapshots", ["CorbelAPI", "Effects", "PKI", "ContentStore", "OCI", "Registry"]),
 
+        module("Cluster/Alerts", ["CorbelAPI", "APIMachinery", "ControlLoop", "ClusterControllers", "Reports"]),
         module(
             "Cluster/ClusterControllers",
             ["CorbelAPI", "Digests", "APIMachinery", "ControlLoop", "Disruption", "Revisions", "Distributions"],
@@ -155,14 +157,16 @@ let package = Package(
             "Cluster/Planning",
             [
                 "CorbelAPI", "Digests", "Effects", "PKI", "YAML", "APIMachinery", "KubeClient", "ResourceClient",
-                "Bundles", "ContentStore", "OCI", "Packs", "ClusterControllers", "EdgeClusterController", "HubSync",
-                "Profiles", "Reports", "Revisions",
+                "Bundles", "ContentStore", "OCI", "Packs", "ClusterControllers", "Disruption", "EdgeClusterController",
+                "HubSync", "Profiles", "Reports", "Revisions",
             ]),
         module(
             "Cluster/Profiles",
             ["CorbelAPI", "Digests", "YAML", "APIMachinery", "OCI", "Revisions", "CloudConfig", "Distributions"]),
         module("Cluster/Reports", ["CorbelAPI", "APIMachinery", "ClusterControllers", "Revisions"]),
-        module("Cluster/Revisions", ["CorbelAPI", "Digests", "Disruption", "Distributions"], settings: optimised),
+        module(
+            "Cluster/Revisions", ["CorbelAPI", "Digests", "APIMachinery", "Disruption", "Distributions"],
+            settings: optimised),
 
         module("Host/CloudConfig", ["CorbelAPI", "APIMachinery"]),
         module("Host/Datastores", ["CorbelAPI", "Effects", "Distributions", "HostStateMachine"]),
@@ -172,8 +176,8 @@ let package = Package(
             [
                 "CorbelAPI", "Digests", "Effects", "PKI", "APIMachinery", "APIServer", "ControlLoop",
                 "ControllerRuntime", "HTTPServer", "KubeClient", "ResourceClient", "Bundles", "ContentStore",
-                "ImageFormat", "OCI", "Registry", "RegistryClient", "ClusterControllers", "HubSync", "Revisions",
-                "CloudConfig", "Datastores", "Distributions", "HostDisk", "HostStateMachine", logging,
+                "ImageFormat", "OCI", "Registry", "RegistryClient", "Snapshots", "ClusterControllers", "HubSync",
+                "Revisions", "CloudConfig", "Datastores", "Distributions", "HostDisk", "HostStateMachine", logging,
             ]),
         module("Host/HostDisk", ["CorbelAPI", "Digests", "Effects", "HostStateMachine"]),
         module("Host/HostLinux", ["CorbelAPI", "Digests", "Effects", "HostDisk", "HostStateMachine"]),
@@ -207,9 +211,9 @@ let package = Package(
             "Hub/Console",
             [
                 "CorbelAPI", "Digests", "Effects", "HTML", "PKI", "YAML", "APIMachinery", "APIServer", "KubeClient",
-                "ResourceClient", "Bundles", "ContentStore", "OCI", "Packs", "RegistryClient", "ClusterControllers",
-                "Planning", "Profiles", "Reports", "Revisions", "CloudConfig", "Accounts", "Administration", "Audit",
-                "HostRegistration",
+                "ResourceClient", "Bundles", "ContentStore", "OCI", "Packs", "RegistryClient", "Snapshots",
+                "ClusterControllers", "Planning", "Profiles", "Reports", "Revisions", "CloudConfig", "Accounts",
+                "Administration", "Audit", "Diagnostics", "HostRegistration",
             ],
             resources: [
                 .embedInCode("Assets/audit.css"), .embedInCode("Assets/clusters.css"),
@@ -221,6 +225,12 @@ let package = Package(
                 .embedInCode("Assets/updates.css"),
             ]),
         module(
+            "Hub/Diagnostics",
+            [
+                "CorbelAPI", "Effects", "APIMachinery", "ResourceClient", "OCI", "ClusterControllers", "Reports",
+                "Administration", "HostRegistration",
+            ]),
+        module(
             "Hub/HostRegistration",
             ["CorbelAPI", "Effects", "PKI", "APIMachinery", "APIServer", "ControlLoop", "ResourceClient", logging]),
         module(
@@ -229,9 +239,9 @@ let package = Package(
                 "CorbelAPI", "Daemon", "Digests", "Effects", "EffectsLinux", "Networking", "PKI", "YAML",
                 "APIMachinery", "APIServer", "ControlLoop", "ControllerRuntime", "HTTPServer", "KubeClient",
                 "ResourceClient", "ResourceStore", "StoreEtcd", "StoreSQLite", "ContentStore", "Helm", "OCI", "Packs",
-                "Registry", "ClusterControllers", "EdgeClusterController", "HubSync", "ObjectChecks", "Planning",
-                "Profiles", "Revisions", "Distributions", "ImageBuilder", "Accounts", "Administration", "Audit",
-                "Console", "HostRegistration", "Identity", logging,
+                "Registry", "Snapshots", "Alerts", "ClusterControllers", "EdgeClusterController", "HubSync",
+                "ObjectChecks", "Planning", "Profiles", "Revisions", "Distributions", "ImageBuilder", "Accounts",
+                "Administration", "Audit", "Console", "HostRegistration", "Identity", logging,
             ]),
         module(
             "Hub/Identity",
@@ -253,9 +263,10 @@ let package = Package(
             [
                 "CorbelAPI", "Daemon", "Effects", "EffectsLinux", "Networking", "PKI", "YAML", "APIMachinery",
                 "KubeClient", "ResourceClient", "Bundles", "ContentStore", "Helm", "ImageFormat", "OCI", "Packs",
-                "Registry", "RegistryClient", "ClusterControllers", "Planning", "Profiles", "Reports", "Revisions",
-                "CloudConfig", "HostDisk", "ImageBuilder", "Accounts", "Administration", "Audit", "HostRegistration",
-                "Hub", "Identity", "SimulationRunner", "Simulator", "Kubeconfig", argumentParser, logging,
+                "Registry", "RegistryClient", "Snapshots", "ClusterControllers", "Planning", "Profiles", "Reports",
+                "Revisions", "CloudConfig", "HostDisk", "ImageBuilder", "Accounts", "Administration", "Audit",
+                "Diagnostics", "HostRegistration", "Hub", "Identity", "SimulationRunner", "Simulator", "Kubeconfig",
+                argumentParser, logging,
             ]),
         module(
             "Programs/Kubeconfig",
@@ -346,6 +357,8 @@ let package = Package(
         tests(
             "Content/RegistryTests",
             ["CorbelAPI", "Effects", "EffectsLinux", "APIServer", "ContentStore", "OCI", "Registry", "TestSupport"]),
+        tests("Content/SnapshotsTests", ["CorbelAPI", "Effects", "EffectsLinux", "PKI", "Snapshots", "TestSupport"]),
+        tests("Cluster/AlertsTests", ["CorbelAPI", "ControlLoop", "Alerts"]),
         tests(
             "Cluster/ClusterControllersTests",
             [
@@ -386,7 +399,7 @@ let package = Package(
                 "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "APIMachinery", "APIServer", "ControlLoop",
                 "ControllerRuntime", "HTTPServer", "KubeClient", "ResourceClient", "ResourceStore", "ContentStore",
                 "ImageFormat", "OCI", "Registry", "RegistryClient", "ClusterControllers", "HubSync", "Revisions",
-                "CloudConfig", "Distributions", "HostAgent", "HostDisk", "HostLinux", "HostStateMachine",
+                "CloudConfig", "Datastores", "Distributions", "HostAgent", "HostDisk", "HostLinux", "HostStateMachine",
                 "HostRegistration", "Simulator", "TestKubernetes", "TestSupport", logging,
             ]),
         tests("Host/HostDiskTests", ["CorbelAPI", "Digests", "Effects", "EffectsLinux", "HostDisk", "TestSupport"]),
@@ -423,8 +436,9 @@ let package = Package(
             [
                 "CorbelAPI", "Digests", "Effects", "EffectsLinux", "Networking", "PKI", "APIMachinery", "APIServer",
                 "ControlLoop", "KubeClient", "ResourceClient", "ResourceStore", "StoreSQLite", "ContentStore", "OCI",
-                "Packs", "Registry", "RegistryClient", "Revisions", "Accounts", "Administration", "Audit",
-                "HostRegistration", "Hub", "corbel", "ClientConformance", "TestKubernetes", "TestSupport", logging,
+                "Packs", "Registry", "RegistryClient", "Snapshots", "EdgeClusterController", "Revisions", "Accounts",
+                "Administration", "Audit", "HostRegistration", "Hub", "corbel", "ClientConformance", "TestKubernetes",
+                "TestSupport", logging,
             ]),
         tests(
             "Hub/IdentityTests",

@@ -28,6 +28,15 @@ groups:
           summary: The health of {{ $labels.namespace }}/{{ $labels.cluster }} is Red.
           command: corbel explain edgecluster {{ $labels.cluster }} -n {{ $labels.namespace }}
 
+      # One alert for each of the health checks. It does not know the thresholds of time in `spec.health`.
+      - alert: CorbelHealthCheckFailing
+        expr: max without (instance, level) (corbel_cluster_check_failing) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The check {{ $labels.check }} of {{ $labels.namespace }}/{{ $labels.cluster }} fails.
+          command: corbel alerts {{ $labels.cluster }} -n {{ $labels.namespace }}
+
       # A site that has lost most of its control plane cannot report it.
       - alert: CorbelHostsUnreachable
         expr: |

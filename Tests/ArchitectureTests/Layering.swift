@@ -73,10 +73,10 @@ extension Layering {
 
             pure("OCI"),
             shell("Bundles"), shell("ContentStore"), shell("Packs"), shell("Helm"), shell("Registry"),
-            shell("ImageFormat"), shell("RegistryClient"),
+            shell("ImageFormat"), shell("RegistryClient"), shell("Snapshots"),
 
             pure("ClusterControllers"), pure("Disruption"), pure("EdgeClusterController"), pure("HubSync"),
-            pure("Profiles"),
+            pure("Alerts"), pure("Profiles"),
             pure("ObjectChecks"), pure("Reports"), pure("Revisions"),
             shell("Planning"),
 
@@ -84,6 +84,7 @@ extension Layering {
             shell("Datastores"), shell("HostAgent"), shell("HostDisk"), shell("HostLinux"), shell("ImageBuilder"),
 
             shell("Administration"), shell("Accounts"), shell("Identity", and: ["Dispatch"]),
+            shell("Diagnostics"),
             shell("Audit"), shell("Console"), shell("HostRegistration"), shell("Hub"),
 
             pure("Simulator"),

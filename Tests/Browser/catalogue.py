@@ -114,7 +114,8 @@ def kiosk(system: str) -> list[dict]:
     """Returns a profile and its packs, whose only image is that of the system."""
     packs = [
         pack("kiosk-os", "1.0.0", "os", "System", "", values=f"options: {{system: {{uri: '{system}'}}}}"),
-        pack("edge-k8s", "1.33.6", "k8s", "Kubernetes", ""), pack("routes", "1.0.0", "cni", "Routes", "")]
+        pack("edge-k8s", "1.33.6", "k8s", "Kubernetes", "", values="metricsServer: {enabled: false}"),
+        pack("routes", "1.0.0", "cni", "Routes", "")]
     specs = [item["spec"] for item in packs]
     layers = [layer(spec["layer"], spec["layer"], spec["name"], spec["version"]) for spec in specs]
     return [*packs, profile("kiosk", "1.0.0", "infra", "A kiosk.", layers)]

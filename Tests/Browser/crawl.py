@@ -9,6 +9,7 @@ from console import Console
 # The segments of a path that name an object, and what stands for them in the kind of a page.
 NAMES = {
     r"^/(cluster|update|host|profile|pack)s/[^/]+/[^/]+": r"/\1",
+    r"/receivers/[^/]+/[^/]+": "/receiver",
     r"/registries/[^/]+/[^/]+": "/registry",
     r"^/registration/tokens/[^/]+/[^/]+/": "/registration/token/",
     r"^(/registration/(tokens|user-data|by-id))/[^/]+$": r"\1",

@@ -22,6 +22,7 @@ tests:
       - {series: 'corbel_update_created_timestamp_seconds{namespace="n", cluster="c", update="u2", phase="PendingApproval"}', values: 0x2100}
       - {series: 'corbel_certificate_expiry_timestamp_seconds{namespace="n", cluster="c", certificate="kubernetes"}', values: 1296000x2100}
       - {series: 'corbel_certificate_expiry_timestamp_seconds{namespace="", cluster="", certificate="server"}', values: 1296000x2100}
+      - {series: 'corbel_cluster_check_failing{namespace="n", cluster="c", check="PodStatus", level="Yellow"}', values: 1x2100}
       - {series: 'corbel_backup_last_success_timestamp_seconds{instance="a"}', values: 0x2100}
       - {series: 'corbel_disk_free_bytes{instance="a"}', values: 1073741824x2100}
       - {series: 'corbel_disk_free_bytes{instance="b"}', values: 4294967296x2100}
@@ -40,6 +41,13 @@ tests:
             exp_annotations:
               summary: The site of n/off is unreachable.
               command: corbel explain edgecluster off -n n
+      - alertname: CorbelHealthCheckFailing
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, namespace: n, cluster: c, check: PodStatus}
+            exp_annotations:
+              summary: The check PodStatus of n/c fails.
+              command: corbel alerts c -n n
       - alertname: CorbelClusterRed
         eval_time: 10m
         exp_alerts:

@@ -17,7 +17,7 @@ from api_server import APIServer
 from project import Failure, Project, manifest, scratch_project
 
 EXAMPLES = Path(__file__).resolve().parents[2] / "examples"
-ALTERNATIVES = [["calico-rook-ceph", "metrics-server"], ["flannel-longhorn"]]
+ALTERNATIVES = [["calico-rook-ceph"], ["flannel-longhorn"]]
 
 
 def read(pattern: str) -> list[dict]:

@@ -19,6 +19,7 @@ class Link(socketserver.ThreadingTCPServer):
         self.port = self.server_address[1]
         # A connection breaks when the hub has sent more bytes through it. With 0, the hub is unreachable.
         self.byte_limit = math.inf
+        self.has_broken = False
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def __exit__(self, *_):
@@ -34,6 +35,7 @@ class _Relay(socketserver.BaseRequestHandler):
                 source = select.select([host, hub], [], [])[0][0]
                 chunk = source.recv(1 << 16)
                 count += len(chunk) if source is hub else 0
+                self.server.has_broken |= count > self.server.byte_limit
                 if not chunk or count > self.server.byte_limit:
                     return
                 (host if source is hub else hub).sendall(chunk)

@@ -5,6 +5,7 @@ from lab.cache import sha256
 from lab.shell import run
 
 import histories
+from images import FIRST
 from machine import create_disk
 from testbed import DISK_SIZE
 
@@ -12,6 +13,21 @@ from testbed import DISK_SIZE
 @pytest.mark.parametrize("firmware", ["bios", "uefi"])
 def test_from_nothing(site, firmware):
     site.once(histories.from_nothing, firmware)
+
+
+def test_bundle(site):
+    """A host commits a system from its installer's bundle, over a link that cannot carry it."""
+    with site.host("bundle", is_installed=False) as host:
+        host.machine.cds.insert(0, site.installer_with(FIRST))
+        host.link.byte_limit = 1 << 20
+        host.machine.power_on()
+        assert host.machine.wait_for_text(histories.INSTALLER_OUTCOME) == "CORBEL IS NOW INSTALLED"
+        host.wait_until_registered()
+        host.machine.cds = []
+        host.set_system(FIRST)
+        host.expect("True")
+        host.assert_committed("B", FIRST)
+        assert not host.link.has_broken
 
 
 def test_used_disk(site):

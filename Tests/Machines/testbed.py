@@ -12,6 +12,8 @@ from pathlib import Path
 
 from hub import Hub
 from lab.cache import sha256
+from lab.hub import documents
+from lab.lab import resource
 from lab.shell import CORBEL, run
 
 import images
@@ -77,6 +79,22 @@ class Site:
 
     def installer(self) -> Path:
         return self.once(Site._make_medium, "iso", "installer.iso")
+
+    def installer_with(self, title: str) -> Path:
+        """Returns an installer that carries a bundle with one of the built systems."""
+        pack = self.images.pack(self.system(title))
+        kinds = {"os": "bundled", "k8s": "edge-k8s", "cni": "network"}
+        values = {"os": pack["spec"]["values"], "k8s": "metricsServer: {enabled: false}", "cni": ""}
+        packs = [resource("Pack", name, {"name": name, "version": "1.33.6", "layer": kind, "values": values[kind]})
+                 for kind, name in kinds.items()]
+        layers = [{"name": kind, "type": kind, "pack": {"name": name, "version": "1.33.6"}}
+                  for kind, name in kinds.items()]
+        profile = resource("ClusterProfile", "bundled", {"type": "infra", "version": "1.0.0", "layers": layers})
+        self.corbel("apply", "-f", "-", input=documents([*packs, profile]))
+        key, bundle = self.directory / "bundle.key", self.directory / "bundle.tar"
+        run("openssl", "genpkey", "-algorithm", "ed25519", "-out", key)
+        self.corbel("bundle", "create", bundle, "--profile", "bundled", "--key", key)
+        return self._make_medium("iso", "bundled.iso", "--bundle", bundle)
 
     def disk(self) -> Path:
         """Returns the disk that hosts are cloned from."""

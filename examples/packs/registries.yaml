@@ -50,13 +50,6 @@ spec:
 ---
 apiVersion: corbel.dev/v1alpha1
 kind: PackRegistry
-metadata: {name: metrics-server}
-spec:
-  url: https://kubernetes-sigs.github.io/metrics-server
-  repositories: [metrics-server]
----
-apiVersion: corbel.dev/v1alpha1
-kind: PackRegistry
 metadata: {name: portworx}
 spec:
   url: https://raw.githubusercontent.com/portworx/helm/master/stable

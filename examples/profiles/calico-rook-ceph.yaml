@@ -21,6 +21,7 @@ spec:
             # Flow logs and their user interface.
             goldmane: {enabled: false}
             whisker: {enabled: false}
+    # By default, the next host goes down only when Ceph is healthy again.
     - name: csi
       type: csi
       pack: {name: rook-ceph, version: v1.18.8, registry: rook}
@@ -36,9 +37,3 @@ spec:
             # Only block storage, in the default StorageClass ceph-block.
             cephFileSystems: []
             cephObjectStores: []
-      # The next host is updated only when Ceph has all replicas again.
-      readyToProceed:
-        - name: ceph-is-healthy
-          object: {apiVersion: ceph.rook.io/v1, kind: CephCluster, namespace: rook-ceph, name: rook-ceph}
-          path: status.ceph.health
-          equals: HEALTH_OK

@@ -25,6 +25,7 @@ spec:
         charts:
           flannel:
             podCidr: '{{ .corbel.var.podCIDR }}'
+    # By default, the next host goes down only when all replicas are rebuilt.
     - name: csi
       type: csi
       pack: {name: longhorn, version: 1.10.1, registry: longhorn}

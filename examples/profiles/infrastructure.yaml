@@ -56,6 +56,7 @@ spec:
             # The chart's certificates for Hubble would expire after a year. To enable it, set `tls.auto.method` too.
             hubble: {enabled: false}
     # Portworx Enterprise 3.5.0, which is commercial and starts with a trial licence. It takes all unused disks.
+    # By default, the next host goes down only when all of its nodes are online again.
     - name: csi
       type: csi
       pack: {name: portworx, version: 8.0.0, registry: portworx}
@@ -66,9 +67,3 @@ spec:
             internalKVDB: true
             # The chart would send diagnostics to the vendor.
             monitoring: {telemetry: false}
-      # The next host is updated only when storage has recovered.
-      readyToProceed:
-        - name: storage-serves
-          object: {apiVersion: core.libopenstorage.org/v1, kind: StorageCluster, namespace: portworx, name: portworx}
-          path: status.phase
-          equals: Running

@@ -1,4 +1,5 @@
 public import ControlLoop
+import CorbelAPI
 
 /// The sets of reconcilers for a `ControllerStateMachine`. Their order is the order in which waits are shown.
 public enum Reconcilers {
@@ -13,9 +14,26 @@ public enum Reconcilers {
         let working: [any Reconciler] =
             provisioning(term) + [
                 ClusterUpdateReconciler(term: term), LayerReconciler(), MachineHealthCheckReconciler(),
-                RevisionHistoryReconciler(pruning: .copies),
+                RevisionHistoryReconciler(pruning: .copies), VolumeSnapshotReconciler(),
             ]
         return working + [ClusterStatusReconciler(gathering: working, reportsLayers: true)]
+    }
+
+    /// Returns what a site's reconcilers currently need of kinds that they do not watch. Their caller has to poll it.
+    @Sendable
+    public static func siteQueries(in snapshot: Snapshot) -> Set<ObjectQuery> {
+        var queries: [ObjectQuery] = []
+        for cluster in snapshot.list(Cluster.self) {
+            let scope = ClusterScope(snapshot, namespace: cluster.namespace, name: cluster.name)
+            let updates = scope.updates.filter(\.mayBeUnderWay)
+            // The removal of a host first waits for a poll, which starts it.
+            if !updates.isEmpty || snapshot.waits.contains(.probeFailed) { queries += ProbeGate(scope).queries }
+            let upcoming = updates.flatMap { UpdateVolumeSnapshots(before: $0, in: scope).sources }
+            for source in (scope.revision?.snapshotSources ?? []) + upcoming {
+                queries += [source.claimsQuery, source.snapshotsQuery]
+            }
+        }
+        return Set(queries)
     }
 
     private static func provisioning(_ term: LeadershipTerm) -> [any Reconciler] {

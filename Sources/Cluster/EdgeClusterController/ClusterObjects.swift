@@ -19,6 +19,8 @@ struct ClusterObjects {
         guard let edgeCluster = scope.edgeCluster, edgeCluster.owner == .hub,
             PivotStatus(of: edgeCluster)?.isUnderWay != true
         else { return }
+        // `PivotReconciler` is still deleting the objects from before the restore.
+        if edgeCluster.pendingRestore != nil, edgeCluster.pivot?.since == nil { return }
         guard let pool = edgeCluster.controlPlanePool, pool.activeHosts.allSatisfy(claims.claimed.contains) else {
             status.wait(
                 Wait(
@@ -28,16 +30,22 @@ struct ClusterObjects {
         }
         guard let cluster = scope.cluster else {
             // While a host of a force-detached site still runs the old cluster, a new one would duplicate it.
-            if edgeCluster.awaitingReset.isEmpty { decision.create(makeCluster(for: edgeCluster)) }
+            // Fenced hosts can no longer pass for the site.
+            if edgeCluster.awaitingReset.allSatisfy(edgeCluster.isFenced) {
+                decision.create(makeCluster(for: edgeCluster))
+            }
             return
         }
         if scope.hostCluster == nil { decision.create(makeHostCluster(for: edgeCluster, owner: cluster)) }
-        if cluster.annotation(Annotation.revision) != latest.name, hasFailedToInitialize(cluster) {
+        if cluster.annotation(Annotation.revision) != firstRevision, hasFailedToInitialize(cluster) {
             var changed = cluster
-            changed.annotations[Annotation.revision] = latest.name
+            changed.annotations[Annotation.revision] = firstRevision
             decision.update(changed, from: cluster)
         }
     }
+
+    /// The revision that the cluster starts with. The data of a snapshot needs the revision that has written it.
+    private var firstRevision: String { scope.edgeCluster?.pendingRestore?.firstRevision ?? latest.name }
 
     /// Whether no host has joined, and the bootstrap of one has failed. The Cluster then takes the latest revision,
     /// which may fix the failure. Once there is a member, only updates change what a cluster runs.
@@ -54,7 +62,7 @@ struct ClusterObjects {
     private func makeCluster(for edgeCluster: EdgeCluster) -> Cluster {
         var cluster = Cluster(namespace: scope.namespace, name: scope.name)
         cluster.labels = [WellKnown.clusterName: scope.name]
-        cluster.annotations = [Annotation.revision: latest.name]
+        cluster.annotations = [Annotation.revision: firstRevision]
         cluster.finalizers = [Finalizer.cluster]
         let network = edgeCluster.network ?? NetworkSpec()
         cluster.podCIDRs = [network.podCIDR]

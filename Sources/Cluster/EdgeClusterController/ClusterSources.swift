@@ -8,10 +8,7 @@ import CorbelAPI
 enum ClusterSources {
     static var watches: [WatchedKind] {
         [
-            // Of a host's status, only its reachability is read.
-            watch(EdgeHost.groupKind, .spec { [$0.condition(.reachable).map { .string($0.status.rawValue) }] }) {
-                hosts($0, $1)
-            },
+            watch(EdgeHost.groupKind, hostChanges) { hosts($0, $1) },
             watch(ClusterProfile.groupKind) { object, _ in uses(ClusterProfile(json: object.json)) },
             watch(Pack.groupKind) { object, snapshot in
                 let pack = Pack(json: object.json).packName
@@ -27,6 +24,16 @@ enum ClusterSources {
                 }
             },
         ]
+    }
+
+    /// Of a host's status, only its reachability, its key and what a repair needs are read.
+    private static var hostChanges: ChangePredicate {
+        .spec { host in
+            let reachability = host.condition(.reachable).map { JSONValue.string($0.status.rawValue) }
+            let fields = EdgeHost.fields
+            let paths = [fields.publicKeyDigest.path, fields.outage.path, fields.repairStatus.path]
+            return [reachability] + paths.map { host.json[path: $0] }
+        }
     }
 
     /// - Parameter affects: Selects the clusters that an object affects.

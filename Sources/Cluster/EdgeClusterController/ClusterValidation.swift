@@ -16,7 +16,30 @@ public enum ClusterValidation {
                 MaintenanceWindows.durationSeconds)
         }
         return ([ObjectName.problem(ofOwner: cluster.name), hostCountProblem(of: cluster)] + limits + windows)
-            .compactMap(\.self) + keyProblems(of: cluster) + (cluster.network?.dynamicDNSProblems ?? [])
+            .compactMap(\.self) + healthProblems(of: cluster.healthPolicy) + keyProblems(of: cluster)
+            + (cluster.network?.dynamicDNSProblems ?? [])
+    }
+
+    private static func healthProblems(of policy: HealthPolicy) -> [FieldError] {
+        let (fields, delays) = (HealthPolicy.fields, 0...86400)
+        var errors = [fields.alertAfter, fields.resolveAfter].compactMap {
+            problem(of: $0, in: policy, at: "spec.health", delays)
+        }
+        // The field has the same key in an override.
+        errors += policy.overrides.enumerated().compactMap { index, settings in
+            problem(of: fields.alertAfter, in: settings, at: "spec.health.alerts[\(index)]", delays)
+        }
+        for field in [fields.cpu, fields.memory, fields.disk, fields.diskCritical] {
+            let percent = field.value(in: policy.json)
+            guard !percent.isMultiple(of: 10) else { continue }
+            let detail = "must be a multiple of 10, since hosts report their usage in such steps"
+            errors.append(.invalid("spec.health.\(field.key)", JSONValue(percent), detail))
+        }
+        if policy.disk > policy.diskCritical {
+            let detail = "must not exceed spec.health.diskCritical (\(policy.diskCritical))"
+            errors.append(.invalid("spec.health.disk", JSONValue(policy.disk), detail))
+        }
+        return errors
     }
 
     private static func keyProblems(of cluster: EdgeCluster) -> [FieldError] {

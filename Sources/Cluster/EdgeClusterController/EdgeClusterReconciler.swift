@@ -26,7 +26,7 @@ public struct EdgeClusterReconciler: Reconciler {
             fields.members.path, fields.membersGeneration.path, fields.pivot.path, fields.owner.path,
             fields.acceptedPools.path, fields.readyHosts.path, fields.scaledPools.path, fields.resetCompleted.path,
             // A report that arrives while the site counts as unreachable has to be marked as outdated, too.
-            fields.reportedHealth.path,
+            fields.reportedHealth.path, fields.restoredFrom.path,
         ]
         return .spec { cluster in paths.map { cluster.json[path: $0] } + [.bool(EdgeCluster(cluster).awaitsMembers)] }
     }
@@ -122,6 +122,8 @@ public struct EdgeClusterReconciler: Reconciler {
         now: Timestamp
     ) {
         status.unpause(now: now)
+        let repair = SiteRepair(of: cluster, in: snapshot, now: now)
+        if let wait = repair.advance(status.updates, &decision) { status.wait(wait) }
         let invalid =
             ClusterValidation.problems(of: cluster)
             + PoolValidation.problems(of: cluster.pools, accepted: cluster.acceptedPools)
@@ -135,7 +137,7 @@ public struct EdgeClusterReconciler: Reconciler {
         let userData = UserDataDocument(of: cluster, in: snapshot, readYAML)
         status.record(userData, now: now)
         userData.ensure(&decision)
-        guard
+        guard hasFirstRevision(cluster, in: snapshot, status: &status, decision: &decision),
             let (latest, target) = revision(
                 for: cluster, in: snapshot, status: &status, decision: &decision, now: now)
         else { return }
@@ -151,6 +153,27 @@ public struct EdgeClusterReconciler: Reconciler {
         var released = host
         released.consumerCluster = nil
         decision.update(released, from: host)
+    }
+
+    /// Returns `false` while a cluster that is being restored lacks the revision that it starts with, and creates that.
+    private func hasFirstRevision(
+        _ cluster: EdgeCluster, in snapshot: Snapshot, status: inout EdgeClusterStatus, decision: inout Decision
+    ) -> Bool {
+        guard let point = cluster.pendingRestore,
+            snapshot[ClusterRevision.key(namespace: cluster.namespace, name: point.firstRevision)] == nil
+        else { return true }
+        guard let source = snapshot.get(ClusterRevision.self, namespace: cluster.namespace, name: point.revision) else {
+            status.wait(
+                Wait(
+                    .restoreBlocked, "the revision \(point.revision) of the snapshot is missing", on: cluster.key,
+                    unblockedBy: "the cluster is restored from another snapshot"))
+            return false
+        }
+        var copy = source.copy(startingAt: point)
+        copy.ownerReferences = [OwnerReference(to: cluster, isController: true)]
+        decision.create(copy)
+        status.recordResolving()
+        return false
     }
 
     /// Returns the latest revision. If the profiles resolve to new content, creates a revision and returns `nil`.

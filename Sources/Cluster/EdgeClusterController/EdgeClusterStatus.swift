@@ -86,6 +86,9 @@ struct EdgeClusterStatus {
 
     mutating func advance(_ resets: PendingResets, _ decision: inout Decision) {
         waits += resets.advance(status: &cluster, &decision)
+        guard let lost = cluster.restoredFrom?.lostHosts, !lost.isEmpty else { return }
+        let remaining = lost.filter(cluster.awaitingReset.contains)
+        cluster.restoredFrom?.lostHosts = remaining
     }
 
     mutating func record(latest: ClusterRevision) { cluster.latestRevision = latest.name }
@@ -143,6 +146,9 @@ struct EdgeClusterStatus {
         written.openUpdates = updates.filter { !$0.isFinal }.map(\.name)
         written.hostsInMaintenance = hostsInMaintenance(now: now)
         written.revokedHosts = revokedHosts
+        written.hostKeys = claimedHosts.reduce(into: [:]) { keys, host in
+            if host.isApproved, !host.isRevoked { keys[host.name] = host.publicKeyDigest }
+        }
         written.setWaits(waits, by: EdgeCluster.hubWaitAuthor, now: now)
         let new = Set(writtenUpdates.map(\.name))
         let all = updates.filter { !new.contains($0.name) } + writtenUpdates
@@ -151,12 +157,15 @@ struct EdgeClusterStatus {
 
     /// Returns the cluster's hosts in maintenance, each with the time at which that was first seen.
     private func hostsInMaintenance(now: Timestamp) -> [String: Timestamp] {
-        let names = Set(cluster.members + cluster.pools.flatMap { $0.hosts + $0.spares })
-        return names.reduce(into: [:]) { found, name in
-            guard let host: EdgeHost = scope.find(name), host.consumerCluster == cluster.name, host.isInMaintenance
-            else { return }
-            found[name] = cluster.hostsInMaintenance[name] ?? now
+        claimedHosts.reduce(into: [:]) { found, host in
+            if host.isInMaintenance { found[host.name] = cluster.hostsInMaintenance[host.name] ?? now }
         }
+    }
+
+    /// The members and the hosts of the pools that belong to the cluster, in no order.
+    private var claimedHosts: [EdgeHost] {
+        let names = Set(cluster.members + cluster.pools.flatMap { $0.hosts + $0.spares })
+        return names.compactMap { scope.find($0) as EdgeHost? }.filter { $0.consumerCluster == cluster.name }
     }
 
     private var revokedHosts: [String] {
@@ -170,7 +179,9 @@ struct EdgeClusterStatus {
         // A cluster that has run stays Running when a host is lost: its health shows the loss, and no host is
         // provisioned again.
         if cluster.phase == .running || cluster.phase == .updating { return .running }
-        let hosts = cluster.scaled(cluster.acceptedPools).reduce(0) { $0 + $1.activeHosts.count }
+        // A restore does not wait for lost hosts.
+        let absent = Set(cluster.restoredFrom.map { $0.lostHosts + cluster.revokedHosts } ?? [])
+        let hosts = cluster.scaled(cluster.acceptedPools).flatMap(\.activeHosts).count { !absent.contains($0) }
         return cluster.owner == .site && hosts > 0 && cluster.readyHosts >= hosts ? .running : .provisioning
     }
 

@@ -8,6 +8,7 @@ extension Reconcilers {
     public static func hub(resolver: any RevisionResolver, readYAML: @escaping YAMLReader) -> [any Reconciler] {
         [
             EdgeClusterReconciler(resolver: resolver, readYAML: readYAML), PivotReconciler(),
+            ClusterRestoreReconciler(), HostRestoreReconciler(),
             RevisionHistoryReconciler(pruning: .originals),
         ]
     }

@@ -11,6 +11,8 @@ public struct Explanation: Sendable {
     /// Problems and other findings, one sentence each.
     public var findings: [String]
     public var waits: [RecordedWait]
+    /// The cluster, if it has had a restore drill.
+    private var drilled: EdgeCluster?
     /// The time of the explanation, from which ages are computed.
     public let now: Timestamp
 
@@ -29,11 +31,13 @@ public struct Explanation: Sendable {
         let hosts = "\(cluster.readyHosts) of \(cluster.desiredHosts) hosts \(verb) ready"
         summary = "\(cluster.name) is \(cluster.phase.rawValue); \(hosts); health \(status.health.level.rawValue)"
         self.site = site
+        drilled = cluster.restoreDrill == nil ? nil : cluster
         findings = (cluster.lastKnownHealth?.findings ?? []).map { "\($0.level.rawValue): \($0.message)" }
         if case .aborted(let update) = status.outcome {
             let remedy = ClusterOutcome.remedy(afterAbortIn: cluster)
             findings.append("update \(update) was aborted, but its revision is still requested: \(remedy)")
         }
+        findings += cluster.volumeSnapshots.map { "volume snapshots \($0.name) of the layer \($0.layer): \($0.text)" }
         let own = [site.wait(for: cluster)].compactMap(\.self) + cluster.waits
         let known = Set(own.map(\.message))
         // The cluster's `Restored` wait already covers its restored updates.
@@ -41,6 +45,19 @@ public struct Explanation: Sendable {
             UpdateWaits(update: $0, site: site).all
         }
         waits = own + others.filter { !known.contains($0.message) }
+    }
+
+    /// Adds the waits of a cluster's unfinished restores, and the failure of its last restore.
+    ///
+    /// - Parameter restores: The ClusterRestores of the cluster's namespace.
+    public mutating func add(_ restores: [ClusterRestore]) {
+        let own = restores.filter { $0.clusterName == name }.sorted { $0.precedes($1) }
+        let unfinished = own.filter { !$0.isFinal }
+        findings += unfinished.map { "the restore \($0.name) from \($0.snapshotName) is \($0.phase.rawValue)" }
+        waits = unfinished.flatMap(\.waits) + waits
+        if let last = own.last, last.phase == .failed {
+            findings.append("the restore \(last.name) has failed: \(last.message)")
+        }
     }
 
     /// Explains an update.
@@ -60,12 +77,13 @@ public struct Explanation: Sendable {
     }
 
     /// `{kind, name, summary, unreachableSince?, unreachableAgeSeconds?, findings: [text], waits: [{reason, message,
-    /// on?, since?, ageSeconds?, unblockedBy}]}`.
+    /// on?, since?, ageSeconds?, unblockedBy}], restoreDrill?}`.
     public var json: JSONValue {
         var json: JSONValue = [
             "kind": .string(kind), "name": .string(name), "summary": .string(summary), "findings": JSONValue(findings),
             "waits": .array(waits.map { $0.json(now: now) }),
         ]
+        json["restoreDrill"] = drilled?.restoreDrill?.json
         if case .unreachable(let since?) = site {
             json["unreachableSince"] = .string(since.rfc3339)
             json["unreachableAgeSeconds"] = .integer(max(0, (now - since).components.seconds))
@@ -79,6 +97,7 @@ public struct Explanation: Sendable {
         if let outage = site.outageMessage(now: now) {
             lines.append("\(outage). Everything else is from its last report.")
         }
+        if let drilled { lines.append(drilled.restoreDrillSentence(now: now)) }
         if !findings.isEmpty { lines += ["", "Findings:"] + findings.map { "  \($0)" } }
         lines += waits.isEmpty ? ["", "Not waiting for anything."] : ["", "Waiting because:"]
         lines += waits.flatMap { wait in wait.lines(now: now).map { "  \($0)" } }

@@ -22,6 +22,12 @@ public struct Repository: Sendable, Hashable, Comparable, LosslessStringConverti
     /// The repository of a project's installers, whose names are its tags.
     public static func installers(of project: String) -> Repository { Repository(valid: "\(project)/installers") }
 
+    /// The repository through which the archive of an EtcdSnapshot is read. For a host, the name selects the
+    /// permission.
+    public static func snapshot(_ name: String, of project: String) -> Repository {
+        Repository(valid: "\(project)/snapshots/\(name)")
+    }
+
     /// The first component.
     public var project: String { String(description.prefix { $0 != "/" }) }
 

@@ -28,6 +28,27 @@ extension Registry {
         }
     }
 
+    /// Appends `bytes` to the upload `id` if that has `offset` bytes, and stores the blob once it is complete. Unlike
+    /// `writeBlob`, it needs the bytes even if the blob exists, so the sender proves that it has them.
+    ///
+    /// - Returns: The size of the upload, which is that of the blob once it is stored.
+    /// - Throws: `badRequest` if the bytes have another size or digest.
+    public func append(
+        _ bytes: [UInt8], at offset: Int64, toUpload id: String, of blob: Descriptor, in repository: Repository
+    ) async throws -> Int64 {
+        let key = StorageKey.upload(id, in: repository)
+        return try await uploads.exclusively(key) {
+            let size = try await storage.size(ofUpload: key) ?? 0
+            let chunks = ByteStream { continuation in
+                if offset == size { continuation.yield(bytes) }
+                continuation.finish()
+            }
+            let progress = try await append(chunks, toUpload: key, at: size, limit: blob.size)
+            if progress.count == blob.size { try await commitUpload(key, progress, as: blob.digest, in: repository) }
+            return progress.count
+        }
+    }
+
     /// Appends to an upload that has `offset` bytes. The caller holds its lock.
     ///
     /// - Parameter limit: The size at which the upload is discarded.

@@ -6,6 +6,9 @@ public enum Defaults {
     /// so code that needs the time of the last heartbeat reads `lastHeartbeatTime` instead of subtracting this value.
     public static let heartbeatTimeout = Duration.seconds(300)
 
+    /// How long a control-plane host finds no API server ready before it reports an outage, and accepts a repair.
+    public static let outageThreshold = Duration.seconds(120)
+
     /// How long draining a host may take before a rollout halts.
     public static let drainTimeout = Duration.seconds(900)
     /// How long an updated host may take to become healthy.

@@ -45,6 +45,27 @@ public protocol Datastore: Sendable {
     func saveSnapshot(to path: String) async throws -> SnapshotResult
     /// Verifies a snapshot, and returns its path, revision and size.
     func snapshotStatus(at path: String) async throws -> SnapshotResult
+
+    // MARK: Restores
+
+    /// Restores a snapshot into a private instance, which runs until `body` returns. It needs no member, and disturbs
+    /// none.
+    ///
+    /// - Parameter directory: For the instance's files. It is emptied first, and the caller removes it.
+    /// - Throws: ``HostFailure``: `commandFailed` for a damaged snapshot, and `invalid` if the host lacks a program.
+    func serve(
+        snapshot path: String, in directory: String,
+        while body: @escaping @Sendable (any ScratchDatastore) async throws -> Void
+    ) async throws
+    /// Gives this host the data of the only member of a new datastore with the snapshot's content. Clients that resume
+    /// a watch from before are told to list again. Does nothing if the restore with this ID has done so already.
+    ///
+    /// - Throws: As `serve` does, and `invalid` if the host has a member with other data.
+    func restore(snapshot path: String, as name: String, id: String) async throws
+    /// Keeps the member's data where a reset leaves it, in place of what was kept for an earlier restore.
+    func keepData(id: String) async throws
+    /// Removes what ``keepData(id:)`` has kept.
+    func removeKeptData() async throws
 }
 
 extension Datastore {

@@ -10,6 +10,13 @@ public enum DatastoreConfiguration: Sendable, Hashable {
         case .etcd: "etcd"
         }
     }
+
+    /// The programs of a Kubernetes image that work on the datastore's snapshots.
+    public var programs: Set<String> {
+        switch self {
+        case .etcd: ["etcd", "etcdctl", "etcdutl"]
+        }
+    }
 }
 
 /// The absolute paths of the files of a host's etcd member.

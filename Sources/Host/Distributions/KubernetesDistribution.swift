@@ -45,6 +45,8 @@ public protocol KubernetesDistribution: Sendable {
     /// The values of the Kubernetes layer that hosts read, by dotted path. A path covers the values below it, and the
     /// first path that covers a value decides.
     var valueUses: [(path: String, use: ValueUse)] { get }
+    /// The paths of the values that configure the datastore and the API server, so that a change may damage the data.
+    var storageValues: [[String]] { get }
 
     // MARK: Steps
 
@@ -57,8 +59,14 @@ public protocol KubernetesDistribution: Sendable {
     ///   left to the caller.
     /// - Throws: ``StatusError`` (`Invalid`) that names the invalid fields, as do all methods below that throw.
     func configure(_ node: NodeSpecification, restartsNode: Bool) throws -> [HostStep]
+    /// Renders a changed configuration of a control-plane host whose cluster has no API server, and gives its own time
+    /// to start. Once that is ready, ``configure(_:restartsNode:)`` completes the change.
+    func repair(_ node: NodeSpecification) throws -> [HostStep]
     /// Initializes a new cluster with this host as its first member.
     func initialize(_ node: NodeSpecification) throws -> [HostStep]
+    /// Starts a restored cluster with this host as its only member. The host already has the datastore's data, and the
+    /// files of ``JoinMaterialSource/controlPlaneFiles``. The steps keep both, and the cluster's add-ons.
+    func restore(_ node: NodeSpecification) throws -> [HostStep]
     /// Joins the host to an existing cluster.
     func join(_ node: NodeSpecification) throws -> [HostStep]
     /// Upgrades the host from the version `current` to the specification's.

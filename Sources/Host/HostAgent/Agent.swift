@@ -1,3 +1,4 @@
+import APIServer
 import CloudConfig
 import ClusterControllers
 import CorbelAPI
@@ -130,9 +131,13 @@ private struct AgentServices: Sendable {
                 namespace: registration.namespace, ownAddress: configuration.address, effects: effects,
                 directory: directory, leadership: handover.leadership, logger: logger),
             layerContent: { [cache] in try await cache.layerContent($0) }, logger: logger)
+        let requester = HostCertificateRequester(registration: registration, access: access, logger: logger)
         try await runTogether([
             { try await supervise("balancer", balance) },
+            { try await supervise("certificate requester", requester.run) },
             manageContent,
+            snapshots.run,
+            serveMetrics,
             { try await supervise("API server prober", prober.run) },
             { try await supervise("site leader", leader.run) },
             {
@@ -193,6 +198,7 @@ private struct AgentServices: Sendable {
             { try await supervise("request handler", requests.run) },
             { try await supervise("site properties", siteProperties.run) },
             { try await manageSystem(send) },
+            manageRestores,
             configuration.acceptsConnections ? connect : nil,
             {
                 try await supervise("machine link") {
@@ -222,8 +228,21 @@ private struct AgentServices: Sendable {
     private func manageSystem(_ send: @escaping @Sendable (HostEvent) -> Void) async throws {
         let monitor = TrialMonitor(effects: effects, record: record)
         try await runTogether([
-            { try await supervise("system link") { try await system.run(send) } },
+            { try await supervise("system link") { try await system.run(settings: settings, send) } },
             { try await supervise("trial monitor") { try await monitor.run { await isCommitted() } } },
+        ])
+    }
+
+    /// Prepares the restores that the hub requests, and runs the drills, until it is cancelled.
+    private func manageRestores() async throws {
+        let preparer = RestorePreparer(
+            registration: registration, executor: executor, hub: hub, machine: link, logger: logger)
+        let driller = RestoreDriller(
+            namespace: registration.namespace, configuration: configuration, effects: effects,
+            snapshots: HostSnapshots(record), site: { [access] in try await access.administrator() }, logger: logger)
+        try await runTogether([
+            { try await supervise("restore preparer", preparer.run) },
+            { try await supervise("restore driller", driller.run) },
         ])
     }
 
@@ -233,6 +252,17 @@ private struct AgentServices: Sendable {
     private func deliverReports() async {
         await link.deliverIfPossible()
         await system.deliverProgress()
+    }
+
+    /// Runs until it is cancelled, also if metrics are turned off.
+    private func serveMetrics() async throws {
+        guard let port = configuration.metricsPort else { return await Signal().wait() }
+        let endpoint = MetricsEndpoint {
+            await link.metrics(isLeader: handover.leadership.term != nil).gauges + Metric.ofProcess(effects.files)
+        }
+        try await supervise("metrics") {
+            try await endpoint.serve(on: configuration.address, port: port, logger: logger)
+        }
     }
 
     /// Fetches, keeps and serves content, until it is cancelled.
@@ -246,8 +276,8 @@ private struct AgentServices: Sendable {
             keepsAll: { [link] in try await preloaded.isKept(hasJoined: await link.machine?.hasBootstrapped == true) },
             time: effects.time, logger: logger)
         let servers = ContentServers(
-            address: configuration.address, registration: registration, cache: cache, site: site, effects: effects,
-            logger: logger, reachability: { [hub] in await hub.reachability })
+            address: configuration.address, registration: registration, cache: cache, site: site, access: access,
+            effects: effects, logger: logger, reachability: { [hub] in await hub.reachability })
         try await runTogether([
             { await cache.run() },
             { try await supervise("content keeper", keeper.run) },
@@ -270,6 +300,11 @@ private struct AgentServices: Sendable {
                 "cannot prefetch the settings of a revision",
                 metadata: ["revision": "\(target.revision)", "error": "\(error)"])
         }
+    }
+
+    private var snapshots: SnapshotKeeper {
+        SnapshotKeeper(
+            configuration: configuration, effects: effects, record: record, access: access, link: link, logger: logger)
     }
 
     private var siteProperties: SitePropertyKeeper {

@@ -146,6 +146,8 @@ public struct HostAuthorizer: Authorizer {
             context.isControlPlane = cluster.isOfControlPlane(host.name)
             context.mayReport = isRestored(cluster) ? cluster.mayReport(host.name) : context.isControlPlane
             context.siteSecrets = cluster.siteSecretNames
+            context.restoreKey = edgeHost.restoreRequest.flatMap { $0.clusterName == cluster.name ? $0.keySecret : nil }
+            if context.restoreKey != nil { context.restoreSnapshot = edgeHost.restoreRequest?.snapshotName }
         }
         if attributes.resource == HostMachine.definition.groupResource, !attributes.name.isEmpty {
             let key = HostMachine.key(namespace: host.namespace, name: attributes.name)

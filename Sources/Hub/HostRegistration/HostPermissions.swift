@@ -16,6 +16,10 @@ enum HostPermissions {
         var mayReport = false
         /// The Secrets that supply the cluster's sensitive variables and its DNS key.
         var siteSecrets: [String] = []
+        /// The Secret with the key of the snapshot that the host has to restore.
+        var restoreKey: String?
+        /// The name of that EtcdSnapshot.
+        var restoreSnapshot: String?
         /// Whether the HostMachine in the request is the host's own, and not a stale copy.
         var namedMachineIsOwn = false
         /// The cluster of the ClusterRevision, ClusterUpdate, CertificateSigningRequest or Secret in the request.
@@ -45,12 +49,15 @@ enum HostPermissions {
             guard context.isControlPlane, let cluster = context.cluster else { return false }
             let isGetOrList = ["get", "list"].contains(request.verb) && request.subresource.isEmpty
             return isCollection ? isGetOrList : context.namedObjectCluster == cluster && (isGetOrList || writesStatus)
+        case EtcdSnapshot.definition.groupResource:
+            return request.verb == "get" && request.name == context.restoreSnapshot
         case Secret.definition.groupResource:
             guard let cluster = context.cluster else { return false }
             let siteSecrets = context.siteSecrets + [EdgeCluster.userDataDocumentName(cluster)]
             // The name of a cluster has no dot, so no Secret of another cluster has this prefix.
             let isOfLayer = request.name.hasPrefix(ObjectName.layerSecret("", of: cluster))
-            let isForSite = context.isControlPlane && (isOfLayer || siteSecrets.contains(request.name))
+            let isKey = request.name == context.restoreKey
+            let isForSite = context.isControlPlane && (isOfLayer || isKey || siteSecrets.contains(request.name))
             // A host of another cluster may have a Machine, and therefore a Secret, of the same name.
             let name = ObjectName.bootstrapSecret(ObjectName.machine(host.name, of: cluster))
             let isOwn = request.name == name && context.namedObjectCluster == cluster

@@ -1,22 +1,27 @@
 public import CorbelAPI
 public import ResourceClient
 
-/// A user's request to one host, for its logs or for a restart.
+/// A user's request to one host, for its logs, the state of its site, or a restart.
 ///
 /// A request is an annotation of the EdgeHost. The host receives it with its next heartbeat, for which the hub reads
 /// the EdgeHost anyway. So it also reaches a host whose cluster is down, or that has none.
 ///
-///     corbel.dev/logs     {"id", "expires", "sinceSeconds", "response"?}
-///     corbel.dev/restart  {"id", "expires", "bootID", "response"?}
+///     corbel.dev/logs        {"id", "expires", "sinceSeconds", "response"?}
+///     corbel.dev/site-state  {"id", "expires", "site", "response"?}
+///     corbel.dev/restart     {"id", "expires", "bootID", "response"?}
 public struct HostRequest: Sendable {
     /// The kinds of requests. A host runs one of each at a time.
     public enum Kind: String, Sendable, CaseIterable {
         case logs, restart
+        case siteState = "site-state"
 
         fileprivate var annotation: String { "corbel.dev/\(rawValue)" }
 
+        /// Whether the response is kept in a Secret, and not in the request.
+        var respondsInSecret: Bool { self != .restart }
+
         /// How many bytes of a response are kept. A Secret can contain 1 MiB.
-        var responseLimit: Int { self == .logs ? 1_000_000 : 1000 }
+        var responseLimit: Int { respondsInSecret ? 1_000_000 : 1000 }
     }
 
     /// How long a request lasts, unless its user chooses otherwise.
@@ -32,6 +37,11 @@ public struct HostRequest: Sendable {
     ///   - expires: When the hub stops delivering the request.
     public static func logs(of time: Duration, id: String, expires: Timestamp) -> HostRequest {
         HostRequest(.logs, id, expires, "sinceSeconds", .integer(time.components.seconds))
+    }
+
+    /// Creates a request to a control-plane host for the nodes, workloads and events of its site.
+    public static func siteState(id: String, expires: Timestamp) -> HostRequest {
+        HostRequest(.siteState, id, expires, "site", true)
     }
 
     /// Creates a request to restart a host if its boot ID is still `bootID`. This makes the request idempotent.
@@ -77,11 +87,16 @@ public struct HostRequest: Sendable {
 }
 
 extension EdgeHost {
-    /// The type of the Secret with a host's logs. The hub changes no other Secret.
-    static let logsType = "corbel.dev/host-logs"
+    /// The type of the Secrets with a host's logs and with the state of its site. The hub changes no other Secret.
+    public static let logsType = "corbel.dev/host-logs"
 
     /// The Secret with the logs that the host has sent last, in the entry `logs`.
-    public var logsKey: ObjectKey { Secret.key(namespace: namespace, name: "\(name)-logs") }
+    public var logsKey: ObjectKey { responseKey(.logs) }
+
+    /// Returns the Secret with the host's last response to a request of a kind.
+    func responseKey(_ kind: HostRequest.Kind) -> ObjectKey {
+        Secret.key(namespace: namespace, name: "\(name)-\(kind.rawValue)")
+    }
 
     /// Returns the last request of a kind; `nil` if there is none.
     public func request(_ kind: HostRequest.Kind) -> HostRequest? { HostRequest(kind, of: self) }
@@ -89,8 +104,11 @@ extension EdgeHost {
 
 extension ResourceClient {
     /// Returns the logs that a host has sent last; `nil` if they have been deleted.
-    public func logs(of host: EdgeHost) async throws -> String? {
-        let secret = try await find(host.logsKey).map { Secret($0) }
+    public func logs(of host: EdgeHost) async throws -> String? { try await response(to: .logs, of: host) }
+
+    /// Returns the logs or the state of the site that a host has sent last; `nil` if they have been deleted.
+    public func response(to kind: HostRequest.Kind, of host: EdgeHost) async throws -> String? {
+        let secret = try await find(host.responseKey(kind)).map { Secret($0) }
         return secret?.encodedData["logs"].flatMap(Base64.decode).map { String(decoding: $0, as: UTF8.self) }
     }
 }

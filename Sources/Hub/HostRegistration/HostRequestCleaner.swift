@@ -41,7 +41,8 @@ public struct HostRequestCleaner: Sendable {
     }
 
     private func remove(_ request: HostRequest, from host: EdgeHost) async throws {
-        if request.kind == .logs, let secret = try await client.find(host.logsKey).map(Secret.init(_:)),
+        if request.kind.respondsInSecret,
+            let secret = try await client.find(host.responseKey(request.kind)).map(Secret.init(_:)),
             secret.type == EdgeHost.logsType
         {
             try await client.delete(secret.key)

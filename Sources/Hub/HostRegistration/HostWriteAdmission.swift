@@ -15,11 +15,12 @@ public struct HostWriteAdmission: AdmissionPlugin {
     /// be revoked too, and the EdgeHost is kept until the certificate expires. The key identifies a host that has lost
     /// its certificate. A heartbeat time in the future would end the soak time of a fleet rollout early. A forged
     /// `Reachable` condition would hide that heartbeats are missing; the agent reports no conditions of its own. A
-    /// host may pull the image of its assigned task.
+    /// host may pull the image of its assigned task, and read the Secret of its restore request.
     private static let protectedPaths = [
         EdgeHost.fields.registrationToken.path, EdgeHost.fields.certificateExpiry.path,
         EdgeHost.fields.publicKeyDigest.path, EdgeHost.fields.lastHeartbeatTime.path, FieldSchema.conditions.path,
         EdgeHost.fields.assignedTask.path, EdgeHost.fields.observedRetries.path, EdgeHost.fields.siteInputsHash.path,
+        EdgeHost.fields.restoreRequest.path, EdgeHost.fields.isFenced.path,
     ]
 
     public let kinds: Set<GroupKind>? = nil

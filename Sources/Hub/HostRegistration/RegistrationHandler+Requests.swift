@@ -21,19 +21,15 @@ extension RegistrationHandler {
             throw StatusError(.conflict, "id: no request \"\(id.prefix(80))\" to this host is pending")
         }
         let text = String(decoding: sent.utf8.prefix(request.kind.responseLimit), as: UTF8.self)
-        switch request.kind {
-        case .logs:
-            try await store(text, of: host, user)
-            request.response = ""
-        case .restart: request.response = text
-        }
+        if request.kind.respondsInSecret { try await store(text, in: host.responseKey(request.kind), of: host, user) }
+        request.response = request.kind.respondsInSecret ? "" : text
         try await client.replace(request, of: host, by: request.patch)
         return .document(.init(body: JSONValue.object([:]).encoded))
     }
 
     /// Stores a host's logs and replaces its earlier ones. They are in a Secret because programs may log anything.
-    private func store(_ logs: String, of host: EdgeHost, _ user: UserInfo) async throws {
-        var secret = Secret(namespace: host.namespace, name: host.logsKey.name)
+    private func store(_ logs: String, in key: ObjectKey, of host: EdgeHost, _ user: UserInfo) async throws {
+        var secret = Secret(namespace: host.namespace, name: key.name)
         secret.type = EdgeHost.logsType
         secret.ownerReferences = [OwnerReference(to: host, isController: false)]
         secret.json["data"] = ["logs": .string(Base64.encode(Array(logs.utf8)))]

@@ -417,6 +417,8 @@ public struct RegistrationHandler: RequestHandler {
         var response: JSONValue = ["state": "Approved", "resourceVersion": .string(host.resourceVersion)]
         // A host drops a task that it no longer receives, unless it has rebooted for it.
         if !host.isInMaintenance { response["task"] = host.assignedTask?.json }
+        response["restore"] = host.restoreRequest?.json
+        if host.isFenced { response["fenced"] = true }
         for request in pendingRequests(to: host) { response["requests", request.kind.rawValue] = request.json }
         if let cluster = host.consumerCluster,
             connections.hasDemand(for: EdgeCluster.key(namespace: host.namespace, name: cluster))

@@ -85,8 +85,8 @@ public struct ControllerStateMachine: Sendable {
         /// The response to `read`; `nil` if the object does not exist. The shell retries a read that fails.
         case read(ObjectKey, Unstructured?)
         case loaded(BlobReference, LoadResult)
-        /// All objects that are polled now. They wake no reconciler.
-        case polled([Unstructured])
+        /// The responses to all queries that are polled now. They wake no reconciler.
+        case polled([ObjectQuery: ObjectQuery.Response])
         /// Something outside the API server has changed for this primary object.
         case woken(ObjectKey)
         case tick
@@ -227,7 +227,7 @@ public struct ControllerStateMachine: Sendable {
         case .performed(let key, let results): return finish(key, results, now: now, random: random)
         case .read(let key, let object): handleRead(key, object, now: now)
         case .loaded(let blob, let result): return finishLoad(of: blob, result, random: random)
-        case .polled(let objects): cache.snapshot.polledObjects = Dictionary(objects.map { ($0.key, $0) }) { $1 }
+        case .polled(let responses): cache.snapshot.polls = responses
         case .woken(let key): for primary in primaries[key.kind] ?? [] { wake(key, of: primary.reconciler, now: now) }
         case .tick: return relistLaggingKinds(now: now)
         }

@@ -29,6 +29,11 @@ public struct ReconcilerWaits: Sendable {
         }
     }
 
+    /// Whether any reconciler waits for this reason.
+    public func contains(_ reason: WaitReason) -> Bool {
+        waits.values.contains { $0.values.joined().contains { $0.reason == reason } }
+    }
+
     public var hasRefusals: Bool { refusals.contains { !$0.value.isEmpty } }
 
     mutating func record(_ new: [Wait], of reconciler: String, at key: ObjectKey) -> Bool {

@@ -15,7 +15,8 @@ public struct Snapshot: Sendable {
     /// The kinds of the index whose first list has not arrived. Nothing is known about their objects.
     public internal(set) var unlistedKinds: Set<GroupKind> = []
     var blobs: [BlobReference: Blob] = [:]
-    var polledObjects: [ObjectKey: Unstructured] = [:]
+    /// The responses of the last poll.
+    public var polls: [ObjectQuery: ObjectQuery.Response] = [:]
 
     enum Blob: Sendable {
         case loading(failures: Int, error: String?)
@@ -47,8 +48,10 @@ public struct Snapshot: Sendable {
         if case .loading(_, let error)? = blobs[blob] { error } else { nil }
     }
 
-    /// Returns an object that is polled unless a watch reports it.
-    public func polled(_ key: ObjectKey) -> Unstructured? { self[key] ?? polledObjects[key] }
+    /// Returns the object that a watch reports, or else the response of the last poll; `nil` if there was none.
+    public func polled(_ query: ObjectQuery) -> ObjectQuery.Response? {
+        self[query.key].map { .success([$0]) } ?? polls[query]
+    }
 
     /// Records what a reconciler waits for at one of its objects. Returns `false` if nothing has changed.
     public mutating func record(_ new: [Wait], of reconciler: String, at key: ObjectKey) -> Bool {

@@ -22,6 +22,8 @@ struct ActionPerformer: Sendable {
 
     private static let unservedKindInterval = Duration.seconds(30)
     private static let pollInterval = Duration.seconds(10)
+    /// The maximum number of objects in a polled list.
+    private static let pollLimit = 5000
     /// The maximum number of objects on a page of a list, as in client-go.
     private static let pageSize = 500
 
@@ -177,29 +179,39 @@ struct ActionPerformer: Sendable {
 
     /// Polls objects of unwatched kinds until the task is cancelled.
     ///
-    /// - Parameter keys: Returns the objects that are needed now.
-    func poll(_ keys: @Sendable () -> Set<ObjectKey>) async throws {
+    /// - Parameter queries: Returns what is needed now.
+    func poll(_ queries: @Sendable () -> Set<ObjectQuery>) async throws {
         var hasReported = false
         while true {
-            var objects: [Unstructured] = []
-            for key in keys() {
-                if let object = try await pollOnce(key) { objects.append(object) }
+            var responses: [ObjectQuery: ObjectQuery.Response] = [:]
+            for query in queries() {
+                do {
+                    responses[query] = .success(try await objects(of: query))
+                } catch let error as StatusError {
+                    responses[query] = .failure(error)
+                }
             }
-            if hasReported || !objects.isEmpty { report(.polled(objects)) }
-            hasReported = !objects.isEmpty
+            if hasReported || !responses.isEmpty { report(.polled(responses)) }
+            hasReported = !responses.isEmpty
             try await time.sleep(for: Self.pollInterval)
         }
     }
 
-    /// Returns a polled object. An object that cannot be read counts as missing, since nothing is known
-    /// about its current state.
-    private func pollOnce(_ key: ObjectKey) async throws -> Unstructured? {
-        do {
-            return try await client.get(key)
-        } catch let error as StatusError {
-            logFailedRead("get", of: "\(key)", error)
-            return nil
-        }
+    private func objects(of query: ObjectQuery) async throws -> [Unstructured] {
+        guard query.isList else { return [try await client.get(query.key)] }
+        var options = ListOptions(namespace: query.key.namespace.isEmpty ? nil : query.key.namespace)
+        options.labelSelector = query.labelSelector
+        options.limit = Self.pageSize
+        var objects: [Unstructured] = []
+        repeat {
+            guard objects.count < Self.pollLimit else {
+                throw StatusError(.requestEntityTooLarge, "there are more than \(Self.pollLimit): use a selector")
+            }
+            let page = try await client.list(query.key.kind, options)
+            objects += page.items
+            options.continueToken = page.continueToken
+        } while !options.continueToken.isEmpty
+        return objects
     }
 
     /// Retries a read with backoff until it succeeds.

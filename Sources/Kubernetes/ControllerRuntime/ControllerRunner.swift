@@ -19,7 +19,7 @@ public struct ControllerRunner: Sendable {
     private let random: any RandomSource
     private let events: EventRecorder
     private let logger: Logger
-    private let unwatched: (@Sendable (Snapshot) -> Set<ObjectKey>)?
+    private let unwatched: (@Sendable (Snapshot) -> Set<ObjectQuery>)?
     private let wakes: AsyncStream<ObjectKey>?
     private let layerContent: (@Sendable (BlobReference) async throws -> [UInt8])?
 
@@ -31,7 +31,7 @@ public struct ControllerRunner: Sendable {
     ///   - layerContent: Loads a blob that a reconciler needs. After an error, it is called again with a backoff.
     public init(
         client: any ResourceClient, reconcilers: [any Reconciler], time: any TimeSource, random: any RandomSource,
-        name: String, logger: Logger, reading unwatched: (@Sendable (Snapshot) -> Set<ObjectKey>)? = nil,
+        name: String, logger: Logger, reading unwatched: (@Sendable (Snapshot) -> Set<ObjectQuery>)? = nil,
         wakes: AsyncStream<ObjectKey>? = nil,
         layerContent: (@Sendable (BlobReference) async throws -> [UInt8])? = nil
     ) {
@@ -61,14 +61,14 @@ public struct ControllerRunner: Sendable {
                 throw error
             }
         }
-        let needed = Mutex<Set<ObjectKey>>([])
-        let keys: @Sendable () -> Set<ObjectKey> = { needed.withLock { $0 } }
+        let needed = Mutex<Set<ObjectQuery>>([])
+        let queries: @Sendable () -> Set<ObjectQuery> = { needed.withLock { $0 } }
         try await withThrowingDiscardingTaskGroup { group in
             var alarm = Alarm()
             if unwatched != nil {
                 group.addTask {
                     defer { inbox.close() }
-                    try await performer.poll(keys)
+                    try await performer.poll(queries)
                 }
             }
             if let wakes {
@@ -90,8 +90,8 @@ public struct ControllerRunner: Sendable {
                     group.addTask { try await perform(action, metadata) }
                 }
                 if let unwatched {
-                    let objects = unwatched(machine.cache.snapshot).filter { !machine.fixedKinds.contains($0.kind) }
-                    needed.withLock { $0 = objects }
+                    let wanted = unwatched(machine.cache.snapshot)
+                    needed.withLock { $0 = wanted }
                 }
                 if let delay = alarm.set(to: machine.nextWake(now: time.moment), now: time.moment) {
                     group.addTask {

@@ -7,12 +7,17 @@ public enum CorbelCommands {
             name: "Cluster",
             subcommands: [
                 Get.self, Explain.self, Check.self, Plan.self, Apply.self, Approve.self, RolloutCommands.self,
-                SetProfile.self, PackCommand.self, ImportCommand.self, Delete.self,
+                SetProfile.self, PackCommand.self, ImportCommand.self, Delete.self, ClusterCommand.self,
+                SnapshotCommand.self,
             ]),
+        CommandGroup(name: "Alert", subcommands: [AlertsCommand.self, ReceiverCommand.self]),
         CommandGroup(name: "Content", subcommands: [ImageCommand.self, BundleCommand.self, Export.self]),
         CommandGroup(
             name: "Host and site",
-            subcommands: [Host.self, Token.self, SiteKubeconfig.self, Connect.self, ForceDetachCommand.self]),
+            subcommands: [
+                Host.self, Token.self, SiteKubeconfig.self, Connect.self, ForceDetachCommand.self,
+                SupportBundleCommand.self,
+            ]),
         CommandGroup(name: "Tenant", subcommands: [TenantCommand.self, ProjectCommand.self]),
         CommandGroup(
             name: "User",

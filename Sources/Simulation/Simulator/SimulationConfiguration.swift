@@ -50,6 +50,9 @@ public struct SimulationConfiguration: Sendable {
 
     public init(clusters: [Cluster]) { self.clusters = clusters }
 
+    /// Whether DaemonSets have pods, as they do in a rehearsal. Elsewhere, one system pod on each node stands for them.
+    var runsDaemonSets: Bool { pools != nil }
+
     /// Whether the reconcilers and hosts are unmodified, so that runs can share a converged world.
     var isUnmodified: Bool {
         plantedAtSite.isEmpty && plantedAtHub.isEmpty && disabledReconcilers.isEmpty && hosts == .init()

@@ -30,6 +30,43 @@ import Testing
         #expect(health.reasons == (expected == "Green" ? [] : ["ResourceThreshold"]))
     }
 
+    @Test(
+        "A restore drill that has failed or is overdue is a finding, unless drills are off",
+        arguments: [
+            (6, false, 10_080, []), (8, false, 10_080, ["RestoreDrillOverdue"]),
+            (6, true, 10_080, ["RestoreDrillFailed"]), (8, true, 0, []),
+        ] as [(Int, Bool, Int, [String])])
+    func reportsDrills(daysAgo: Int, hasFailed: Bool, interval: Int, expected: [String]) {
+        let health = level { world in
+            var drill = RestoreDrill()
+            drill.passedAt = world.now - Duration.seconds(daysAgo * 86_400)
+            drill.failure = hasFailed ? "a: the archive is damaged" : nil
+            world.hub.change(EdgeCluster.self, "edge") { $0.backup.drillIntervalMinutes = interval }
+            world.site.change(EdgeCluster.self, "edge") {
+                $0.backup.drillIntervalMinutes = interval
+                $0.restoreDrill = drill
+            }
+        }
+        #expect(health.reasons == expected)
+    }
+
+    @Test("A cluster has its own thresholds", arguments: [(60, "Yellow"), (70, "Green")])
+    func appliesOwnThreshold(threshold: Int, expected: String) {
+        let health = level { world in
+            world.site.change(EdgeCluster.self, "edge") { $0.healthPolicy.memory = threshold }
+            world.site.change(HostMachine.self, "edge-b") { $0.json["status", "resources"] = ["memory": 60] }
+        }
+        #expect(health.level == expected)
+    }
+
+    @Test("A container that has failed again and again is reported between its starts", arguments: [1, 3])
+    func reportsTerminatedContainer(restarts: Int) {
+        var pod = Pod(namespace: "web", name: "p")
+        let container: JSONValue = ["restartCount": JSONValue(restarts), "state": ["terminated": ["exitCode": 1]]]
+        pod.status = ["phase": "Running", "containerStatuses": [container]]
+        #expect(level { $0.site.put(pod) }.reasons == (restarts == 3 ? ["CrashLoopBackOff"] : []))
+    }
+
     @Test("A problem changes only its own check, and appears in the details of its host")
     func reportsChecksAndMembers() {
         var world = TestWorld.running()

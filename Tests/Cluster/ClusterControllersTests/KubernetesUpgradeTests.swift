@@ -173,6 +173,18 @@ import Testing
         #expect(saved?.json["status", "completedAt"] != nil)
     }
 
+    @Test("An etcd snapshot precedes new settings of the API server", arguments: [("apiServer", 1), ("web", 0)])
+    func takesSnapshotForSettings(variable: String, count: Int) {
+        var world = TestWorld.running()
+        let before = world.clusterAtSite.currentRevision
+        world.approveUpdate(of: variable, to: "two")
+        world.run(rounds: 120) { $0.update?.phase == .completed }
+        #expect(world.update?.phase == .completed)
+        let saved = world.site.snapshot.list(EtcdSnapshot.self)
+        #expect(saved.count == count)
+        #expect(saved.allSatisfy { $0.trigger == .update && $0.clusterRevision == before && $0.nameProblem == nil })
+    }
+
     @Test("An update takes the etcd snapshot that an aborted one to the same Kubernetes version did not take")
     func takesSnapshotAfterAbort() {
         var world = TestWorld.running()

@@ -101,7 +101,7 @@ import Testing
                 correction: DriftCorrection(version: "v1234567890", count: 1, at: Timestamp(seconds: 0)))
         }
         let scope = ClusterScope(Snapshot(), namespace: "site", name: "edge")
-        let map = inventory.configMap(over: nil, scope: scope, owner: Cluster(namespace: "site", name: "edge"))
+        let map = inventory.configMap(over: nil, scope: scope)
         #expect(map.data.values.map(\.utf8.count).reduce(0, +) < 1 << 20)
     }
 }

@@ -9,6 +9,18 @@ import Testing
 @Suite struct EdgeClusterTests {
     private func pool(_ json: JSONValue) -> HostPool { HostPool(json: json) }
 
+    @Test("The site learns the keys of the cluster's hosts, and forgets that of a revoked host")
+    func reportsHostKeys() {
+        var world = TestWorld.running(["a"], workers: ["w"])
+        world.register("free")
+        for name in ["a", "w", "free"] { world.hub.change(EdgeHost.self, name) { $0.publicKeyDigest = "key-\(name)" } }
+        world.run()
+        #expect(world.site.get(EdgeCluster.self, "edge")?.hostKeys == ["a": "key-a", "w": "key-w"])
+        world.hub.change(EdgeHost.self, "w") { $0.isRevoked = true }
+        world.run()
+        #expect(world.site.get(EdgeCluster.self, "edge")?.hostKeys == ["a": "key-a"])
+    }
+
     @Test("A write that the hub's API server rejects is reported in the cluster's status, which is still written")
     func reportsRejectedWrite() throws {
         var world = TestWorld.running()
@@ -38,7 +50,9 @@ import Testing
             (
                 #"[{"name":"m","role":"control-plane","hosts":["a","b"]}]"#,
                 "spec.pools[0].replicas: Invalid value: 2: a control plane has 1, 3 or 5 hosts: "
-                    + "etcd needs an odd number to survive the loss of one"
+                    + "with 2, etcd needs 2 for its quorum, so it survives the loss of no host, as with 1, and has one "
+                    + "more that can fail. To add b as a worker, move it to a new pool: "
+                    + "{name: workers, role: worker, hosts: [b]}"
             ),
             (
                 #"[{"name":"m","role":"control-plane","hosts":["a"],"replicas":3}]"#,

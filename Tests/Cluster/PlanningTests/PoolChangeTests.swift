@@ -21,6 +21,23 @@ import Testing
     }
 
     @Test(
+        "A host that would make the control plane even becomes a worker",
+        arguments: [
+            (["n"], false, [["a", "b", "c"], ["n"]]), (["s"], true, [["a", "b", "c"], ["w1", "s"]]),
+            (["m", "n"], true, [["a", "b", "c", "m", "n"], ["w1"]]),
+            (["l", "m", "n"], false, [["a", "b", "c", "l", "m"], ["n"]]),
+        ] as [([String], Bool, [[String]])])
+    func offersWorker(_ added: [String], _ hasWorkers: Bool, _ hosts: [[String]]) throws {
+        var control = HostPool(name: "cp", role: .controlPlane, hosts: ["a", "b", "c"])
+        control.spares = ["s"]
+        let pools = [control] + (hasWorkers ? [HostPool(name: "w", role: .worker, hosts: ["w1"])] : [])
+        let (changes, notice) = PoolChange.adding(added, to: control, among: pools)
+        let changed = try changes.reduce(pools) { try $1.applied(to: $0) }
+        #expect(changed.map { $0.hosts } == hosts && changed[0].spares.contains("s") != added.contains("s"))
+        #expect((notice == nil) == added.count.isMultiple(of: 2))
+    }
+
+    @Test(
         "A change that no longer fits the pools is refused",
         arguments: [.removeHost("x"), .removePool("x"), .addWorkerPool("w", hosts: ["n"])] as [PoolChange])
     func refusesOutdatedChanges(_ change: PoolChange) {

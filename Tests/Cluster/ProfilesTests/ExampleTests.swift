@@ -78,17 +78,17 @@ struct ExampleTests {
     func resolvesStack() throws {
         let revision = try revision(input)
         #expect(
-            revision.layers.map { "\($0.pack ?? "") \($0.packVersion ?? "")" } == [
+            revision.layers.map { "\($0.pack ?? $0.name) \($0.packVersion ?? "built in")" } == [
                 "edge-native-byoi 2.1.0", "edge-k8s 1.33.6", "cilium 1.18.4", "portworx 8.0.0", "metallb 0.15.2",
                 "ingress-nginx 4.14.1", "kube-prometheus-stack 80.4.2", "kubevirt 1.6.3", "cdi 1.64.0",
-                "cert-manager v1.20.2", "olm 0.38.0", "forklift-crds 2.10.4",
+                "cert-manager v1.20.2", "olm 0.38.0", "forklift-crds 2.10.4", "metrics-server built in",
             ])
         #expect(revision.osImage == "corbel/system:1.0.0@\(Self.digest)")
         #expect(revision.kubernetesImage == "corbel/edge-k8s:1.33.6@\(Self.digest)")
         let ingress = try #require(revision.layers.first { $0.name == "ingress-nginx" })
         #expect(ingress.values[path: ["charts", "ingress-nginx", "controller", "replicaCount"]] == 2)
         #expect(!revision.layers.flatMap(\.manifests).contains { $0.json.encodedText.contains("{{") })
-        #expect(revision.layers.flatMap(\.readyToProceed).map(\.name) == ["storage-serves", "virtual-machines-move"])
+        #expect(revision.layers.flatMap(\.readyToProceed).map(\.name) == ["virtual-machines-move"])
     }
 
     @Test("Each base profile resolves with all add-ons, without a warning")

@@ -40,6 +40,7 @@ struct StackFixture: CustomTestStringConvertible {
     static let pin = "@sha256:" + String(repeating: "1", count: 64)
     var osValues = "options: {system: {osName: ubuntu, uri: 'registry.example/ubuntu:1\(StackFixture.pin)'}}"
     var kubernetesValues = "cluster: {}"
+    var kubernetesPack = "metricsServer: {enabled: false}"
     var networkValues = "mtu: 1500"
     var addOn = """
         metadata: {name: services}
@@ -118,7 +119,7 @@ struct StackFixture: CustomTestStringConvertible {
             var pack = Pack(name: Pack.objectName(name, version))
             pack.spec = [
                 "name": .string(name), "version": .string(version), "layer": .string(layer),
-                "values": .string(name == "web" ? webPack : ""),
+                "values": .string(name == "web" ? webPack : layer == "k8s" ? kubernetesPack : ""),
             ]
             if layer == "os", let kubernetesInSystem {
                 pack.spec["kubernetesVersions"] = JSONValue(kubernetesInSystem)

@@ -51,6 +51,16 @@ struct KubeadmTests {
     private let portSharing: JSONValue = ["name": "permit-port-sharing", "value": "true"]
     private let ready = [#"wait datastoreMemberVotes("edge-1")"#, #"wait nodeRegistered("edge-1")"#]
 
+    @Test("A restore accepts etcd's data, and leaves the add-ons as the snapshot has them")
+    func restoresOverData() throws {
+        let lines = commands(try Kubeadm().restore(Self.node())).filter { $0.hasPrefix("kubeadm") }
+        #expect(
+            lines == [
+                "kubeadm init phase preflight --ignore-preflight-errors=DirAvailable--var-lib-etcd \(config)",
+                "kubeadm init --skip-phases=preflight,addon --skip-token-print \(config)",
+            ])
+    }
+
     @Test("The API server trusts the hosts' own CA and keeps its configured arguments")
     func trustsHostCA() throws {
         let node = Self.node {

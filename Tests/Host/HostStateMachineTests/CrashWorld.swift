@@ -250,7 +250,8 @@ struct CrashWorld {
     private mutating func activateKubernetes(by operation: HostAction.Operation) {
         switch operation {
         case .selectKubernetes(let digest, let slot): kubernetesImages[slot] = digest
-        case .applyConfiguration(let state, _), .runSteps(.bootstrap(let state)), .runSteps(.undoUpgrade(_, let state)):
+        case .applyConfiguration(let state, _), .runSteps(.bootstrap(let state, _)),
+            .runSteps(.undoUpgrade(_, let state)):
             kubernetesImages[booted] = state.kubernetesDigest
         default: break
         }
@@ -355,7 +356,7 @@ extension HostAction.Operation {
         case .reboot: "reboot"
         case .applyConfiguration(let state, _): "configure \(state.revision)"
         case .restartServices(let names): "restart \(names.joined(separator: ","))"
-        case .runSteps(.bootstrap): "bootstrap"
+        case .runSteps(.bootstrap(_, let restore)): restore.map { "restore \($0)" } ?? "bootstrap"
         case .runSteps(.upgradeKubernetes(_, let to, _)): "upgrade to \(to.kubernetesVersion)"
         case .runSteps(.undoUpgrade(_, let to)): "undo to \(to.kubernetesVersion)"
         case .removeDatastoreMember(let id, _): "removeDatastoreMember \(id)"
@@ -364,6 +365,7 @@ extension HostAction.Operation {
         case .snapshotDatastore(let name, _): "snapshotDatastore \(name)"
         case .renewCertificates(_, let time): "renew\(time == nil ? "" : " expiring")"
         case .resetHost: "resetHost"
+        case .resetHostForRestore(let id): "resetHost for \(id)"
         case .forgetSite: "forgetSite"
         case .report: "report"
         case .scheduleTick: "scheduleTick"

@@ -21,6 +21,17 @@ struct TaskAcceptanceTests {
         #expect(world.performed.filter { $0.hasPrefix("writeSlot") }.count == 1)
     }
 
+    @Test(
+        "The tasks of a restore name it in their actions",
+        arguments: [(HostTask.TaskType.reset, "resetHost for r-1"), (.bootstrap, "restore r-1")])
+    func passesOnRestore(type: HostTask.TaskType, action: String) {
+        let parameters = TaskParameters { $0.restore = "r-1" }
+        var world = CrashWorld(.good, task: CrashWorld.task(type, parameters: parameters))
+        if type == .bootstrap { (world.journal, world.hasDatastoreMember) = ([], false) }
+        _ = run(&world)
+        #expect(world.performed.contains(action), "\(world.performed)")
+    }
+
     @Test("A task with an older fencing token is refused and cannot open a gate")
     func refusesStaleFencingToken() {
         var world = CrashWorld(.good, task: CrashWorld.task(.reloadConfiguration, id: "t0"))

@@ -124,7 +124,7 @@ struct ClusterEditingTests {
     @Test(
         "A change of the pools shows who joins and leaves, and is applied only then",
         arguments: [
-            ("cp/add", ["hosts.selected": "free-1"], ["Joins"], [["site-a", "free-1"]]),
+            ("cp/add", ["hosts.selected": "free-1"], ["Joins"], [["site-a"], ["free-1"]]),
             ("cp/replace/site-a", ["hosts.selected": "free-2"], ["Joins", "Leaves"], [["free-2"]]),
             ("cp/remove?host=site-a", ["hosts.selected": "site-a"], ["Leaves"], [[]]),
             ("new", ["hosts.selected": "free-1", "hosts.pool": "edge"], ["Joins"], [["site-a"], ["free-1"]]),

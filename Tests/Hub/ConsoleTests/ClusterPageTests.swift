@@ -94,7 +94,7 @@ struct ClusterPageTests {
 
     @Test(
         "Every tab is served, and offers a viewer no changes",
-        arguments: ["", "/pools", "/layers", "/variables", "/events", "/updates"])
+        arguments: ["", "/pools", "/layers", "/variables", "/events", "/updates", "/backups"])
     func hidesActionsFromViewers(_ tab: String) async throws {
         let console = try await TestConsole(authorizer: ProjectViewers())
         try await console.put(Samples.cluster("site", ["owner": "Site"]))

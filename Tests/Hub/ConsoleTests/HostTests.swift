@@ -117,6 +117,18 @@ struct HostTests {
         #expect(text.contains("A restart is requested") && text.contains("Waiting for the logs"))
     }
 
+    @Test("A support bundle asks the cluster's hosts, and can be downloaded before they respond")
+    func collectsSupportBundle() async throws {
+        let console = try await TestConsole()
+        try await console.put(Samples.host("site-a", of: "site"))
+        try await console.put(Samples.cluster("site", ["controlPlaneMembers": ["site-a"]]))
+        let path = "/clusters/default/site/support-bundle"
+        #expect(await console.post(path).status == 303)
+        #expect(try await stored("site-a", in: console).request(.siteState) != nil)
+        #expect(await console.get(path).text.contains("no response yet"))
+        #expect(await console.get(path + "/download").text.contains("missing: hosts/site-a.log: no response yet"))
+    }
+
     @Test("The page of a QR code approves the key of that code, whether or not the hub knows the host")
     func approvesPairingCode() async throws {
         let console = try await TestConsole()

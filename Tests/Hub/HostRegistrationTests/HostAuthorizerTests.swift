@@ -257,6 +257,23 @@ struct HostAuthorizerTests {
         #expect(await status("GET SECRETS/c2.layer.db", controlPlane) == 403)
     }
 
+    @Test("A host reads a snapshot's key only during its restore, and a fenced host no longer acts for its site")
+    func confinesHostsInRestore() async throws {
+        try await store(Unstructured(Secret(namespace: "default", name: "key")))
+        let (options, host) = (WriteOptions(fieldManager: "test"), EdgeHost.key(namespace: "default", name: "cp1"))
+        #expect(await status("GET SECRETS/key", controlPlane) == 403)
+        let request: JSONValue = ["status": ["restoreRequest": ["clusterName": "c1", "keySecretName": "key"]]]
+        _ = try await hub.client.patch(host, .merge, request, subresource: .status, options)
+        #expect(await status("GET SECRETS/key", controlPlane) == 200)
+        #expect(await status("GET SECRETS/key", worker) == 403)
+
+        let lost: JSONValue = ["status": ["restoredFrom": ["lostHosts": ["cp1"]]]]
+        let cluster = EdgeCluster.key(namespace: "default", name: "c1")
+        _ = try await hub.client.patch(cluster, .merge, lost, subresource: .status, options)
+        #expect(await status("GET SECRETS/c1-passwords", controlPlane) == 403)
+        #expect(await status("PATCH CORBEL/edgeclusters/c1/status", controlPlane) == 403)
+    }
+
     @Test("A host that users have confirmed can report to a restored hub, but gets no Secrets of the cluster")
     func allowsConfirmedHostToReport() async throws {
         let key = EdgeCluster.key(namespace: "default", name: "c1")

@@ -59,6 +59,19 @@ struct HostRequestTests {
         #expect(host.request(.restart)?.response == "it is busy" && host.request(.logs)?.response == "")
     }
 
+    @Test("The state of a site is kept apart from the host's logs, and no longer than its request")
+    func keepsSiteState() async throws {
+        try await submit(.siteState(id: "site", expires: hub.clock.now + .seconds(600)))
+        #expect(await received()?["site-state", "site"] == true)
+        #expect(await respond("nodes", to: "site", as: user) == 200)
+        let host = try await hub.host("h")
+        #expect(try await hub.client.response(to: .siteState, of: host) == "nodes")
+        #expect(try await logs() == nil)
+        hub.clock.pass(.seconds(600))
+        try await clean()
+        #expect(try await hub.client.response(to: .siteState, of: host) == nil)
+    }
+
     @Test("Only the newest logs of a host are kept, in a Secret, and no longer than the request")
     func keepsOnlyNewestLogs() async throws {
         for text in ["old", "new"] {

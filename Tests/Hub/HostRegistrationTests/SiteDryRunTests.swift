@@ -1,3 +1,4 @@
+import APIMachinery
 import APIServer
 import CorbelAPI
 import Effects
@@ -82,6 +83,39 @@ struct SiteDryRunTests {
             },
         ])
         #expect(try await server.find(objects[0].key) == nil)
+    }
+
+    @Test("The leader reports the pods of a real kube-apiserver, without anything that may be secret")
+    func reportsWorkloads() async throws {
+        let plane = try await TestControlPlane.shared
+        let server = KubeClient(
+            server: plane.kubeconfig.server, httpClient: try plane.httpClient, registry: .site, discoversKinds: true)
+        let namespace = try await server.create(Namespace(name: "reported"), by: "test")
+        var account = Unstructured(json: ["apiVersion": "v1", "kind": "ServiceAccount"])
+        (account.namespace, account.name) = (namespace.name, "default")
+        _ = try await server.create(account, WriteOptions(fieldManager: "test"))
+        var pod = Pod(namespace: account.namespace, name: "reported")
+        pod.annotations = ["token": "hunter2"]
+        let container: JSONValue = [
+            "name": "a", "image": "hunter2", "args": ["hunter2"], "env": [["name": "KEY", "value": "hunter2"]],
+            "resources": ["limits": ["cpu": "2"]],
+        ]
+        pod.spec = ["nodeName": "reporting", "containers": [container]]
+        _ = try await server.create(pod, by: "test")
+        let host = try await hub.approvedHost("cp1", cluster: "site")
+        let http = ScriptedHTTPClient { try await post($0.body, as: host) }
+        let runner = DryRunner(
+            hubURL: "https://hub", httpClient: { http }, site: server, time: clock, logger: Logger(label: "test"))
+        try await runTogether([
+            runner.run,
+            {
+                try await until { dryRuns.isConnected(Self.site) }
+                let json = try #require(try await dryRuns.workloads(at: Self.site))
+                let reported = SiteWorkloads(received: json).pods.first { $0.name == "reported" }
+                #expect(reported?.requests.thousandths["cpu"] == 2000, "\(json)")
+                #expect(!json.encodedText.contains("hunter2"))
+            },
+        ])
     }
 
     @Test("A site that does not respond is waited for only so long")

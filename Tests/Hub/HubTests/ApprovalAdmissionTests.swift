@@ -46,6 +46,13 @@ struct ApprovalAdmissionTests {
         #expect(ClusterUpdate(try await hub.get(key)).json["spec", "approval"] == nil)
     }
 
+    @Test("The approval of a repair must accept downtime, whatever the plan says")
+    func repairRequiresDowntime() async throws {
+        let approval: JSONValue = ["approved": true, "revision": .string(key.name), "repair": true]
+        let error = await #expect(throws: StatusError.self) { _ = try await approve(approval, as: ada) }
+        #expect(error?.causes.map(\.field) == ["spec.approval.downtime"])
+    }
+
     @Test("An approval of an update that causes downtime must accept the downtime")
     func requiresDowntimeApproval() async throws {
         let plan: JSONValue = ["spec": ["plan": ["downtime": "the only host restarts"]]]

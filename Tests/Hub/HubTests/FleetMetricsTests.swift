@@ -16,7 +16,7 @@ struct FleetMetricsTests {
     private static let seconds = 1_800_000_000
 
     /// Returns a line for each value, with the name, the labels and the number separated by spaces.
-    private func lines(_ gauges: [Gauge]) -> [String] {
+    private func lines(_ gauges: [Metric]) -> [String] {
         gauges.flatMap { gauge in
             gauge.values.map { ([gauge.name] + $0.labels + [String($0.number)]).joined(separator: " ") }
         }

@@ -130,7 +130,8 @@ struct ForecastServiceTests {
         let service = ForecastService(
             client: server.client(as: ListCounter.service), rehearser: fixture.rehearser,
             imageBytes: { _, _ in throw EffectError(.ioError, "unreadable") },
-            embedded: { $0 }, checkContent: { _, _ in content }, time: FastClock(), logger: logger)
+            embedded: { $0 }, checkContent: { _, _ in content }, workloads: { _ in SiteWorkloads() },
+            time: FastClock(), logger: logger)
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await service.run() }
             try await body(fixture)

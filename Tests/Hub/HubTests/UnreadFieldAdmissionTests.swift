@@ -34,10 +34,4 @@ struct UnreadFieldAdmissionTests {
         let unchanged = UnreadFieldAdmission().warnings(try request(kind, spec, over: spec))
         #expect(unchanged.isEmpty)
     }
-
-    @Test("Users cannot create an EtcdSnapshot")
-    func refusesSnapshots() throws {
-        let snapshot = try request("EtcdSnapshot", ["clusterName": "shop", "hostName": "m1"])
-        #expect(throws: StatusError.self) { try UnreadFieldAdmission().admit(snapshot) }
-    }
 }

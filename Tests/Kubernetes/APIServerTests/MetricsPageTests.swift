@@ -12,8 +12,8 @@ struct MetricsPageTests {
             metrics: RequestMetrics(registry: .hub), store: server.store, authorizer: MastersAuthorizer(),
             gauges: {
                 [
-                    Gauge("corbel_none", "None.", labels: ["a"], values: []),
-                    Gauge(
+                    Metric("corbel_none", "None.", labels: ["a"], values: []),
+                    Metric(
                         "corbel_things", "Things.", labels: ["a", "b"], values: [(["plain", "a\"b\\c\nd"], 2)]),
                 ]
             })

@@ -44,7 +44,7 @@ struct ControllerRunnerTests {
 
     /// Copies the labels of the Secret `source`, whose kind it does not watch.
     private struct Polling: Reconciler {
-        static let source = Secret.key(namespace: "default", name: "source")
+        static let source = ObjectQuery(Secret.key(namespace: "default", name: "source"))
 
         var name: String { "polling" }
         var primary: GroupKind { ConfigMap.groupKind }
@@ -55,7 +55,8 @@ struct ControllerRunnerTests {
                 return .done
             }
             let before = map
-            map.data["copy"] = snapshot.polled(Self.source)?.labels.keys.sorted().joined(separator: " ") ?? "missing"
+            let source = try? snapshot.polled(Self.source)?.get().first
+            map.data["copy"] = source?.labels.keys.sorted().joined(separator: " ") ?? "missing"
             return Outcome(map == before ? [] : [.update(Unstructured(map))], requeueAfter: .seconds(10))
         }
     }
@@ -289,7 +290,7 @@ struct ControllerRunnerTests {
         let client = try await FaultyClient(time: time)
         if withoutVersions { client.omitVersions() }
         try await store("", of: client)
-        var secret = Secret(namespace: "default", name: Polling.source.name)
+        var secret = Secret(namespace: "default", name: Polling.source.key.name)
         secret.labels = ["one": ""]
         secret = try await client.create(secret, by: "test")
         let runner = ControllerRunner(

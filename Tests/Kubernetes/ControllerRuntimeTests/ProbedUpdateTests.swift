@@ -34,7 +34,9 @@ struct ProbedUpdateTests {
         return node
     }
 
-    private func revision(_ sequence: Int) -> ClusterRevision {
+    private func revision(_ sequence: Int, isList: Bool) -> ClusterRevision {
+        var probed: JSONValue = ["apiVersion": "longhorn.io/v1beta2", "kind": "Volume", "namespace": "default"]
+        if !isList { probed["name"] = "data" }
         var revision = ClusterRevision(namespace: "default", name: "shop-\(sequence)")
         revision.spec = [
             "clusterName": "shop", "epoch": 1, "sequence": JSONValue(sequence), "distribution": "kubeadm",
@@ -45,10 +47,7 @@ struct ProbedUpdateTests {
                     "readyToProceed": [
                         [
                             "name": "resynced", "path": "status.robustness", "equals": "healthy",
-                            "object": [
-                                "apiVersion": "longhorn.io/v1beta2", "kind": "Volume", "namespace": "default",
-                                "name": "data",
-                            ],
+                            "object": probed,
                         ]
                     ],
                 ]
@@ -58,7 +57,7 @@ struct ProbedUpdateTests {
     }
 
     /// The objects of the site, except the volume and the nodes.
-    private var objects: [Unstructured] {
+    private func objects(isList: Bool) -> [Unstructured] {
         var cluster = Cluster(namespace: "default", name: "shop")
         cluster.annotations[Annotation.revision] = "shop-1"
         var update = ClusterUpdate(namespace: "default", name: Self.update.name)
@@ -79,11 +78,11 @@ struct ProbedUpdateTests {
         machine.running = HostState(
             revision: "shop-1", osVersion: "1.0.0", osImage: "os:1", osDigest: "", kubernetesVersion: "1.33.6")
         return [Unstructured(cluster), Unstructured(update), Unstructured(machine)]
-            + [revision(1), revision(2)].map { Unstructured($0) }
+            + [1, 2].map { Unstructured(revision($0, isList: isList)) }
     }
 
     /// Returns a client of an API server that has the objects of the site.
-    private func site(volume: Unstructured) async throws -> any ResourceClient {
+    private func site(volume: Unstructured, isList: Bool) async throws -> any ResourceClient {
         let server = APIServer(
             .init(
                 registry: ResourceRegistry(ResourceRegistry.site.definitions + [Self.volumes]),
@@ -91,7 +90,7 @@ struct ProbedUpdateTests {
             store: MemoryStore(), clock: time, random: CountedRandom())
         let client = server.client(as: UserInfo(name: "admin", groups: [UserInfo.mastersGroup]))
         _ = try await client.create(Namespace(name: "default"), by: "test")
-        for object in objects + [Unstructured(node("till-1")), volume] {
+        for object in objects(isList: isList) + [Unstructured(node("till-1")), volume] {
             var stored = try await client.create(object, WriteOptions(fieldManager: "test"))
             guard let status = object.json["status"] else { continue }
             stored.json["status"] = status
@@ -100,20 +99,22 @@ struct ProbedUpdateTests {
         return client
     }
 
-    @Test("A host waits until a custom resource passes its probe")
-    func waitsForProbe() async throws {
-        let site = try await site(volume: volume("degraded"))
+    @Test("A host waits until a custom resource passes its probe, by name or in a list", arguments: [false, true])
+    func waitsForProbe(isList: Bool) async throws {
+        let site = try await site(volume: volume("degraded"), isList: isList)
         let runner = ControllerRunner(
             client: site, reconcilers: [ClusterUpdateReconciler(term: LeadershipTerm(transitions: 1))], time: time,
             random: CountedRandom(), name: "test", logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() },
-            reading: ClusterUpdateReconciler.probedObjects)
+            reading: Reconcilers.siteQueries)
         func gate() async throws -> HostTask.Gate? { HostMachine(try await site.get(Self.machine)).task?.gate }
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await runner.run() }
             try await until {
                 time.pass(.seconds(10))
                 let waits = try await site.get(Self.update).json["status", "waits"]?.arrayValue ?? []
-                return waits.contains { $0["reason"] == "ProbeFailed" }
+                return waits.contains {
+                    $0["reason"] == "ProbeFailed" && $0["message"]?.stringValue?.contains("degraded") == true
+                }
             }
             #expect(try await gate() == .prepare)
             var healthy = try await site.get(volume("").key)

@@ -13,7 +13,7 @@ struct ImageBuildTests {
     /// Small fake programs, since the real ones take 200 MB. The lab builds its images from the real ones.
     private static let sources = #"""
         mkdir programs images clashing unnamed
-        for name in kubectl etcdctl etcdutl; do echo '#!/bin/sh' > programs/$name; done
+        for name in kubectl etcd etcdctl etcdutl; do echo '#!/bin/sh' > programs/$name; done
         printf '#!/bin/sh\necho Kubernetes v1.33.6\n' > programs/kubelet
         printf '#!/bin/sh\n[ $1 = version ] && echo v1.33.6 || echo k8s.example/pause:3.10 k8s.example/etcd:3\n' \
             > programs/kubeadm
@@ -66,7 +66,7 @@ struct ImageBuildTests {
                 ("--from programs --version 1.33.6 --no-push", "edge-k8s-1.33.6.img exists already"),
                 ("--from programs --version 1.34.0", "but kubeadm is 1.33.6"),
                 ("--from programs --version 1:2", "may have only letters"),
-                ("--from images --version 1.34.0", "lacks etcdctl, etcdutl, kubeadm, kubectl, kubelet"),
+                ("--from images --version 1.34.0", "lacks etcd, etcdctl, etcdutl, kubeadm, kubectl, kubelet"),
                 ("--from programs --version 1.34.0 --images programs", "contains no archives"),
                 ("--from programs --version 1.34.0 --images clashing", "another image named docker.io/library/busybox"),
                 ("--from programs --version 1.34.0 --images unnamed", "its images have no names"),

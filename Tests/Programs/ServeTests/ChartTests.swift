@@ -40,7 +40,8 @@ struct ChartTests {
         let image = "registry.example/edge:1@sha256:" + String(repeating: "0", count: 64)
         let packs = [
             ("edge-native-byoi", "1.0.0", "layer: os, values: 'options: {system: {uri: \"\(image)\"}}'"),
-            ("edge-k8s", "1.33.6", "layer: k8s"), ("cni-custom", "1.0.0", "layer: cni"),
+            ("edge-k8s", "1.33.6", "layer: k8s, values: 'metricsServer: {enabled: false}'"),
+            ("cni-custom", "1.0.0", "layer: cni"),
             (
                 "till", "1.0.0",
                 "layer: addon, charts: [{name: till, archive: {digest: '\(chart.digest)', size: \(chart.size)}}]"

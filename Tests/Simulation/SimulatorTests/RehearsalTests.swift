@@ -90,7 +90,8 @@ struct RehearsalTests {
     }
 
     private func rehearsal(
-        of target: ClusterRevision, _ cluster: EdgeCluster? = nil, from: ClusterRevision? = nil
+        of target: ClusterRevision, _ cluster: EdgeCluster? = nil, from: ClusterRevision? = nil,
+        site: SiteWorkloads = SiteWorkloads()
     ) throws -> (Rehearsal, ProposedChange) {
         let cluster = cluster ?? self.cluster
         let hosts = cluster.pools.flatMap { pool in
@@ -98,7 +99,8 @@ struct RehearsalTests {
         }
         let from = from ?? revision(1)
         let plan = UpdatePlan(from: from, to: target, hosts: hosts, pools: cluster.pools.map(\.name))
-        let change = ProposedChange(cluster: cluster, from: from, to: target, plan: plan)
+        var change = ProposedChange(cluster: cluster, from: from, to: target, plan: plan)
+        change.site = site
         return (try Rehearsal(of: change), change)
     }
 
@@ -398,7 +400,7 @@ struct RehearsalTests {
         }
     }
 
-    @Test("A DaemonSet on a single host is down with it, and a change to a DaemonSet is not rehearsed")
+    @Test("A DaemonSet on a single host is down with it, and a changed DaemonSet is replaced host by host")
     func daemonSetOnSingleHost() throws {
         let (from, rebooted) = (
             revision(1, tills: pods("DaemonSet")), revision(2, os: "6.0.0", tills: pods("DaemonSet"))
@@ -416,8 +418,70 @@ struct RehearsalTests {
         let alone = try forecast(rebooted, tills: ["t1"])
         #expect(alone.isSafe && alone.workloads.map(\.stayReady) == [0] && alone.workloads.first?.kind == "DaemonSet")
         let changed = try forecast(revision(2, tills: pods("DaemonSet", image: "two")), tills: ["t1", "t2"])
+        #expect(changed.isSafe && changed.workloads.map(\.stayReady) == [1], "\(changed.text)")
+    }
+
+    @Test("A change to a DaemonSet of the pod network is never called safe")
+    func networkChangeIsUnknown() throws {
+        let layers = ["one", "two"].map { image -> JSONValue in
+            var layer = RevisionLayer(json: pods("DaemonSet", image: image))
+            layer.type = .cni
+            return layer.json
+        }
+        let (from, to) = (revision(1, tills: layers[0]), revision(2, tills: layers[1]))
+        let change = ProposedChange(
+            cluster: cluster, from: from, to: to, plan: UpdatePlan(from: from, to: to, hosts: [], pools: []))
         let unknown = "how the DaemonSet store/store handles its change, which could fail on every host"
-        #expect(changed.notRehearsed == [unknown] && !changed.isSafe)
+        #expect(change.notRehearsed == [unknown])
+    }
+
+    @Test(
+        "The pods of a site's own workload move to a control plane without a taint, if it has room for them",
+        arguments: [("4", true), ("1", false)])
+    func usesSiteWorkloads(cores: String, completes: Bool) throws {
+        var small = cluster
+        small.json["spec", "pools"] = [
+            ["name": "masters", "role": "control-plane", "hosts": ["m1"]],
+            ["name": "tills", "role": "worker", "hosts": ["t1"]],
+        ]
+        let nodes = [("m1", cores), ("t1", "4")].map { name, cores -> Node in
+            var node = Node(name: name)
+            node.json["status", "allocatable"] = ["cpu": .string(cores), "pods": "110"]
+            return node
+        }
+        let pods = ["own-a", "own-b"].map { name -> Pod in
+            var pod = Pod(namespace: "shop", name: name)
+            pod.labels = ["app": "own"]
+            pod.spec = ["nodeName": "t1", "containers": [["resources": ["requests": ["cpu": "2"]]]]]
+            pod.setController(Deployment(namespace: "shop", name: "own"))
+            return pod
+        }
+        var budget = PodDisruptionBudget(namespace: "shop", name: "own")
+        budget.spec = ["minAvailable": 1, "selector": ["matchLabels": ["app": "own"]]]
+        let site = SiteWorkloads(nodes: nodes, pods: pods, budgets: [budget])
+        let (rehearsal, change) = try rehearsal(of: revision(2, os: "6.0.0"), small, site: site)
+        let forecast = Forecast(of: change, runs: [rehearsal.run(1)], trials: [])
+        #expect((forecast.ending == .completes) == completes, "\(forecast.text)")
+        #expect(completes || forecast.text.contains("PodDisruptionBudget shop/own"), "\(forecast.text)")
+        #expect(forecast.workloads.map(\.stayReady) == [1])
+    }
+
+    @Test("Times are scaled to earlier updates of the same kind, apart from those that were held up")
+    func usesPrecedents() throws {
+        let (rehearsal, proposed) = try rehearsal(
+            of: revision(2, tills: tills(maxUnavailable: 1, image: "two")),
+            from: revision(1, tills: tills(maxUnavailable: 1)))
+        let (same, other) = (proposed.plan.record, PlanRecord())
+        let history = [(same, 200), (same, 9000), (same, 9001), (other, 5), (other, 6)].map { plan, seconds in
+            var update = ClusterUpdate(namespace: "shops", name: "took-\(seconds)")
+            (update.plan, update.phase) = (plan, .completed)
+            (update.startedAt, update.completedAt) = (Timestamp(seconds: 0), Timestamp(seconds: Int64(seconds)))
+            return update
+        }
+        var change = proposed
+        change.findPrecedents(in: history)
+        let forecast = Forecast(of: change, runs: [rehearsal.run(1)], trials: [])
+        #expect(forecast.total?.typical == .seconds(200) && forecast.precedents == 1)
     }
 
     @Test("The forecast uses the durations of earlier updates")

@@ -65,6 +65,16 @@ public struct TestAPIServer: Sendable {
         kindVersions[key.kind] = version
     }
 
+    /// Sets the responses to the queries, as a poll does.
+    mutating func poll(_ queries: Set<ObjectQuery>) {
+        snapshot.polls = [:]
+        for query in queries where query.isList {
+            let selector = try? LabelSelector(parsing: query.labelSelector)
+            let all = snapshot.list(query.key.kind, namespace: query.key.namespace.isEmpty ? nil : query.key.namespace)
+            snapshot.polls[query] = .success(all.filter { selector?.matches($0.labels) == true })
+        }
+    }
+
     /// Records what a reconciler waits for. Returns whether that has changed.
     public mutating func record(_ waits: [Wait], of reconciler: String, at key: ObjectKey) -> Bool {
         snapshot.record(waits, of: reconciler, at: key)

@@ -28,6 +28,11 @@ public struct TestResolver: RevisionResolver {
         if let index = layers.firstIndex(where: { .string($0.name) == variables["namespace"] }) {
             layers[index].manifests.append(Unstructured(Namespace(name: "shop")))
         }
+        if let settings = variables["apiServer"] {
+            layers[1].values = [
+                "cluster": ["config": ["clusterConfiguration": ["apiServer": ["certSANs": [settings]]]]]
+            ]
+        }
         if web == "none" { layers.removeLast() }
         return .resolved(
             ResolvedRevision(spec: [

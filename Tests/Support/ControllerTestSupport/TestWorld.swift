@@ -172,6 +172,7 @@ public struct TestWorld: Sendable {
     /// Runs one round: all reconcilers until they settle, then one step of agents, kubelets, link and time.
     public mutating func step(pivots: Bool = true) {
         hub = settle(hub, isPivoted ? hubReconcilers : hubReconcilers + bootstrapReconcilers)
+        site.poll(Reconcilers.siteQueries(in: site.snapshot))
         site = settle(site, siteReconcilers)
         if clusterAtSite.owner == .site {
             var none: TestAPIServer?

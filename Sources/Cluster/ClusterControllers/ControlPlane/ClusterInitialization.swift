@@ -8,6 +8,7 @@ import CorbelAPI
 ///     the admitted host keeps failing, or is being deleted    let another host initialise the cluster
 ///     a host is admitted                                      wait for the pivot
 ///     the pool no longer names a candidate                    remove the candidate
+///     the cluster is restored from a snapshot                 only the host that has prepared it is a candidate
 ///     orphans are expected, and a removed host is not reset   wait: that host may still run the cluster
 ///     orphans are expected                                    make every host a candidate, and give each a minute to
 ///                                                             report that it has initialised the cluster before
@@ -42,7 +43,9 @@ struct ClusterInitialization {
         guard scope.awaitsPivot, !first.hasBootstrapped else { return nil }
         let hasSuccessor = candidates.contains(where: \.canStartJoining)
         if first.machine.isDeleting { return hasSuccessor ? .wait(pivotWait) : nil }
-        guard membership.hosts.contains(first.host), first.keepsFailingToJoin(now: now) else { return nil }
+        guard membership.hosts.contains(first.host), first.keepsFailingToJoin(now: now),
+            scope.edgeCluster?.pendingRestore == nil
+        else { return nil }
         if hasSuccessor { return .remove(first.machine) }
         let free = membership.hosts.first(where: scope.isFree)
         return free.map { .create(host: $0, .initialize) } ?? first.blocker.map { .wait($0) }
@@ -62,6 +65,7 @@ struct ClusterInitialization {
     private var choice: ControlPlanePlan.Step {
         let hosts = membership.hosts
         if let unwanted { return .remove(unwanted.machine) }
+        if let point = scope.edgeCluster?.pendingRestore { return restoring(on: point.hostName) }
         let inOrder = hosts.compactMap { host in candidates.first { $0.host == host } }
         let expectsOrphans = orphansExpectedSince != nil
         if expectsOrphans, let host = scope.edgeCluster?.awaitingReset.min() { return .wait(resetWait(host)) }
@@ -75,6 +79,18 @@ struct ClusterInitialization {
         }
         if let next { return .create(host: next, .initialize) }
         return .wait(inOrder.isEmpty ? noHosts : responseWait(of: inOrder))
+    }
+
+    private func restoring(on host: String) -> ControlPlanePlan.Step {
+        let candidate = candidates.first { $0.host == host }
+        if let candidate, candidate.canStartJoining, let machine = candidate.hostMachine { return .admit(machine) }
+        if membership.hosts.contains(host), scope.isFree(host) { return .create(host: host, .initialize) }
+        return .wait(
+            Wait(
+                .restoringCluster, "the cluster can start only on \(host), which has prepared the snapshot",
+                on: controlPlane.key,
+                unblockedBy: "\(host) is in the pool \(membership.pool.name), is not in maintenance, and its agent "
+                    + "responds; or the cluster is restored on another host"))
     }
 
     private var orphansExpectedSince: Timestamp? { scope.orphansExpectedSince(now: now) }

@@ -13,7 +13,7 @@ import Disruption
 ///     `failingToJoin`      yield likewise, unless a spare is going to replace it
 ///     in any state         wait, if it has started to join and is not a healthy member
 ///     `desired`            admit it, or first create its Machine
-///     `surplus`            remove it once its successor has joined
+///     `surplus`            remove it once its successor has joined, and the layers' probes succeed
 ///
 /// Removing a voter needs the verdict of the ``PoolBudget``. Repairs never wait for an update. Joins and the last row
 /// do, unless the update waits for them.
@@ -174,7 +174,9 @@ struct ControlPlanePlan {
         guard started.count > membership.hosts.count + unclaimed.count else { return .wait(successorWait(of: first)) }
         let follower = surplus.first { $0.hostMachine?.datastoreMember?.isLeader != true }
         let view = surplus.first(where: \.machine.leavesFirst) ?? follower ?? first
-        return wait(before: .remove, of: view) ?? .remove(view.machine)
+        if let wait = wait(before: .remove, of: view) { return wait }
+        let probe = view.hasJoined ? ProbeGate(scope).wait(before: view.host, now: now) : nil
+        return probe.map { .wait($0, requeueAfter: ProbeGate.interval) } ?? .remove(view.machine)
     }
 
     /// The hosts that the spec names and the hub has not claimed yet. They are missing from `membership`, so without

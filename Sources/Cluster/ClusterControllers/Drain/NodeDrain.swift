@@ -51,6 +51,10 @@ struct NodeDrain {
                 waits.append(wait(.podTerminating, "\(name) is terminating", pod, "it ends"))
                 continue
             }
+            if pod.runsVirtualMachine {
+                waits.append(evictVirtualMachine(in: pod, &decision))
+                continue
+            }
             switch budgets.reserve(for: pod) {
             case .allowed:
                 decision.evict(pod)
@@ -67,6 +71,17 @@ struct NodeDrain {
             }
         }
         return .draining(waits)
+    }
+
+    /// KubeVirt's webhook takes the request for an eviction as the signal to migrate, and refuses it until the machine
+    /// has left. Up to version 1.5, a budget covers the pod too, so the request has to be made regardless of budgets.
+    private func evictVirtualMachine(in pod: Pod, _ decision: inout Decision) -> Wait {
+        decision.evict(pod)
+        let name = "\(pod.namespace)/\(pod.annotation("kubevirt.io/domain") ?? pod.name)"
+        return snapshot.waits.refusal(of: pod.key)?.wait
+            ?? wait(
+                .podEvicting, "the virtual machine \(name) has not left \(node.name) yet", pod,
+                "KubeVirt migrates it or shuts it down; stop it if it cannot migrate")
     }
 
     /// The pods that still have to be evicted or to terminate.

@@ -16,12 +16,15 @@ struct ClusterHealth {
     private let hasSubject: [HealthCheck.Name: Bool]
 
     /// - Parameter layers: The layers of the running revision; empty before the pivot.
-    init(_ scope: ClusterScope, layers: [LayerPlan.Layer]) {
+    init(_ scope: ClusterScope, layers: [LayerPlan.Layer], now: Timestamp) {
         let hosts = scope.hostMachines
+        let policy = scope.edgeCluster?.healthPolicy ?? HealthPolicy()
         let groups: [[Finding]] = [
-            Self.nodes(hosts, scope), Self.systems(hosts, scope), Self.datastore(scope), hosts.flatMap(Self.resources),
+            Self.nodes(hosts, scope), Self.systems(hosts, scope), Self.datastore(scope),
+            hosts.flatMap { Self.resources($0, policy) },
             Self.pods(scope), layers.flatMap(Self.layer), Self.updates(scope), Self.certificates(scope),
             hosts.compactMap(Self.stages), Self.endpoint(scope),
+            scope.edgeCluster?.drillFindings(now: now) ?? [],
         ]
         findings = groups.joined().sorted { Self.sortKey($0) < Self.sortKey($1) }
         hasSubject = [
@@ -135,7 +138,7 @@ struct ClusterHealth {
     }
 
     /// Returns findings about the usage of CPU, memory and disk, which the agent reports in per cent.
-    private static func resources(_ host: HostMachine) -> [Finding] {
+    private static func resources(_ host: HostMachine, _ policy: HealthPolicy) -> [Finding] {
         func finding(_ percent: Int?, _ name: String, yellow: Int, red: Int = .max, advice: String) -> Finding? {
             guard let percent, percent >= yellow else { return nil }
             return Finding(
@@ -145,10 +148,10 @@ struct ClusterHealth {
         let usage = host.resources
         let loadAdvice = "run less on it, or add hosts to the cluster"
         return [
-            finding(usage.cpu, "CPU", yellow: HealthThresholds.busy, advice: loadAdvice),
-            finding(usage.memory, "memory", yellow: HealthThresholds.busy, advice: loadAdvice),
+            finding(usage.cpu, "CPU", yellow: policy.cpu, advice: loadAdvice),
+            finding(usage.memory, "memory", yellow: policy.memory, advice: loadAdvice),
             finding(
-                usage.disk, "disk", yellow: HealthThresholds.diskFilling, red: HealthThresholds.diskFull,
+                usage.disk, "disk", yellow: policy.disk, red: policy.diskCritical,
                 advice: "delete data that its workloads no longer need"),
         ].compactMap(\.self)
     }
@@ -180,7 +183,7 @@ struct ClusterHealth {
     /// ErrImagePull and ImagePullBackOff, so both map to one reason, which keeps the status stable.
     private static func stuckContainer(_ container: JSONValue, in pod: Pod) -> Finding? {
         let (reason, problem): (HealthStatus.Reason, String)
-        switch container["state", "waiting", "reason"]?.stringValue {
+        switch container["state", "waiting", "reason"]?.stringValue ?? crashReason(of: container, in: pod) {
         case "CrashLoopBackOff": (reason, problem) = (.crashLoopBackOff, "keeps crashing")
         case "ImagePullBackOff", "ErrImagePull", "ErrImageNeverPull", "InvalidImageName":
             let image = container["image"]?.stringValue.map { " \($0)" } ?? ""
@@ -193,6 +196,13 @@ struct ClusterHealth {
         return Finding(
             level: .yellow, reason: reason,
             message: "the container \(name) of the pod \(pod.namespace)/\(pod.name) \(problem)")
+    }
+
+    /// Between two starts, the kubelet may report a crashing container as terminated instead of waiting.
+    private static func crashReason(of container: JSONValue, in pod: Pod) -> String? {
+        let hasFailed = (container["state", "terminated", "exitCode"]?.intValue ?? 0) != 0
+        let startsAgain = !pod.isDeleting && pod.json["status", "phase"] == .string("Running")
+        return hasFailed && startsAgain && (container["restartCount"]?.intValue ?? 0) >= 3 ? "CrashLoopBackOff" : nil
     }
 
     private static func layer(_ layer: LayerPlan.Layer) -> [Finding] {

@@ -87,7 +87,8 @@ public struct ClusterStatusReconciler: Reconciler {
         var status = edgeCluster
         writeCounts(scope, into: &status)
         let plan = reportsLayers && scope.hasWorkloadAPI ? scope.revision.map { LayerPlan(scope, $0, now: now) } : nil
-        let health = ClusterHealth(scope, layers: plan?.layers ?? [])
+        let health = ClusterHealth(scope, layers: plan?.layers ?? [], now: now)
+        if let deadline = edgeCluster.drillDeadline, deadline > now { decision.requeue(after: deadline - now) }
         status.health = health.status
         status.healthChecks = health.checks(after: edgeCluster.healthChecks, now: now)
         status.layers = plan.map { ($0.layers + $0.removed.filter { !$0.leftBehind.isEmpty }).map(Self.layerStatus) }

@@ -45,6 +45,9 @@ public struct RevisionHistoryReconciler: Reconciler {
             Watching.cluster(of: ClusterRevision.groupKind, Watching.presence, wakes: cluster),
             Watching.cluster(
                 of: ClusterUpdate.groupKind, .spec { [ClusterUpdate($0).phase.encodedField] }, wakes: cluster),
+            WatchedKind(EtcdSnapshot.groupKind, predicate: Watching.presence) { object, _ in
+                [EdgeCluster.key(namespace: object.namespace, name: EtcdSnapshot(object).clusterName)]
+            },
             Watching.cluster(of: Cluster.groupKind, .spec, wakes: cluster),
             Watching.cluster(of: Machine.groupKind, .spec, wakes: cluster),
             Watching.cluster(of: HostMachine.groupKind, .spec { [HostMachine($0).running?.json] }, wakes: cluster),

@@ -6,7 +6,7 @@ import Revisions
 /// a Deployment, so that the history stays bounded.
 ///
 ///     revisions that are kept  the newest ten
-///                              those that the cluster, a Machine or a HostMachine names
+///                              those that the cluster, a Machine, a HostMachine or an EtcdSnapshot names
 ///                              those of open updates, including updates that only the hub still lists as open
 ///                              those of started updates to the current revision or a later one: `UpdateOrigins` reads
 ///                              from them what each host runs, and a revert needs them
@@ -53,7 +53,9 @@ struct RevisionRetention {
         let hosts = scope.hostMachines.flatMap {
             [$0.running?.revision, $0.desired?.revision, $0.task?.target?.revision]
         }
-        return (cluster + hosts + scope.machines.map { $0.annotation(Annotation.revision) }).compactMap(\.self)
+        let snapshots = scope.snapshot.list(EtcdSnapshot.self, namespace: scope.namespace).map { $0.clusterRevision }
+        return (cluster + hosts + snapshots + scope.machines.map { $0.annotation(Annotation.revision) }).compactMap(
+            \.self)
     }
 
     private static func cordoningUpdates(_ scope: ClusterScope) -> [String] {

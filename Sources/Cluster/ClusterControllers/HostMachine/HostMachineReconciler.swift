@@ -110,6 +110,9 @@ public struct HostMachineReconciler: Reconciler {
         if attempt.isRequested { parameters.retriesFailedImage = true }
         // After the pivot, an Init task must not create a second cluster on a host that has lost its disk.
         if machine.bootstrapMode == .initialize, !scope.awaitsPivot { parameters.isClusterInitialized = true }
+        if machine.bootstrapMode == .initialize, let point = scope.edgeCluster?.pendingRestore {
+            parameters.restore = point.id
+        }
         var updated = host
         updated.desired = revision.hostState
         let task = HostTask(

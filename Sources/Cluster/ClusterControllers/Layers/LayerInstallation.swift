@@ -153,7 +153,7 @@ struct LayerInstallation {
     }
 
     private mutating func write(_ inventory: LayerInventory, over present: ConfigMap?) {
-        let map = inventory.configMap(over: present, scope: scope, owner: cluster)
+        let map = inventory.configMap(over: present, scope: scope)
         if let present { decision.update(map, from: present) } else { decision.create(map) }
     }
 }

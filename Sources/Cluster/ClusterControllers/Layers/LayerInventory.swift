@@ -52,12 +52,10 @@ struct LayerInventory: Hashable {
         entries = entries.filter { wanted.contains($0.key) }
     }
 
-    func configMap(over present: ConfigMap?, scope: ClusterScope, owner: Cluster) -> ConfigMap {
+    /// The ConfigMap has no owner. A restore replaces the Cluster, and the layers must not be installed a second time.
+    func configMap(over present: ConfigMap?, scope: ClusterScope) -> ConfigMap {
         var map = present ?? ConfigMap(namespace: scope.namespace, name: ObjectName.inventory(layer, of: scope.name))
-        if present == nil {
-            map.labels = [WellKnown.clusterName: scope.name, Self.layerLabel: layer]
-            map.ownerReferences = [OwnerReference(to: owner, isController: false)]
-        }
+        if present == nil { map.labels = [WellKnown.clusterName: scope.name, Self.layerLabel: layer] }
         let list = entries.sorted { $0.key < $1.key }.map { Self.json($0.key, $0.value) }
         map.data = ["objects": JSONValue.array(list).encodedText]
         map.data["settled"] = settled

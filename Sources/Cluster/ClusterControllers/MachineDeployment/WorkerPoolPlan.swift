@@ -11,7 +11,7 @@ import Disruption
 ///     surplus, `frozen`                                     none
 ///     surplus, `unready`                                    wait until it is `available` or `lost`
 ///     surplus, `lost`                                       remove it: the pool has nothing left to lose
-///     surplus, `available`                                  remove it if the budget allows
+///     surplus, `available`                                  remove it if the budget and the layers' probes allow
 ///
 /// The pool is frozen before the pivot, and while an update changes hosts. The freeze never applies to a change that
 /// the update may be waiting for: the removal of a host that is unavailable, in maintenance or needed by the control
@@ -83,6 +83,8 @@ struct WorkerPoolPlan {
     private func scaleIn(_ surplus: [MachineView]) -> [Step] {
         var budget = scope.workerBudget(ofPool: name, now: now)
         var budgetWait: Wait?
+        let probes = ProbeGate(scope)
+        var isProbed = false
         var steps: [Step] = []
         let covered = freeze == nil ? coveredHosts : [:]
         for view in surplus.filter(\.machine.leavesFirst) + surplus.filter({ !$0.machine.leavesFirst }) {
@@ -94,7 +96,13 @@ struct WorkerPoolPlan {
             case .lost: steps.append(.remove(view.machine))
             case .available:
                 budgetWait = budgetWait ?? budget.verdict(on: .remove, of: view.host).wait
-                guard budgetWait == nil else { break }
+                // The probes see a removal only in the next snapshot, so they pass one host at a time.
+                guard budgetWait == nil, !isProbed else { break }
+                isProbed = !probes.isEmpty
+                if let wait = probes.wait(before: view.host, now: now) {
+                    steps.append(.wait(wait, requeueAfter: ProbeGate.interval))
+                    break
+                }
                 budget.recordRemoval(of: view.host)
                 steps.append(.remove(view.machine))
             }

@@ -8,7 +8,7 @@ public enum PoolValidation {
     public static func problems(of pools: [HostPool], accepted: [HostPool] = []) -> [FieldError] {
         let each = pools.indices.flatMap { index in
             let field = "spec.pools[\(index)]"
-            return problems(of: pools[index], at: field, accepted: accepted)
+            return problems(of: pools[index], at: field, among: pools, accepted: accepted)
                 + NodeLabels.problems(of: pools[index].labels, at: "\(field).labels")
         }
         return controlPlaneCount(pools) + each + duplicateHosts(pools) + renamed(pools, accepted: accepted)
@@ -51,7 +51,9 @@ public enum PoolValidation {
         return [.invalid("spec.pools", JSONValue(names), "exactly one pool must have the role control-plane")]
     }
 
-    private static func problems(of pool: HostPool, at field: String, accepted: [HostPool]) -> [FieldError] {
+    private static func problems(
+        of pool: HostPool, at field: String, among pools: [HostPool], accepted: [HostPool]
+    ) -> [FieldError] {
         let replicas = JSONValue(pool.replicas)
         var problems: [FieldError] = []
         if pool.replicas > pool.hosts.count {
@@ -65,16 +67,24 @@ public enum PoolValidation {
             problems.append(.invalid("\(field).replicas", replicas, "must be at most maxReplicas, \(maximum)"))
         }
         guard pool.role == .controlPlane else { return problems }
-        return problems + controlPlaneSize(pool, at: field, accepted: accepted)
+        return problems + controlPlaneSize(pool, at: field, among: pools, accepted: accepted)
     }
 
-    private static func controlPlaneSize(_ pool: HostPool, at field: String, accepted: [HostPool]) -> [FieldError] {
+    private static func controlPlaneSize(
+        _ pool: HostPool, at field: String, among pools: [HostPool], accepted: [HostPool]
+    ) -> [FieldError] {
         let replicas = JSONValue(pool.replicas)
+        let former = accepted.first { $0.role == .controlPlane }
+        let before = former?.replicas ?? 0
         guard Redundancy.supportedSizes.contains(pool.replicas) else {
-            let detail = "a control plane has 1, 3 or 5 hosts: etcd needs an odd number to survive the loss of one"
+            var detail = "a control plane has 1, 3 or 5 hosts"
+            if let even = EvenControlPlane(size: pool.replicas, among: pools) {
+                detail += ": \(even.explanation)"
+                let added = pool.activeHosts.last { former?.activeHosts.contains($0) != true }
+                if let added, pool.replicas > before { detail += ". \(even.offer(for: added))" }
+            }
             return [.invalid("\(field).replicas", replicas, detail)]
         }
-        let before = accepted.first { $0.role == .controlPlane }?.replicas ?? 0
         guard Redundancy.isLost(from: before, to: pool.replicas) else { return [] }
         let detail =
             "must be 3 or more: a control plane of \(before) that shrinks below 3 no longer survives the loss of a host"

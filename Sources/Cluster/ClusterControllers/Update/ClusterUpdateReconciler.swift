@@ -15,6 +15,7 @@ import Revisions
 ///     Progressing       the maintenance window closes                 Paused, likewise
 ///     Progressing       all remaining hosts wait for an absent host   Paused
 ///     Progressing       only a host remains that fails to join        Paused
+///     Progressing       storage is not ready, and a host has to join  Paused
 ///     Paused            the cause of the pause ends                   Progressing
 ///     Halted            a user allows another attempt                 Progressing, attempt + 1
 ///     any but final     a later update has started                    Superseded
@@ -50,18 +51,6 @@ public struct ClusterUpdateReconciler: Reconciler {
 
     public var watchedIndex: WatchedIndex? {
         WatchedIndex(LayerIndex()) { $0.list(ClusterUpdate.self).filter(\.isActive).map(\.key) }
-    }
-
-    /// Returns the objects that the running layers' `readyToProceed` probes check, while an update may be running.
-    ///
-    /// No watch reports them unless a layer has applied them, so the caller of this reconciler has to poll them.
-    @Sendable
-    public static func probedObjects(in snapshot: Snapshot) -> Set<ObjectKey> {
-        guard snapshot.list(ClusterUpdate.self).contains(where: \.mayBeUnderWay) else { return [] }
-        let running = snapshot.list(Cluster.self).compactMap {
-            ClusterScope(snapshot, namespace: $0.namespace, name: $0.name).revision
-        }
-        return Set(running.flatMap(\.layers).flatMap(\.readyToProceed).map(\.key))
     }
 
     /// ``LayerPlan`` reads which writes of the layers were refused.
@@ -141,12 +130,21 @@ public struct ClusterUpdateReconciler: Reconciler {
             return decision.wait(wait)
         }
         rollout.prepare(&decision)
+        // The storage may not work until the control plane is repaired.
+        let isRepairing = rollout.hosts.contains { $0.needsRepair(by: update) }
+        guard isRepairing || UpdateVolumeSnapshots(before: update, in: context.scope).ensure(&status, &decision) else {
+            if context.scope.awaitsHosts { status.pause(now: context.now) }
+            return
+        }
         if case .halted(let reason, let message) = rollout.proceed(&decision) {
             status.halt(reason: reason, message: message, now: context.now)
         }
         if rollout.isComplete { complete(context, cluster, &status, &decision) }
         // Only a Progressing update blocks membership changes, and another host may have to replace the absent one.
         if decision.isEmpty, rollout.awaitsAbsentHosts { status.pause(now: context.now) }
+        // Likewise, storage may be able to recover only on a host that has yet to join.
+        let awaitsProbes = decision.waits.contains { $0.reason == .probeFailed } && !rollout.disruptsHosts
+        if decision.isEmpty, awaitsProbes, context.scope.awaitsHosts { status.pause(now: context.now) }
         // No event marks the moment from which an unreachable host counts as dead.
         for remaining in rollout.hosts.compactMap(\.gracePeriod) where remaining > .zero {
             decision.requeue(after: remaining)

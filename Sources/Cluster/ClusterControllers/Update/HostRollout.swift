@@ -69,6 +69,8 @@ struct HostRollout {
     private var settledStage: Stage { node?.isReady == true && !isCordoned ? .done : .settling }
 
     private func stageWithoutTask(_ rollout: RolloutContext) -> Stage {
+        // The hub has started a repair, and the site has returned before its end.
+        if let status = machine.taskStatus, status.isRepair, status.phase.isPastGate { return .applying }
         let running = machine.canTakeUpdateTask ? nil : machine.task
         // The host may reboot at any moment, and what it will run afterwards is unknown.
         if running?.isUpdate == true { return .finishing }
@@ -104,6 +106,13 @@ struct HostRollout {
             since: node.condition(.ready)?.lastTransitionTime, unblockedBy: returnOrRemoval)
         let limit = machine.canTakeUpdateTask ? HealthThresholds.unreachableAfter : scope.returnTimeout
         return .unreachable(wait, gracePeriod: MachineView(owner, in: scope).timeToReturn(within: limit, now: now))
+    }
+
+    /// Whether the host goes down without a drain and whatever the state of its pool. A kubelet depends on its own
+    /// host's API server, so after an outage the remaining hosts are all unavailable, and would wait for each other.
+    /// The agent still checks the quorum.
+    func needsRepair(by update: ClusterUpdate) -> Bool {
+        update.approval.isRepair && machine.role == .controlPlane && node?.isReady != true
     }
 
     /// The wait for a host that is not `present`.

@@ -201,8 +201,7 @@ struct Rollout {
                 if host.stage.isApplying, context.update.approval.ignoresSystemPods {
                     waiveSystemPods(on: host, &decision)
                 }
-                // The probed object's kind is not watched, so poll.
-                if wait.reason == .probeFailed { decision.requeue(after: .seconds(10)) }
+                if wait.reason == .probeFailed { decision.requeue(after: ProbeGate.interval) }
                 decision.wait(wait)
             case .takeDown:
                 hasStarted = true
@@ -236,7 +235,7 @@ struct Rollout {
             decision.wait(leadership)
             return .continuing
         }
-        if host.impact >= .rollingUpgrade, !isSingleHost, let node = host.node {
+        if host.impact >= .rollingUpgrade, !isSingleHost, !host.needsRepair(by: context.update), let node = host.node {
             let since = entry(of: host)?.drainStart
             // A dead kubelet never confirms a pod's termination, and the update may be the only way to repair it. So
             // after the drain timeout, terminating pods on an unready Node no longer block.

@@ -14,11 +14,15 @@ struct RolloutGates {
 
     private var scope: ClusterScope { context.scope }
 
-    func verdict(on host: HostRollout) -> Verdict { order(of: host).and(approval(for: host)).and(budget(for: host)) }
+    func verdict(on host: HostRollout) -> Verdict {
+        if host.needsRepair(by: context.update) { return order(of: host) }
+        return order(of: host).and(approval(for: host)).and(budget(for: host))
+    }
 
     /// Returns the wait before `host`, or `nil` if it may proceed.
     func wait(before host: HostRollout) -> Wait? {
-        order(of: host).wait ?? approval(for: host).wait ?? budget(for: host).wait ?? probes(before: host)
+        if host.needsRepair(by: context.update) { return order(of: host).wait }
+        return order(of: host).wait ?? approval(for: host).wait ?? budget(for: host).wait ?? probes(before: host)
             ?? context.missingContent ?? skew(of: host) ?? images(before: host) ?? content ?? systemPods(before: host)
     }
 
@@ -63,16 +67,7 @@ struct RolloutGates {
     /// Checks the layers' `readyToProceed` probes, but only before the cordon. The drain itself may make a probe fail
     /// until the host is back.
     private func probes(before host: HostRollout) -> Wait? {
-        if host.isCordoned { return nil }
-        for layer in scope.revision?.layers ?? [] {
-            for probe in layer.readyToProceed where !probe.isSatisfied(by: scope.snapshot.polled(probe.key)) {
-                return Wait(
-                    .probeFailed, "the layer \(layer.name) is not ready for the next host: \(probe.name)",
-                    on: probe.key,
-                    unblockedBy: "\(probe.expectation), as the probe \(probe.name) requires")
-            }
-        }
-        return nil
+        host.isCordoned ? nil : ProbeGate(scope).wait(before: host.host, now: context.now)
     }
 
     /// Waits until all hosts have the new Kubernetes images, which they import when they prepare. `kubeadm upgrade`

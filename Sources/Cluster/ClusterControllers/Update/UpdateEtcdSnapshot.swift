@@ -1,7 +1,9 @@
 import ControlLoop
 import CorbelAPI
+import Distributions
 
-/// Takes an etcd snapshot before an upgrade to another Kubernetes minor version, which may change the storage format.
+/// Takes an etcd snapshot before an update that may change how objects are stored: to another Kubernetes minor
+/// version, or of the settings of etcd or the API server.
 struct UpdateEtcdSnapshot {
     let context: RolloutContext
     let hosts: [HostRollout]
@@ -9,11 +11,27 @@ struct UpdateEtcdSnapshot {
     /// The number of failures after which another host takes over.
     private static let attemptsPerHost = 3
 
-    private var name: String { "\(context.update.name)-before" }
+    private var name: String {
+        let cluster = context.scope.name
+        return ObjectName.snapshot("before-\(context.update.name.trimmingPrefix(cluster + "-"))", of: cluster)
+    }
+
+    private var isNeeded: Bool { changesMinorVersion || changesStorageSettings }
+
+    /// Whether the settings differ from those that the whole cluster last ran, and no host has the new ones yet. So a
+    /// revert waits for no snapshot, and neither does the rest of a repair.
+    private var changesStorageSettings: Bool {
+        let (target, controlPlane) = (context.target, hosts.filter { $0.machine.role == .controlPlane })
+        guard let current: ClusterRevision = context.scope.find(context.scope.edgeCluster?.currentRevision ?? ""),
+            controlPlane.allSatisfy({ $0.machine.running?.revision == current.name })
+        else { return false }
+        let paths = Distributions.named(target.distribution.rawValue)?.storageValues ?? []
+        return paths.contains { current.kubernetesValues[path: $0] != target.kubernetesValues[path: $0] }
+    }
 
     /// Whether a control-plane host changes its minor version. This compares what the hosts run, not the revisions: an
     /// earlier update to the same version may have ended before its snapshot, or weeks ago.
-    private var isNeeded: Bool {
+    private var changesMinorVersion: Bool {
         guard let new = SemanticVersion(context.target.kubernetesVersion) else { return false }
         return hosts.contains { host in
             guard host.machine.role == .controlPlane,
@@ -42,7 +60,7 @@ struct UpdateEtcdSnapshot {
         if let lastAttempt, let status = machine.currentTaskStatus, status.phase.isFinal {
             if status.phase == .done {
                 // The host's next task replaces this status, so its result is kept in the EtcdSnapshot.
-                complete(present, status.result, &decision)
+                complete(present, status.result, on: machine, &decision)
             } else if let backoff = RetriedTask.backoff(of: machine, after: lastAttempt, now: context.now) {
                 decision.requeue(after: backoff)
                 return failed(status, machine)
@@ -107,13 +125,16 @@ struct UpdateEtcdSnapshot {
         return machine.isDeleting || owner?.isDeleting ?? true
     }
 
-    /// Records that the snapshot is complete, with what etcd reports about it.
-    private func complete(_ present: EtcdSnapshot, _ result: SnapshotResult?, _ decision: inout Decision) {
+    /// Records that the snapshot is complete, with what etcd reports about it. The host then makes the archive.
+    private func complete(
+        _ present: EtcdSnapshot, _ result: SnapshotResult?, on machine: HostMachine, _ decision: inout Decision
+    ) {
         var completed = present
         completed.path = result?.path
-        completed.revision = result?.revision
+        completed.etcdRevision = result?.revision
         completed.bytes = result?.bytes
         completed.completedAt = context.now
+        if let cluster = context.scope.edgeCluster { completed.recordVersions(of: cluster, on: machine) }
         decision.updateStatus(completed, from: present)
     }
 
@@ -128,6 +149,7 @@ struct UpdateEtcdSnapshot {
         snapshot.ownerReferences = [OwnerReference(to: context.update, isController: true)]
         snapshot.clusterName = context.scope.name
         snapshot.hostName = host.host
+        snapshot.trigger = .update
         snapshot.reason = "before the update to \(context.target.name)"
         decision.create(snapshot)
         return wait(on: host.machine.key, host.host)
@@ -135,7 +157,7 @@ struct UpdateEtcdSnapshot {
 
     private func wait(on key: ObjectKey, _ host: String) -> Wait {
         Wait(
-            .takingSnapshot, "etcd is being saved on \(host) before the minor version of Kubernetes changes",
+            .takingSnapshot, "etcd is being saved on \(host) before the control plane changes",
             on: key,
             unblockedBy: "the agent of \(host) finishes its task SnapshotDatastore")
     }

@@ -49,6 +49,8 @@ public struct UpdateStatus {
         set(.completed, .isFalse, .superseded, "", now)
     }
 
+    mutating func recordVolumeSnapshots(_ count: Int) { update.volumeSnapshotCount = count }
+
     mutating func complete(now: Timestamp) {
         update.phase = .completed
         update.completedAt = now

@@ -7,15 +7,24 @@ import CorbelAPI
 /// A user sets `Annotation.forceDetach` to the site's epoch. Detaching raises the epoch, so the annotation cannot
 /// affect a later site. If the site is alive after all, it sees an aborted pivot and deletes its objects. All hosts of
 /// the cluster are added to `pendingReset`, and the new cluster starts once each is reset or revoked.
+///
+/// A restore from a snapshot takes the cluster back in the same way, whoever owns it.
 struct ForceDetach {
     private let cluster: EdgeCluster
     private let scope: ClusterScope
+    private let point: RestorePoint?
 
     /// Returns `nil` unless the site owns the cluster and a user has requested the detach.
     init?(of cluster: EdgeCluster, _ scope: ClusterScope) {
         guard cluster.owner == .site, cluster.requestsForceDetach else { return nil }
+        self.init(cluster, scope, restoring: nil)
+    }
+
+    /// - Parameter point: The snapshot that the new cluster starts from; `nil` if it starts empty.
+    init(_ cluster: EdgeCluster, _ scope: ClusterScope, restoring point: RestorePoint?) {
         self.cluster = cluster
         self.scope = scope
+        self.point = point
     }
 
     func run(_ decision: inout Decision, now: Timestamp) {
@@ -23,10 +32,11 @@ struct ForceDetach {
             decision.updateStatus(superseded(update, now), from: update)
         }
         decision.updateStatus(detached, from: cluster)
+        let next = point.map { "restores the cluster from \($0.snapshotName)" } ?? "recreates the cluster"
         decision.recordEvent(
             EventDraft(
                 about: cluster, .warning, reason: "ForceDetached",
-                message: "the site of epoch \(cluster.epoch) was force-detached; the hub recreates the cluster"))
+                message: "the site of epoch \(cluster.epoch) was force-detached; the hub \(next)"))
     }
 
     /// Returns an update as superseded, because nothing will finish it any more.
@@ -45,6 +55,10 @@ struct ForceDetach {
         var changed = cluster.withoutSite(epoch: max(cluster.epoch, cluster.pivot?.epoch ?? 0) + 1)
         changed.pendingReset = hosts
         changed.resetCompleted = cluster.resetCompleted.filter { !hosts.contains($0) }
+        if var point {
+            point.epoch = changed.epoch
+            changed.restoredFrom = point
+        }
         return changed
     }
 
@@ -66,6 +80,7 @@ extension EdgeCluster {
         var changed = self
         changed.removeSiteFields()
         changed.waits = []
+        changed.restoredFrom = nil
         changed.owner = .hub
         changed.epoch = epoch
         changed.pivot = .abortedByLoss(epoch: epoch)

@@ -107,6 +107,7 @@ public struct PendingResets {
             parameters: TaskParameters {
                 $0.forgetsSite = true
                 $0.cluster = cluster.name
+                $0.restore = cluster.pendingRestore?.id
             })
         return machine
     }

@@ -1,11 +1,15 @@
+import ClusterControllers
 public import ControlLoop
 public import CorbelAPI
 
-/// Marks the health of an unreachable site as unknown. The site's last report is kept, but no longer shown as current.
+/// Marks the health of an unreachable site as unknown, and that of a site without an API server as Red. The site's last
+/// report is kept, but no longer shown as current.
 public struct SiteReachability {
     private let hosts: [EdgeHost]
+    private let outage: SiteOutage
 
     public init(of cluster: EdgeCluster, in snapshot: Snapshot) {
+        outage = SiteOutage(of: cluster, in: snapshot)
         let members = Set(cluster.members)
         hosts = snapshot.list(EdgeHost.self, namespace: cluster.namespace).filter {
             $0.consumerCluster == cluster.name && members.contains($0.name)
@@ -23,6 +27,12 @@ public struct SiteReachability {
     /// Unknown with that report in `reportedHealth`.
     public func adjustHealth(of cluster: inout EdgeCluster) {
         guard cluster.owner == .site, let report = cluster.lastKnownHealth else { return }
+        if outage.isDown {
+            let finding = HealthStatus.Finding(level: .red, reason: .kubernetesDown, message: outage.message)
+            cluster.health = HealthStatus(level: .red, findings: [finding])
+            cluster.reportedHealth = report
+            return
+        }
         guard isUnreachable else {
             cluster.health = report
             return

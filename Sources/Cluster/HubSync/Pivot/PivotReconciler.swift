@@ -65,6 +65,9 @@ public struct PivotReconciler: Reconciler {
     ) {
         switch status.step {
         case .aborted where status.since == nil:
+            guard edgeCluster.pendingRestore == nil || removeEarlierObjects(of: edgeCluster, scope, &decision) else {
+                return
+            }
             // A restore or a force-detach has aborted the pivot. From now on, hosts find their HostMachines at the hub.
             var resumed = edgeCluster
             resumed.epoch = max(edgeCluster.epoch, status.epoch)
@@ -83,6 +86,21 @@ public struct PivotReconciler: Reconciler {
             write(status.moved(to: .deleted, now: now), to: edgeCluster, &decision)
         case .deleted: break
         }
+    }
+
+    /// Deletes the objects of the cluster that a snapshot replaces, which the hub may have been provisioning. Returns
+    /// whether they are gone.
+    private func removeEarlierObjects(
+        of edgeCluster: EdgeCluster, _ scope: ClusterScope, _ decision: inout Decision
+    ) -> Bool {
+        let objects = hubCopies(of: edgeCluster, in: scope.snapshot)
+        if let cluster = scope.cluster, !cluster.isPaused {
+            // Its reconcilers would create the objects again.
+            decision.setPaused(true, of: cluster)
+        } else {
+            delete(objects, &decision)
+        }
+        return objects.isEmpty
     }
 
     private func start(

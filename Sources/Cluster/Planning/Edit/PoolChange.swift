@@ -1,4 +1,5 @@
 public import CorbelAPI
+import Disruption
 import Reports
 
 /// A change to the hosts or the pools of a cluster. The API server decides whether the result is valid.
@@ -9,6 +10,24 @@ public enum PoolChange: Sendable, Hashable {
     case replaceHost(String, with: String)
     case addWorkerPool(String, hosts: [String])
     case removePool(String)
+
+    /// Returns the changes that add hosts to a pool. If that would make a control plane even, the last host becomes a
+    /// worker instead, and `notice` says why.
+    public static func adding(
+        _ hosts: [String], to pool: HostPool, among pools: [HostPool]
+    ) -> (changes: [PoolChange], notice: String?) {
+        guard pool.role == .controlPlane, let last = hosts.last,
+            let even = EvenControlPlane(size: pool.replicas + hosts.count, among: pools)
+        else { return ([.addHosts(hosts, pool: pool.name)], nil) }
+        var changes: [PoolChange] = [.addHosts(Array(hosts.dropLast()), pool: pool.name)]
+        if pool.spares.contains(last) { changes.append(.removeHost(last)) }
+        changes.append(
+            even.needsPool ? .addWorkerPool(even.workerPool, hosts: [last]) : .addHosts([last], pool: even.workerPool))
+        let notice =
+            "\(last) joins as a worker, in the pool \(even.workerPool). A control plane has one, three or five hosts: "
+            + "\(even.explanation)."
+        return (changes, notice)
+    }
 
     /// Returns the pools after the change. A pool that sets `replicas` grows and shrinks with its active hosts.
     ///

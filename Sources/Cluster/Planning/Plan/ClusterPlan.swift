@@ -20,6 +20,8 @@ public struct ClusterPlan: Sendable, Hashable {
     var update: ClusterUpdate?
     /// What the server reports about the system image, and about the Kubernetes image.
     var images = ImageCatalog.Images()
+    /// What runs at the site; empty if the plan does not depend on it.
+    var site = SiteWorkloads()
     /// What would block or endanger the plan; `nil` if that was not checked.
     public internal(set) var preflight: Preflight?
     /// The forecast, if a rehearsal was requested.

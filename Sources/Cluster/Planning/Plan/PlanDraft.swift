@@ -103,7 +103,12 @@ public struct PlanDraft: Sendable {
         var plan = plan
         plan.images = try await images.status(of: plan.revision)
         let content = plan.plan.hasChanges ? try await input.planning.check(plan.revision, of: input.cluster) : nil
-        plan.preflight = input.preflight(of: plan, content: content, now: now)
+        let leaving = plan.membership.filter { !$0.joins }.map(\.host)
+        if input.before?.isAtSite == true, SiteWorkloads.affects(plan.plan) || !leaving.isEmpty {
+            plan.site = try await input.planning.workloads(at: input.cluster.key)
+        }
+        let checked = plan.site.adding(to: content, for: plan.plan, leaving: leaving)
+        plan.preflight = input.preflight(of: plan, content: checked, now: now)
         if let failure = plan.objectFailure { report.failed.append(failure) }
         report.clusters.append(plan)
         inputs.append(input)
@@ -124,10 +129,12 @@ public struct PlanDraft: Sendable {
             }
             progress("rehearsing the change to \(name)")
             let running = plan.embeddedOrigins.first { $0.name == current.name } ?? current
-            let change = ProposedChange(
+            var change = ProposedChange(
                 cluster: input.cluster, from: running, to: plan.embeddedRevision, plan: plan.plan,
                 revisions: plan.embeddedOrigins, durations: durations[index], imageBytes: plan.images.system.byteCount,
                 kubernetesImageBytes: plan.images.kubernetes.byteCount)
+            change.site = plan.site
+            change.findPrecedents(in: input.ownUpdates)
             do {
                 report.clusters[index].forecast = try await forecast(change)
             } catch let failure as UserFacingError {

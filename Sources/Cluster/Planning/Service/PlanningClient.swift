@@ -2,7 +2,7 @@ public import ContentStore
 public import CorbelAPI
 import Digests
 public import Effects
-import Revisions
+public import Revisions
 import Synchronization
 
 /// A hub's ``PlanningService``, over HTTP.
@@ -55,6 +55,13 @@ public final class PlanningClient: PlanningService {
             try await self.post("check", body, in: cluster.namespace)
         }
         return ContentCheck(json: response)
+    }
+
+    public func workloads(at cluster: ObjectKey) async throws -> SiteWorkloads {
+        let response = try await reporting("requesting the workloads of \(cluster.name) from its site") {
+            try await self.post("workloads", ["name": .string(cluster.name)], in: cluster.namespace)
+        }
+        return SiteWorkloads(json: response)
     }
 
     public func embedded(_ revision: ClusterRevision) async throws -> ClusterRevision {

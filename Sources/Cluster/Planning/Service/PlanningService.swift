@@ -11,6 +11,9 @@ public protocol PlanningService: Sendable {
     /// Checks the objects and container images that a planned revision adds to a cluster, or changes.
     func check(_ revision: ClusterRevision, of cluster: EdgeCluster) async throws -> ContentCheck
 
+    /// Requests the workloads of an EdgeCluster from its site. The report says why if that is not possible.
+    func workloads(at cluster: ObjectKey) async throws -> SiteWorkloads
+
     /// Returns a copy of a stored or planned revision in which all layers embed their objects.
     ///
     /// - Throws: `notFound` if the registry lacks a blob.

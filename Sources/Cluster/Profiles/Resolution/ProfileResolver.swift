@@ -41,7 +41,8 @@ public struct ProfileResolver: RevisionResolver {
                 of: profile, as: source, overrides: input.cluster.profiles[index].overrides,
                 in: "spec.profiles[\(index)].layers")
         }
-        layers = Composition.inOrder(layers)
+        let metricsServer = MetricsServer(for: layers, parse: parse)
+        layers = Composition.inOrder(layers) + [metricsServer.layer].compactMap(\.self)
         let continuity =
             input.running.map {
                 ContinuityChecks.problems(from: $0, newestKubernetes: input.newestKubernetes, to: layers)
@@ -50,7 +51,7 @@ public struct ProfileResolver: RevisionResolver {
             variables.problems.listed + loading.problems + Composition.checkKubernetes(in: layers) + continuity
         if !loading.problems.isEmpty { return Self.invalid(problems) }
         let dependencies = PackDependencies(of: layers)
-        let known = problems + dependencies.problems
+        let known = problems + dependencies.problems + metricsServer.problems
         if !loading.requests.isEmpty { return known.isEmpty ? .pending(loading.requests) : Self.invalid(known) }
 
         var rendering = RevisionRendering(input: input, profiles: profiles.map(ProfileSource.init), layers: layers)

@@ -1,3 +1,4 @@
+import APIMachinery
 import CorbelAPI
 import Distributions
 import Revisions
@@ -117,6 +118,9 @@ struct ProfileValidation {
         for (index, probe) in layer.readyToProceed.enumerated() {
             check(probe, of: layer, field: "\(field).readyToProceed[\(index)]")
         }
+        for (index, policy) in layer.volumeSnapshots.enumerated() {
+            check(policy, of: layer, field: "\(field).volumeSnapshots[\(index)]")
+        }
     }
 
     private mutating func checkPack(_ layer: ProfileLayer, field: String) {
@@ -193,6 +197,36 @@ struct ProfileValidation {
                 .invalidProbe, layer: layer, field: "\(field).equals",
                 "requires a path, whose value it is compared with")
         }
+        if !probe.notIn.isEmpty, probe.path == nil || probe.equals != nil {
+            report(.invalidProbe, layer: layer, field: "\(field).notIn", "requires a path, and excludes equals")
+        }
+        if probe.objectName != nil, !probe.selector.isEmpty {
+            report(.invalidProbe, layer: layer, field: "\(field).object.selector", "must not be set with a name")
+        }
+        if probe.objectName == nil, probe.path == nil, probe.condition == nil {
+            report(.invalidProbe, layer: layer, field: field, "must have object.name, a condition or a path")
+        }
+        check(selector: probe.selector, .invalidProbe, of: layer, field: "\(field).object.selector")
+    }
+
+    private mutating func check(_ policy: VolumeSnapshotPolicy, of layer: ProfileLayer, field: String) {
+        if let interval = policy.interval, interval < VolumeSnapshotPolicy.minimumInterval {
+            report(
+                .invalidSnapshotPolicy, layer: layer, value: .string(interval.goNotation), field: "\(field).interval",
+                "must be at least \(VolumeSnapshotPolicy.minimumInterval.goNotation)")
+        }
+        if policy.interval == nil, !policy.beforeUpdate {
+            let message = "would take no snapshots: set an interval, or beforeUpdate"
+            report(.invalidSnapshotPolicy, layer: layer, field: field, message)
+        }
+        check(selector: policy.selector, .invalidSnapshotPolicy, of: layer, field: "\(field).selector")
+    }
+
+    private mutating func check(
+        selector: String, _ reason: ProfileProblem.Reason, of layer: ProfileLayer, field: String
+    ) {
+        guard (try? LabelSelector(parsing: selector)) == nil else { return }
+        report(reason, layer: layer, value: .string(selector), field: field, "must be a label selector, such as app=db")
     }
 
     private mutating func report(

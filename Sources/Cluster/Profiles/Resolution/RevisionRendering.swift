@@ -50,6 +50,9 @@ struct RevisionRendering {
         for own in values { objects.addLayer(values: hasValidValues ? own : nil, macros: &macros) }
         guard requests.isEmpty, objects.problems.isEmpty else { return ResolvedRevision(spec: [:]) }
         objects.complete(&rendered, readers: macros.evaluator.readers)
+        for index in layers.indices where !layers[index].layer.has(\.readyToProceed) {
+            rendered[index].readyToProceed = StorageProbes.probes(forLayerWith: rendered[index].manifests)
+        }
         content.layers = rendered
         let unread = zip(layers, macros.evaluator.referenced).flatMap { layer, paths in
             UnreadValues(of: layer, referenced: paths.sorted { $0.lexicographicallyPrecedes($1) }).warnings
@@ -78,6 +81,7 @@ struct RevisionRendering {
         checkSecrets(of: layer, at: index)
         checkInstallation(of: layer, at: index)
         layer.readyToProceed = source.layer.readyToProceed
+        layer.volumeSnapshots = source.layer.volumeSnapshots
         return layer
     }
 

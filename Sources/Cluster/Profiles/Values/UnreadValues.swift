@@ -21,7 +21,9 @@ struct UnreadValues {
         case .os: readers += [["stages"], ["options", "system", "uri"]]
         case .k8s:
             let uses = KubernetesPacks.installer(ofPack: source.pack?.packName ?? "")?.valueUses ?? []
-            readers += [["stages"], ["options", "kubernetes", "uri"]]
+            readers += [
+                ["stages"], ["options", "kubernetes", "uri"], MetricsServer.enabledPath, MetricsServer.imagePath,
+            ]
             readers += uses.map { $0.path.split(separator: ".").map(String.init) }
         case .addon: readers.append(["pack", PackSettings.installPriority])
         case .cni, .csi: break

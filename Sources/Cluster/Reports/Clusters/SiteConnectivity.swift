@@ -99,8 +99,8 @@ public enum SiteConnectivity: Sendable, Hashable {
             let message = cluster.health?.findings.first?.message ?? "no host is reachable"
             return RecordedWait(
                 reason: .siteUnreachable, message: message, since: since,
-                unblockedBy: "the site's power and link are back, or a permanently lost site is abandoned with "
-                    + "`corbel force-detach \(target)`")
+                unblockedBy: "the site's power and link are back, or a permanently lost site is restored with "
+                    + "`corbel cluster restore \(target)`, or abandoned with `corbel force-detach \(target)`")
         }
     }
 }

@@ -11,14 +11,19 @@ public struct Approval: Sendable {
     public var ignoresWindows: Bool
     /// Whether the update need not wait for system pods that are not ready.
     public var ignoresSystemPods: Bool
+    /// Whether the update may run while Kubernetes is down. That includes its downtime, at any time.
+    public var isRepair: Bool
 
     public init(
-        by: String, time: Timestamp, allowsDowntime: Bool, ignoresWindows: Bool = false, ignoresSystemPods: Bool = false
+        by: String, time: Timestamp, allowsDowntime: Bool, ignoresWindows: Bool = false,
+        ignoresSystemPods: Bool = false,
+        isRepair: Bool = false
     ) {
         self.by = by
         self.time = time
-        self.allowsDowntime = allowsDowntime
-        self.ignoresWindows = ignoresWindows
+        self.allowsDowntime = allowsDowntime || isRepair
+        self.ignoresWindows = ignoresWindows || isRepair
+        self.isRepair = isRepair
         self.ignoresSystemPods = ignoresSystemPods
     }
 
@@ -51,13 +56,17 @@ public struct Approval: Sendable {
         approval.allowsDowntime = allowsDowntime || previous.allowsDowntime
         approval.ignoresWindows = ignoresWindows || previous.ignoresWindows
         approval.ignoresSystemPods = ignoresSystemPods || previous.ignoresSystemPods
+        approval.isRepair = isRepair || previous.isRepair
         let allowsMore =
             approval.ignoresWindows != previous.ignoresWindows
-            || approval.ignoresSystemPods != previous.ignoresSystemPods
+            || approval.ignoresSystemPods != previous.ignoresSystemPods || approval.isRepair != previous.isRepair
         if update.isApproved, downtime == nil, !allowsMore { return nil }
         // A merge patch needs an explicit null to clear a flag that an invalid approval has left behind.
         for flag in [UpdateApproval.fields.ignoresWindows, UpdateApproval.fields.ignoresSystemPods] {
             if !flag.value(in: approval.json) { approval.json[path: flag.path] = JSONValue.null }
+        }
+        if update.approval.isRepair, !approval.isRepair {
+            approval.json[path: UpdateApproval.fields.isRepair.path] = JSONValue.null
         }
         var patch = ClusterUpdate(json: [:])
         patch.approval = approval

@@ -35,6 +35,11 @@ extension ClusterUpdate {
         return self.plan.downtime ?? found?.message
     }
 
+    /// Whether Kubernetes is down, so that the update runs only if it is approved as a repair.
+    public var awaitsRepairApproval: Bool {
+        !isFinal && !self.approval.isRepair && waits.contains { $0.reason == .kubernetesDown }
+    }
+
     /// Whether a user has requested another attempt at a halted update, and its site has not started it yet.
     var awaitsRetry: Bool {
         self.phase == .halted && annotation(Annotation.retry).flatMap { Int($0) } == self.attempt + 1

@@ -68,6 +68,17 @@ extension ClusterRevision {
         return next
     }
 
+    /// Returns the unsigned copy of this revision that a restored cluster starts with. As the newest revision, it puts
+    /// all earlier updates behind the cluster, and any later content of the spec gets a new update.
+    public func copy(startingAt point: RestorePoint) -> ClusterRevision {
+        var copy = ClusterRevision(namespace: namespace, name: point.firstRevision)
+        copy.spec = specRemoving([Self.fields.signature.key])
+        copy.epoch = point.epoch
+        copy.sequence = 1
+        copy.labels = [WellKnown.clusterName: self.clusterName]
+        return copy
+    }
+
     /// Whether this revision is older than `other`, by epoch and then by sequence.
     public func precedes(_ other: ClusterRevision) -> Bool {
         (self.epoch, self.sequence) < (other.epoch, other.sequence)

@@ -71,6 +71,12 @@ struct LayerComparison {
                     "readyToProceed", from: JSONValue(old.readyToProceed.map(\.name)),
                     to: JSONValue(new.readyToProceed.map(\.name)), FixedRule.readinessProbes))
         }
+        if old.volumeSnapshots != new.volumeSnapshots {
+            changes.append(
+                Change(
+                    "volumeSnapshots", from: JSONValue(old.volumeSnapshots.map(\.name)),
+                    to: JSONValue(new.volumeSnapshots.map(\.name)), FixedRule.volumeSnapshots))
+        }
         if old.installPriority != new.installPriority {
             changes.append(
                 Change(

@@ -3,7 +3,11 @@ public import CorbelAPI
 extension ForecastRecord.Workload {
     /// Whether the workload is removed, stays down, loses all of several pods at once, or violates its disruption
     /// budget. A single pod without a budget is unavailable during every drain, which does not count.
-    public var isHarmed: Bool { self.isRemoved || self.isDown || self.pods > 1 && losesAllPods || violatesBudget }
+    /// Nor does CoreDNS, whose pods kubeadm starts together: no cluster's first drain could be safe.
+    public var isHarmed: Bool {
+        let losesRedundancy = self.pods > 1 && losesAllPods && path != "kube-system/coredns"
+        return self.isRemoved || self.isDown || losesRedundancy || violatesBudget
+    }
 
     /// Returns a human-readable line, such as `till/till: 1 of 2 pods stay ready, fewer than all for 40s`.
     ///

@@ -46,6 +46,17 @@ public struct StepDurations: Sendable, Hashable {
     /// How long the step takes on a host, or on any host if this one has no history.
     public subscript(step: Step, of host: String) -> Entry { hostEntries[host]?[step] ?? self[step] }
 
+    /// Returns the durations with a default for the upgrade of workers that have no history. They upgrade no control
+    /// plane, so the durations of other hosts say nothing about them.
+    public func assuming(workers: [String]) -> StepDurations {
+        var durations = self
+        let upgrade = Entry(atLeast: .seconds(2), atMost: .seconds(5), observations: 0)
+        for host in workers where hostEntries[host]?[.upgrade] == nil {
+            durations.hostEntries[host, default: [:]][.upgrade] = upgrade
+        }
+        return durations
+    }
+
     /// Returns how long a host is unavailable at most for an impact, from the end of its drain.
     func maximumDowntime(for impact: Impact) -> Duration {
         let steps: [Step] = impact >= .reboot ? [.restart, .validate] : [.upgrade]

@@ -55,6 +55,8 @@ enum FixedRule {
         "holder-kept", .noOp, "deleting it would delete other objects too: it stays until you delete it")
     static let readinessProbes = ImpactRule(
         "ready-to-proceed", .noOp, "a readiness probe: it applies from the next rollout on")
+    static let volumeSnapshots = ImpactRule(
+        "volume-snapshots", .noOp, "a policy for VolumeSnapshots: those that a removed policy has taken stay")
     static let installPriority = ImpactRule(
         "install-priority", .noOp, "the installation order: it takes effect when layers are next applied")
     static let valuesText = ImpactRule("values-text", .noOp, "comments or notation: the values are the same")

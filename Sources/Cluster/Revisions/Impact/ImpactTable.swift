@@ -21,11 +21,15 @@ enum ImpactTable {
         ),
     ]
 
+    private static let metricsServer = ImpactRule(
+        "k8s:metricsServer.*", .noOp, "a setting of the layer metrics-server, which shows the effect")
+
     static func rule(forOSValue path: ValuePath) -> ImpactRule {
         osRules.first { covers($0.path, path) }?.rule ?? FixedRule.unused
     }
 
     static func rule(forKubernetesValue path: ValuePath, of distribution: Distribution) -> ImpactRule {
+        if covers("metricsServer", path) { return metricsServer }
         let uses = Distributions.named(distribution.rawValue)?.valueUses ?? []
         guard let row = uses.first(where: { covers($0.path, path) }) else {
             return covers("cluster", path) ? FixedRule.clusterValue : FixedRule.unused

@@ -22,11 +22,15 @@ public struct ChangeShape: Sendable {
             names.aliased(revision, number: number)
         }
         let (from, to) = (revisions[0], revisions[revisions.count - 1])
-        self.change = ProposedChange(
+        var aliased = ProposedChange(
             cluster: names.aliased(change.cluster), from: from, to: to,
             plan: UpdatePlan(names.aliased(change.plan), from: from, to: to), revisions: revisions,
             durations: change.durations.renamed(names.alias(forHost:)), imageBytes: change.imageBytes,
             kubernetesImageBytes: change.kubernetesImageBytes)
+        let manifests = history.flatMap(\.layers).flatMap(\.manifests)
+        aliased.site = change.site.rehearsed.renamed(names.alias(forHost:), for: manifests)
+        aliased.precedents = change.precedents
+        self.change = aliased
     }
 
     /// Whether the reduced revisions have the same impacts, so that nothing that a rule reads was removed.

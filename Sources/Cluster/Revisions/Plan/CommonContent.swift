@@ -1,3 +1,4 @@
+import APIMachinery
 import CorbelAPI
 import Digests
 
@@ -56,14 +57,9 @@ enum CommonContent {
         var outline = Unstructured(json: ["apiVersion": .string(object.apiVersion), "kind": .string(object.kind)])
         outline.name = object.name
         if !object.namespace.isEmpty { outline.namespace = object.namespace }
-        let (template, pod) = (object.spec["template"], object.spec["template", "spec"])
+        let template = Pod(json: object.spec["template"] ?? [:])
         var spec = object.spec
-        spec["template"] = ["metadata": ["labels": template?["metadata", "labels"] ?? [:]], "spec": [:]]
-        for field in ["nodeSelector", "affinity", "tolerations", "hostNetwork"] {
-            if let value = pod?[field] { spec["template", "spec", field] = value }
-        }
-        let ports = (pod?["containers"]?.arrayValue ?? []).compactMap { $0["ports"] }
-        spec["template", "spec", "containers"] = .array(ports.map { ["ports": $0] })
+        spec["template"] = ["metadata": ["labels": JSONValue(template.labels)], "spec": template.schedulingSpec]
         outline.json["spec"] = spec
         return outline
     }

@@ -40,8 +40,8 @@ enum IrreversibleSteps {
             (from.major, from.minor) != (to.major, to.minor)
         else { return nil }
         return "Kubernetes \(from) to \(to) changes the minor version: a host that fails rolls back, but once the "
-            + "control plane runs it, the only way back is the etcd snapshot that is taken first. Restoring it is "
-            + "manual, and loses all changes since."
+            + "control plane runs it, the only way back is the etcd snapshot that is taken first. Restoring it "
+            + "with `corbel cluster restore` loses all changes since."
     }
 
     private static func storageUpgrade(of layer: PlanRecord.Layer) -> String? {

@@ -21,6 +21,12 @@ extension Preflight {
                     .blocks, .clusterPaused, message: "reconciliation of \(cluster.name) is paused",
                     remedy: "set spec.paused of the EdgeCluster to false"))
         }
+        findings += messages(.kubernetesDown).map {
+            PreflightFinding(
+                .risks, .kubernetesDown, message: $0,
+                remedy: "if this change corrects the cause, approve it as a repair (`corbel approve --repair`): the "
+                    + "hub then updates the control-plane hosts one at a time, without a drain")
+        }
         findings += messages(.siteUnreachable).map {
             PreflightFinding(
                 .risks, .healthUnknown, message: $0,

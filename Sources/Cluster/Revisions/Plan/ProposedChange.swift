@@ -17,6 +17,10 @@ public struct ProposedChange: Sendable, Hashable {
     public var imageBytes: Int64?
     /// The size of the Kubernetes image, if known.
     public var kubernetesImageBytes: Int64?
+    /// What runs at the site; empty if the change does not depend on it.
+    public var site = SiteWorkloads()
+    /// How long the cluster's earlier updates of the same kind took, in whole seconds.
+    public var precedents: [Duration] = []
 
     /// - Parameter revisions: Revisions of the cluster, including all that hosts run according to the plan.
     public init(
@@ -49,14 +53,16 @@ public struct ProposedChange: Sendable, Hashable {
         self.init(
             cluster: cluster, from: from, to: to, plan: UpdatePlan(update.plan, from: from, to: to),
             revisions: revisions, durations: StepDurations(observedIn: history), imageBytes: imageBytes)
+        findPrecedents(in: history)
     }
 
-    /// The input of a rehearsal in a subprocess: `{cluster, from, to, plan, origins, durations, imageBytes?,
-    /// kubernetesImageBytes?}`.
+    /// The input of a rehearsal in a subprocess: `{cluster, from, to, plan, origins, durations, site, precedents,
+    /// imageBytes?, kubernetesImageBytes?}`.
     public var json: JSONValue {
         var json: JSONValue = [
             "cluster": cluster.json, "from": from.json, "to": to.json, "plan": plan.record.json,
-            "origins": .array(origins.map(\.json)), "durations": durations.json,
+            "origins": .array(origins.map(\.json)), "durations": durations.json, "site": site.json,
+            "precedents": .array(precedents.map { .integer($0.components.seconds) }),
         ]
         json["imageBytes"] = imageBytes.map { .integer($0) }
         json["kubernetesImageBytes"] = kubernetesImageBytes.map { .integer($0) }
@@ -79,5 +85,7 @@ public struct ProposedChange: Sendable, Hashable {
             durations: StepDurations(json: json["durations"] ?? []),
             imageBytes: json["imageBytes"]?.intValue.map(Int64.init),
             kubernetesImageBytes: json["kubernetesImageBytes"]?.intValue.map(Int64.init))
+        site = SiteWorkloads(json: json["site"] ?? [:])
+        precedents = (json["precedents"]?.arrayValue ?? []).compactMap(\.intValue).map { .seconds($0) }
     }
 }

@@ -7,6 +7,7 @@ public struct ProfileProblem: Error, Sendable, Hashable {
         case invalidYAML = "InvalidYAML"
         case invalidManifest = "InvalidManifest"
         case invalidProbe = "InvalidProbe"
+        case invalidSnapshotPolicy = "InvalidSnapshotPolicy"
         case layersOutOfOrder = "LayersOutOfOrder"
         case layerMissing = "LayerMissing"
         case layerNotAllowed = "LayerNotAllowed"

@@ -14,7 +14,9 @@ extension ResourceRegistry {
     ]
 
     /// The kinds that never leave the hub.
-    private static let tenantKinds: [ResourceDefinition] = [Tenant.definition]
+    private static let tenantKinds: [ResourceDefinition] = [
+        AlertLog.definition, AlertReceiver.definition, Tenant.definition, ClusterRestore.definition,
+    ]
 
     private static let identityKinds: [ResourceDefinition] = [
         User.definition, Team.definition, APIKey.definition, Session.definition, IdentityProvider.definition,

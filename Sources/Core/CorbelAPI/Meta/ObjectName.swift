@@ -34,7 +34,16 @@ public enum ObjectName {
     public static func cluster(ofRevision name: String) -> String {
         name.split(separator: "-", omittingEmptySubsequences: false).dropLast(3).joined(separator: "-")
     }
+    /// Returns the epoch and the sequence in the name of a revision; zeros if it has none.
+    public static func order(ofRevision name: String) -> (epoch: Int, sequence: Int) {
+        let numbers = name.split(separator: "-").suffix(3).prefix(2).map { Int($0) ?? 0 }
+        return numbers.count == 2 ? (numbers[0], numbers[1]) : (0, 0)
+    }
     /// The Secret with the secret values of a layer's objects, for which revisions have placeholders.
     public static func layerSecret(_ layer: String, of cluster: String) -> String { "\(cluster).layer.\(layer)" }
+    /// An EtcdSnapshot.
+    public static func snapshot(_ suffix: String, of cluster: String) -> String { "\(cluster).\(suffix)" }
+    /// The Secret with the hub's key pair for a cluster's snapshots; see ``SnapshotKeyEntry``.
+    public static func snapshotKey(_ cluster: String) -> String { "\(cluster).snapshot-key" }
     public static func inventory(_ layer: String, of cluster: String) -> String { "\(cluster)-layer-\(layer)" }
 }

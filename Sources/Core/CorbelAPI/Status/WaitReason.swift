@@ -122,6 +122,10 @@ public enum WaitReason: String, CaseIterable, FieldValue {
     case updateInProgress = "UpdateInProgress"
     /// The update has halted after a failure.
     case halted = "Halted"
+    /// No API server of the site is ready, according to its control-plane hosts.
+    case kubernetesDown = "KubernetesDown"
+    /// The hub updates the control plane itself, because Kubernetes is down.
+    case repairing = "Repairing"
     /// Hosts finish or roll back before the update is aborted.
     case aborting = "Aborting"
     /// A host is joining with the previous revision, and is updated afterwards.
@@ -140,6 +144,8 @@ public enum WaitReason: String, CaseIterable, FieldValue {
     case versionSkew = "VersionSkew"
     /// A layer's `readyToProceed` probe does not pass.
     case probeFailed = "ProbeFailed"
+    /// A VolumeSnapshot that a layer requests is not ready, or cannot be taken.
+    case volumeSnapshotNotReady = "VolumeSnapshotNotReady"
     /// A system pod, such as kube-proxy, is not ready.
     case systemPodNotReady = "SystemPodNotReady"
     /// A host is transferring the datastore's leadership.
@@ -210,6 +216,15 @@ public enum WaitReason: String, CaseIterable, FieldValue {
     case hubOutdated = "HubOutdated"
     /// The hub was restored from a backup, and the site has not reported since.
     case restored = "Restored"
+
+    // MARK: Restoring a cluster from a snapshot
+
+    /// A restore cannot start, for example because its snapshot is out of reach or another restore comes first.
+    case restoreBlocked = "RestoreBlocked"
+    /// The first host is fetching, opening or restoring the snapshot.
+    case preparingRestore = "PreparingRestore"
+    /// The hub is provisioning the cluster from the snapshot.
+    case restoringCluster = "RestoringCluster"
 
     // MARK: Any controller
 

@@ -40,6 +40,22 @@ extension Kubeadm {
             }
     }
 
+    public func repair(_ node: NodeSpecification) throws -> [HostStep] {
+        let wait = HostStep(
+            "wait for this host's API server", .waitFor(.localAPIServerReady, timeout: Defaults.outageThreshold),
+            mayFail: true)
+        let isApplied = HostCondition.fileIs(try applied(node))
+        let steps = try [clearApplied] + startControlPlane(node) + repairControlPlane(node) + [sync, wait]
+        return try files(node)
+            + steps.map { step in
+                var step = step
+                // The host has waited for its components already.
+                step.gracePeriod = .zero
+                step.unless.insert(isApplied, at: 0)
+                return step
+            }
+    }
+
     private func reconfigure(_ node: NodeSpecification, restartsNode: Bool) throws -> [HostStep] {
         guard node.role == .controlPlane else {
             return try restoreKubelet(node, restartsNode: restartsNode)

@@ -35,20 +35,32 @@ public struct Kubeadm: KubernetesDistribution {
     }
 
     public func initialize(_ node: NodeSpecification) throws -> [HostStep] {
+        try initialize(node, preflight: kubeadm("init", "phase", "preflight", timeout: Self.imagePullTimeout))
+    }
+
+    /// kubeadm uses the CAs and keys that it finds, and etcd the data.
+    public func restore(_ node: NodeSpecification) throws -> [HostStep] {
+        let allowsData = "--ignore-preflight-errors=DirAvailable--var-lib-etcd"
+        let preflight = kubeadm("init", "phase", "preflight", allowsData, timeout: Self.imagePullTimeout)
+        // The snapshot has CoreDNS and kube-proxy, perhaps with changes of the cluster's users.
+        return try initialize(node, preflight: preflight, skipping: ["addon"])
+    }
+
+    private func initialize(
+        _ node: NodeSpecification, preflight: HostStep.Operation, skipping phases: [String] = []
+    ) throws -> [HostStep] {
         guard node.role == .controlPlane else {
             let problem = FieldError.invalid(
                 "role", .string(node.role.rawValue), "only a control-plane host can initialize a cluster")
             throw StatusError.invalid(GroupKind("", "NodeSpecification"), node.nodeName, [problem])
         }
         // The flag replaces the configuration's own list.
-        let skipped = try ["preflight"] + (KubeadmValues(node).initConfiguration["skipPhases"]?.stringList ?? [])
+        let given = try KubeadmValues(node).initConfiguration["skipPhases"]?.stringList ?? []
+        let skipped = ["preflight"] + phases + given
         return try files(node) + [
             // Preflight would fail on the files of an interrupted attempt. Every other phase can be repeated, and etcd
             // keeps its data.
-            HostStep(
-                "run the preflight checks",
-                kubeadm("init", "phase", "preflight", timeout: Self.imagePullTimeout),
-                unless: [.fileExists(Self.initStartedPath)]),
+            HostStep("run the preflight checks", preflight, unless: [.fileExists(Self.initStartedPath)]),
             HostStep(
                 "record that the cluster is being initialized",
                 .writeFile(HostFile(path: Self.initStartedPath, content: []))),

@@ -130,6 +130,10 @@ extension Kubeadm {
         ]
     }
 
+    public var storageValues: [[String]] {
+        ["etcd", "apiServer"].map { ["cluster", "config", "clusterConfiguration", $0] }
+    }
+
     public func problems(kubernetesVersion: String, values: JSONValue) -> [FieldError] {
         KubeadmValues.problems(kubernetesVersion: kubernetesVersion, values: values)
     }

@@ -31,7 +31,7 @@ struct ActionExecutor: Sendable {
 
     private var steps: StepRunner { stepRunner(effects) }
 
-    private var kubernetes: KubernetesImages {
+    var kubernetes: KubernetesImages {
         KubernetesImages(commands: effects.commands, cacheDirectory: record.contentDirectory)
     }
 
@@ -94,7 +94,13 @@ struct ActionExecutor: Sendable {
             case .renewCertificates(let state, let time):
                 try await exclusively { try await renewCertificates(of: state, within: time) }
                 return HostResult(certificates: try? await certificates.check())
-            case .resetHost: try await exclusively { try await reset(isLeavingCluster: isLeavingCluster) }
+            case .resetHost:
+                try await exclusively { try await reset(isLeavingCluster: isLeavingCluster) }
+                // Not in the rollback of a bootstrap, which may be that of a restore.
+                if isLeavingCluster { try await datastore.removeKeptData() }
+            case .resetHostForRestore(let id):
+                try await datastore.keepData(id: id.filter { $0 != "/" })
+                try await exclusively { try await reset(isLeavingCluster: true) }
             case .forgetSite: try await site.directory.forget()
             case .report, .scheduleTick, .cancel: preconditionFailure("the driver handles \(operation)")
             }
@@ -128,7 +134,7 @@ struct ActionExecutor: Sendable {
     private func snapshot(_ name: String, before task: String?) async throws -> SnapshotResult {
         // The first attempt's snapshot is kept without verification: its file exists only once it is complete, and
         // verification also fails if the agent stops.
-        guard let task, let first = try await record.snapshot(named: Self.fileName(name)) else {
+        guard let task, let first = try await record.snapshot(named: name) else {
             return try await save(name)
         }
         let own = "\(name)-\(task)"
@@ -138,18 +144,14 @@ struct ActionExecutor: Sendable {
 
     /// Returns the status of the snapshot with the given name. One that cannot be verified counts as missing.
     private func verifiedSnapshot(_ name: String) async throws -> SnapshotResult? {
-        guard let path = try await record.snapshot(named: Self.fileName(name)) else { return nil }
+        guard let path = try await record.snapshot(named: name) else { return nil }
         return try? await datastore.snapshotStatus(at: path)
     }
 
     private func save(_ name: String, keeping first: String? = nil) async throws -> SnapshotResult {
         let size = try await datastore.databaseSize()
         return try await datastore.saveSnapshot(
-            to: try await record.preparePath(forSnapshot: Self.fileName(name), of: size, keeping: first))
-    }
-
-    private static func fileName(_ name: String) -> String {
-        name.filter { $0.isLetter || $0.isNumber || $0 == "-" }
+            to: try await record.preparePath(forSnapshot: name, of: size, keeping: first))
     }
 
     // MARK: Distributions
@@ -160,10 +162,25 @@ struct ActionExecutor: Sendable {
         try await stages.propose(node.stages)
         try await kubernetes.activate(imageOf: state)
         if occasion != .start { try await confirmVersion(node) }
+        if occasion == .repair { return try await repair(node) }
         let restarts = occasion != .task(restartsNode: false)
         let list = try node.distribution.configure(node.specification, restartsNode: restarts)
         try await change(node.specification.role, by: list, with: steps)
         try await stages.reconcile(node.stages, administratorKeys: node.administratorKeys)
+    }
+
+    /// Applies the settings without an API server. The stages come first, since they may provide what it lacks.
+    private func repair(_ node: NodeSettings) async throws {
+        try await stages.reconcile(node.stages, administratorKeys: node.administratorKeys)
+        try await steps.run(node.distribution.repair(node.specification))
+        guard try await steps.conditions.holds(.localAPIServerReady) else { return }
+        do {
+            let list = try node.distribution.configure(node.specification, restartsNode: true)
+            try await change(node.specification.role, by: list, with: steps)
+        } catch let failure as HostFailure where failure.kind != .cancelled {
+            // A rollback would take the API server down again. The configuration is rendered again after the task.
+            logger.warning("cannot complete the configuration yet", metadata: ["error": "\(failure.message)"])
+        }
     }
 
     private func confirmVersion(_ node: NodeSettings) async throws {
@@ -196,7 +213,7 @@ struct ActionExecutor: Sendable {
 
     private func run(_ procedure: HostProcedure) async throws -> HostResult {
         switch procedure {
-        case .bootstrap(let state):
+        case .bootstrap(let state, let restore):
             let node = try await requiredSettings(state)
             if try await stages.join(node.stages) { return HostResult(needsReboot: true) }
             try await kubernetes.activate(imageOf: state)
@@ -204,6 +221,11 @@ struct ActionExecutor: Sendable {
             let list =
                 node.isFirst ? try node.distribution.initialize(node.specification) : try join(node)
             try await stages.reconcile(node.stages, administratorKeys: node.administratorKeys)
+            if let restore {
+                let prepared = try PreparedRestore(id: restore, configuration: configuration, effects: effects)
+                try await steps.run(prepared.install(node))
+                break
+            }
             if node.isFirst { try await steps.run(list) } else { try await joining { try await steps.run(list) } }
         case .upgradeKubernetes(let from, let to, let fromNewSlot):
             try await upgrade(from: from, to: to, fromNewSlot: fromNewSlot)

@@ -8,7 +8,7 @@ import Logging
 import PKI
 
 /// The two servers of a host's cache: one for its containerd, and on a control-plane host, one for the site's other
-/// hosts.
+/// hosts. The latter also has the ``HostCertificateIssuer``.
 struct ContentServers: Sendable {
     /// The port for other hosts, on the host's own address.
     static let peerPort = 7444
@@ -19,6 +19,7 @@ struct ContentServers: Sendable {
     let registration: HostRegistrationRecord
     let cache: ContentCache
     let site: SiteContentReader
+    let access: SiteAccess
     let effects: HostEffects
     let logger: Logger
     /// Returns whether this host reaches the hub, for its neighbours' ``HubProbe``.
@@ -26,27 +27,35 @@ struct ContentServers: Sendable {
 
     /// Serves containerd until it is cancelled.
     func serveMirror() async throws {
-        try await serve(.plaintext(host: "127.0.0.1", port: Self.mirrorPort), to: .containerRuntime)
+        try await serve(.plaintext(host: "127.0.0.1", port: Self.mirrorPort), content(for: .containerRuntime))
     }
 
     /// Serves the site whenever this is a control-plane host, until it is cancelled.
     func servePeers() async throws {
         let audience = ContentHandler.Audience.peers { [site] in try await site.allows($0, toRead: $1, isCached: $2) }
+        let handler = HostCertificateIssuer(
+            others: content(for: audience), namespace: registration.namespace,
+            site: { [access] in try await access.administrator() }, time: effects.time, random: effects.random,
+            logger: logger)
         while true {
             guard let current = try await peerConfiguration() else {
                 try await effects.time.sleep(for: .seconds(2))
                 continue
             }
-            try await runTogether([{ try await serve(current, to: audience) }, { try await untilReplaced(current) }])
+            try await runTogether([{ try await serve(current, handler) }, { try await untilReplaced(current) }])
         }
     }
 
-    private func serve(_ configuration: HTTPServer.Configuration, to audience: ContentHandler.Audience) async throws {
+    private func content(for audience: ContentHandler.Audience) -> any RequestHandler {
+        let content = ContentHandler(cache: cache, audience: audience, time: effects.time)
+        return HubProbe.Handler(others: content, reachability: reachability)
+    }
+
+    private func serve(_ configuration: HTTPServer.Configuration, _ handler: any RequestHandler) async throws {
         var configuration = configuration
         configuration.bodyLimit = 1 << 10
-        let content = ContentHandler(cache: cache, audience: audience, time: effects.time)
         try await HTTPServer(
-            configuration, handler: HubProbe.Handler(others: content, reachability: reachability),
+            configuration, handler: handler,
             authenticator: PeerAuthenticator(namespace: registration.namespace), logger: logger
         ).run()
     }

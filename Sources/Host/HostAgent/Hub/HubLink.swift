@@ -5,6 +5,7 @@ import KubeClient
 import Logging
 import PKI
 import ResourceClient
+import Snapshots
 
 /// The host's link to the hub: registration, certificate renewal, heartbeats, and a client that acts as this host.
 actor HubLink {
@@ -40,8 +41,12 @@ actor HubLink {
     private let versionContinuation: AsyncStream<String>.Continuation
     /// Whether the hub accepted the last heartbeat.
     private(set) var reachability = HealthSignal.unknown
-    /// What the hub last wanted of the host outside any cluster; `nil` until it has accepted a heartbeat.
+    /// The standalone task or the repair that the hub last wanted; `nil` until it has accepted a heartbeat.
     private(set) var standaloneSpec: HostSpec?
+    /// The restore that the hub asked the host to prepare in the last heartbeat that it accepted.
+    private(set) var restoreRequest: RestoreRequest?
+    /// Whether the host's cluster was restored without it, according to the last heartbeat that the hub accepted.
+    private(set) var isFenced = false
 
     init(_ configuration: AgentConfiguration, effects: HostEffects, logger: Logger) {
         self.init(
@@ -261,6 +266,17 @@ actor HubLink {
         return identity
     }
 
+    /// Returns a client of a bucket, through the site's proxy.
+    func snapshots(in bucket: SnapshotBucket, secret: Secret) throws -> BucketSnapshots {
+        try BucketSnapshots(bucket, secret: secret, time: time) { identity, url in
+            let origin = url.split(separator: "/").prefix(2).joined(separator: "//")
+            var routed = identity.routed(to: ProxyURL(origin)?.host ?? "", by: site)
+            // Any CA bundle replaces the system's trust store, which a public service needs.
+            if identity.caBundle.isEmpty { routed.caBundle = [] }
+            return try makeHTTPClient(routed)
+        }
+    }
+
     /// Returns why a heartbeat fails over a new connection with these properties; `nil` if it succeeds.
     func failureToConnect(with properties: SiteProperties) async throws -> String? {
         var identity = try await newIdentity(for: properties)
@@ -336,6 +352,8 @@ actor HubLink {
                 let response = try await post("heartbeat", [:], through: registeredHTTPClient)
                 requests = response["requests"]
                 standaloneSpec = HostSpec(task: response["task"].flatMap(HostTask.init(json:)))
+                restoreRequest = response["restore"].map { RestoreRequest(json: $0) }
+                isFenced = response["fenced"] == true
                 reachability = .healthy
                 if let version = response["resourceVersion"]?.stringValue { versionContinuation.yield(version) }
                 closedConnections = 0

@@ -1,25 +1,35 @@
+import ClusterControllers
 import CorbelAPI
 import Effects
 import HostStateMachine
 import Logging
+import PKI
 import ResourceClient
 
-/// Passes on the standalone task that comes with the hub's heartbeats, and reports its progress and the host's slots
-/// to the EdgeHost.
+/// Passes on the standalone task or the repair that comes with the hub's heartbeats, and reports its progress, the
+/// host's slots and an outage of its site to the EdgeHost.
 actor SystemLink {
     /// What the EdgeHost shows of a ``HostReport``.
     struct Status: Sendable, Hashable {
         var slots: SlotStatus
         /// `nil` unless the report is on the standalone task.
         var task: HostTaskStatus?
+        var outage: HostOutage?
+        var repair: HostTaskStatus?
 
         /// The hub limits the size of the status, and all hosts without a cluster share a budget for writes.
-        init(_ report: HostReport, taskID: String?) {
+        init(_ report: HostReport, taskID: String?, refusal: HostTaskStatus?) {
             slots = report.slotStatus
-            guard var task = report.task, task.id == taskID else { return }
+            task = report.task.flatMap { $0.id == taskID ? Self.abridged($0) : nil }
+            outage = report.outage
+            repair = (refusal ?? report.repair).map(Self.abridged)
+        }
+
+        private static func abridged(_ status: HostTaskStatus) -> HostTaskStatus {
+            var task = status
             task.message = String(task.message.prefix(1000))
             task.progress = task.progress.map { $0 / 10 * 10 }
-            self.task = task
+            return task
         }
     }
 
@@ -30,8 +40,10 @@ actor SystemLink {
     private let logger: Logger
     /// The ID of the last standalone task. One that is past its gate continues after the hub has withdrawn it.
     private var taskID: String?
+    /// Why the assigned repair was not passed on.
+    private var refusal: HostTaskStatus?
     private var delivered: Status?
-    /// The uptime before which a failed delivery is not repeated.
+    /// The uptime before which a failed request is not repeated.
     private var pausedUntil = Duration.zero
 
     init(
@@ -45,21 +57,56 @@ actor SystemLink {
     }
 
     /// Runs until it is cancelled. It makes a request only when there is something new to report.
-    func run(_ send: @Sendable (HostEvent) -> Void) async throws {
+    func run(settings: SettingsReader, _ send: @Sendable (HostEvent) -> Void) async throws {
         var known: HostSpec?
         while true {
-            if let spec = await hub.standaloneSpec, spec != known {
+            if let spec = await hub.standaloneSpec, spec != known, await prepare(spec.task, in: settings) {
                 known = spec
-                taskID = spec.task?.id ?? taskID
-                send(.standaloneSpecChanged(spec))
+                if let task = spec.task, !task.isRepair { taskID = task.id }
+                send(.standaloneSpecChanged(refusal == nil ? spec : HostSpec()))
             }
             await deliver()
             try await time.sleep(for: .seconds(2))
         }
     }
 
-    /// Delivers the progress of a standalone task before the machine goes down.
-    func deliverProgress() async { if taskID != nil { await deliver() } }
+    /// Saves the settings that a repair needs, or refuses it. Returns `false` if that has to be tried again.
+    private func prepare(_ task: HostTask?, in settings: SettingsReader) async -> Bool {
+        refusal = nil
+        guard let task, task.isRepair else { return true }
+        guard time.uptime >= pausedUntil else { return false }
+        do {
+            try await settings.prepare(forRepairWith: signedRevision(of: task))
+        } catch let error as StatusError where error.reason == .invalid {
+            refusal = HostTaskStatus(
+                id: task.id, phase: .refused, reason: .invalidTask, message: error.message, since: time.now)
+        } catch {
+            pausedUntil = time.uptime + .seconds(30)
+            logger.warning("cannot read the revision of a repair", metadata: ["error": "\(error)"])
+            return false
+        }
+        return true
+    }
+
+    /// - Throws: `invalid` unless the hub has signed a revision that describes exactly the task's target.
+    private func signedRevision(of task: HostTask) async throws -> ClusterRevision {
+        guard let target = task.target, let verifier = await hub.revisionKey else {
+            throw StatusError(.invalid, "a repair needs a target, and the key that signs the hub's revisions")
+        }
+        let revisionKey = ClusterRevision.key(namespace: key.namespace, name: target.revision)
+        let revision = ClusterRevision(try await hub.client().get(revisionKey))
+        try verifier.check(revision, as: revisionKey)
+        guard revision.hostState == target else {
+            throw StatusError(.invalid, "the task's target differs from the signed revision \(revision.name)")
+        }
+        return revision
+    }
+
+    /// Delivers the progress of a task from the hub before the machine goes down.
+    func deliverProgress() async {
+        let isRepairing = await machine.report?.task?.isRepair == true
+        if taskID != nil || isRepairing { await deliver() }
+    }
 
     private func deliver() async {
         // The hub may return from a backup, without the last report.
@@ -68,13 +115,15 @@ actor SystemLink {
             return
         }
         guard time.uptime >= pausedUntil, let report = await machine.report else { return }
-        let status = Status(report, taskID: taskID)
+        let status = Status(report, taskID: taskID, refusal: refusal)
         guard status != delivered else { return }
         do {
             let client = await hub.client()
             let stored = EdgeHost(try await client.get(key))
             var host = stored
             host.slots = status.slots
+            host.outage = status.outage
+            host.repairStatus = status.repair
             if let task = status.task { host.taskStatus = task }
             if host != stored { _ = try await client.updateStatus(host, by: "corbel-agent") }
             delivered = status

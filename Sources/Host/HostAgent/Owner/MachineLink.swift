@@ -37,6 +37,7 @@ actor MachineLink {
     private(set) var report: HostReport?
     /// The host's health at the last check; `nil` before the first one.
     private var verdict: HealthVerdict?
+    private var health = HealthReport()
     private var stageFailure: String?
     /// The state of the host's datastore member; `nil` if it is unreachable.
     private var datastore: DatastoreStatus?
@@ -72,6 +73,13 @@ actor MachineLink {
     func owner() -> (name: String, client: any ResourceClient, namespace: String)? {
         guard let client, let machine else { return nil }
         return (ownerName, client, machine.namespace)
+    }
+
+    /// Returns what was last recorded, as metrics.
+    func metrics(isLeader: Bool) -> HostMetrics {
+        HostMetrics(
+            host: hostName, cluster: machine?.clusterName ?? "", report: report, health: health, resources: resources,
+            isLeader: isLeader)
     }
 
     /// Watches the machine until it is cancelled, and calls `changed` with each new spec.
@@ -154,6 +162,7 @@ actor MachineLink {
     func record(_ observation: HostObservation) {
         // The site's controllers watch system pods themselves, and a restart of one is no fault of the machine.
         verdict = HealthVerdict.evaluate(observation.health, requiringSystemPods: false)
+        health = observation.health
         stageFailure = if case .failing(let message) = observation.health.stages { message } else { nil }
         hasDatastoreMember = observation.hasDatastoreMember ?? hasDatastoreMember
         failedDatastoreChecks = observation.health.datastoreMember == .healthy ? 0 : failedDatastoreChecks + 1

@@ -9,8 +9,9 @@ struct OwnerClients: Sendable {
 
     func inOrder() async -> [(name: String, client: any ResourceClient)] {
         var owners: [(name: String, client: any ResourceClient)] = []
-        // A site whose CA cannot be read counts as unknown.
-        if let site = try? await access.host() { owners.append(("site", site)) }
+        // A site whose CA cannot be read counts as unknown. That of a fenced host may be what the lost hosts of
+        // a restored cluster have started again, and would hide the hub's reset.
+        if await !hub.isFenced, let site = try? await access.host() { owners.append(("site", site)) }
         owners.append((Self.hub, await hub.client()))
         return owners
     }

@@ -35,7 +35,7 @@ struct HostLogs: Sendable {
         // The logs matter most when the disk fails.
         let distribution = (try? await effects.files.installedDistribution()) ?? Distributions.default
         for (line, limit) in Self.commands(ofLast: seconds, sources: distribution.logSources) {
-            text += "\n$ \(line)\n" + CredentialMask.mask(await output(of: line, limit))
+            text += "\n$ \(line)\n" + (await effects.commands.maskedOutput(of: line, limit: limit))
         }
         return text
     }
@@ -54,14 +54,17 @@ struct HostLogs: Sendable {
         }
         return text
     }
+}
 
-    private func output(of line: String, _ limit: Int) async -> String {
+extension CommandRunner {
+    /// Returns the last `limit` bytes that a line of the shell prints, with credentials masked, or why it cannot run.
+    func maskedOutput(of line: String, limit: Int) async -> String {
         let command = Command("sh", ["-c", "\(line) 2>&1 | tail --bytes=\(limit)"], outputLimit: limit)
         do {
-            return String(decoding: try await effects.commands.run(command).output, as: UTF8.self)
+            return CredentialMask.mask(String(decoding: try await run(command).output, as: UTF8.self))
         } catch {
             // What the other commands print may still help.
-            return "\(error)\n"
+            return CredentialMask.mask("\(error)\n")
         }
     }
 }

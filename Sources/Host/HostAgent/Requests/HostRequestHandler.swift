@@ -4,7 +4,8 @@ import Effects
 import HostStateMachine
 import Logging
 
-/// Handles the requests that users send to this host through the hub: it sends its logs, or restarts.
+/// Handles the requests that users send to this host through the hub: it sends its logs or the state of its site,
+/// or restarts.
 struct HostRequestHandler: Sendable {
     /// How many times the host tries to send a response: logs are long, and a link may be slow or expensive.
     private static let attempts = 3
@@ -22,18 +23,20 @@ struct HostRequestHandler: Sendable {
     /// Runs until it is cancelled.
     func run() async throws {
         // Reading the logs from a failing disk may never end, and must not prevent a restart.
-        try await runTogether([{ try await poll("logs") }, { try await poll("restart") }])
+        try await runTogether([{ try await poll(["logs", "site-state"]) }, { try await poll(["restart"]) }])
     }
 
-    /// Handles the requests of a kind until it is cancelled.
-    private func poll(_ kind: String) async throws {
-        var id = ""
-        var attempts = 0
+    /// Handles the requests of these kinds, one at a time, until it is cancelled.
+    private func poll(_ kinds: [String]) async throws {
+        var remainingAttempts: [String: (id: String, count: Int)] = [:]
         while true {
             // The hub repeats a request until the response arrives.
-            if let request = await hub.requests?[kind], let newest = request["id"]?.stringValue {
-                if newest != id { (id, attempts) = (newest, Self.attempts) }
-                if attempts > 0 { attempts = try await handle(request, id) ? 0 : attempts - 1 }
+            for kind in kinds {
+                guard let request = await hub.requests?[kind], let id = request["id"]?.stringValue else { continue }
+                let attempts = remainingAttempts[kind].flatMap { $0.id == id ? $0.count : nil } ?? Self.attempts
+                guard attempts > 0 else { continue }
+                let isDone = try await handle(request, id)
+                remainingAttempts[kind] = (id, isDone ? 0 : attempts - 1)
             }
             try await effects.time.sleep(for: Self.interval)
         }
@@ -57,6 +60,7 @@ struct HostRequestHandler: Sendable {
             let logs = HostLogs(name: configuration.name, report: await machine.report, effects: effects)
             return await logs.text(ofLast: seconds)
         }
+        if request["site"]?.boolValue == true { return await SiteState(effects: effects).text() }
         guard let boot = request["bootID"]?.stringValue else { return "its agent is too old for this request" }
         do {
             if boot == bootID { try await HostFailure.mapping(restart) }

@@ -25,6 +25,8 @@ public struct AgentConfiguration: Sendable, Hashable {
     public var namespace: String
     /// The port on 127.0.0.1 at which the host reaches its site's API servers, whichever of them are up.
     public var balancerPort: Int
+    /// The port of `/metrics` on the host's address; `nil` if it is turned off.
+    public var metricsPort: Int?
     public var heartbeatInterval: Duration
     public var healthInterval: Duration
     /// Fields that this version does not know. They do not keep the agent from starting: the file outlives updates of
@@ -34,9 +36,10 @@ public struct AgentConfiguration: Sendable, Hashable {
     /// The fields `logLevel` and `host` are read by the agent's executable.
     private static let fields = [
         "name", "address", "dataDirectory", "hub", "tokenFile", "namespace", "balancerPort",
-        "heartbeatSeconds", "healthSeconds", "logLevel", "host",
+        "metricsPort", "heartbeatSeconds", "healthSeconds", "logLevel", "host",
     ]
 
+    private static let defaultMetricsPort = 7446
     private static let hubFields = ["url", "caFile", "connections"]
 
     /// - Throws: `invalid`, naming every field that is wrong.
@@ -86,10 +89,9 @@ public struct AgentConfiguration: Sendable, Hashable {
         tokenFile = token.isEmpty ? nil : token
         let project = name("namespace", required: false)
         namespace = project.isEmpty ? "default" : project
-        balancerPort = json["balancerPort"]?.intValue ?? NodeSpecification.defaultBalancerPort
-        if let given = json["balancerPort"], !(1...65535).contains(balancerPort) || given.intValue == nil {
-            problems.append(.invalid("balancerPort", given, "must be a port from 1 to 65535"))
-        }
+        balancerPort = Self.port("balancerPort", in: json, from: 1, &problems) ?? NodeSpecification.defaultBalancerPort
+        let metrics = Self.port("metricsPort", in: json, from: 0, &problems) ?? Self.defaultMetricsPort
+        metricsPort = metrics == 0 ? nil : metrics
         heartbeatInterval = seconds("heartbeatSeconds", default: Int(Defaults.heartbeatInterval.components.seconds))
         healthInterval = seconds("healthSeconds", default: 5)
         if !hubURL.isEmpty, !hubURL.hasPrefix("https://") {
@@ -98,5 +100,13 @@ public struct AgentConfiguration: Sendable, Hashable {
         guard problems.isEmpty else {
             throw StatusError.invalid(GroupKind("", "AgentConfiguration"), self.name, problems)
         }
+    }
+
+    private static func port(_ field: String, in json: JSONValue, from low: Int, _ problems: inout [FieldError]) -> Int?
+    {
+        guard let given = json[field] else { return nil }
+        if let port = given.intValue, (low...65535).contains(port) { return port }
+        problems.append(.invalid(field, given, "must be a port from \(low) to 65535"))
+        return nil
     }
 }

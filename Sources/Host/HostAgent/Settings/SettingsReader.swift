@@ -82,7 +82,27 @@ struct SettingsReader: Sendable {
         guard let fresh = try await fetch(state) else { return }
         var next = Self.withoutKeys(fresh)
         next["revision"] = .string(state.revision)
-        if (try? await record.nextSettings()) != next { try await record.save(nextSettings: next) }
+        let saved = try? await record.nextSettings()
+        // A site that returns during a repair still has its task from before.
+        if let repaired = saved?["repair"]?.stringValue,
+            ObjectName.order(ofRevision: state.revision) < ObjectName.order(ofRevision: repaired)
+        {
+            return
+        }
+        if saved != next { try await record.save(nextSettings: next) }
+    }
+
+    /// Saves the settings for a repair: the host's current ones, with the values of a revision from the hub.
+    ///
+    /// - Throws: `invalid` if the host is no member of the revision's cluster.
+    func prepare(forRepairWith revision: ClusterRevision) async throws {
+        guard let current = SettingsHistory(json: try await record.settings()).last,
+            current["cluster"]?.stringValue == revision.clusterName
+        else { throw StatusError(.invalid, "the host is no member of the cluster \(revision.clusterName)") }
+        var next = Self.settings(revision, over: current)
+        next["revision"] = .string(revision.name)
+        next["repair"] = .string(revision.name)
+        try await record.save(nextSettings: next)
     }
 
     /// Returns the stages of a state without making its settings the current ones; none for a host without a cluster.
@@ -160,7 +180,7 @@ struct SettingsReader: Sendable {
             let machine = ObjectName.machine(configuration.name, of: revision.clusterName)
             let name = ObjectName.bootstrapSecret(machine)
             let secret = try await owner.client.get(Secret.key(namespace: owner.namespace, name: name))
-            return try Self.settings(revision, Secret(secret))
+            return Self.settings(revision, over: try Self.settings(in: Secret(secret)))
         } catch let error as StatusError where error.isTransient || error.reason == .notFound {
             return nil
         }
@@ -177,8 +197,8 @@ struct SettingsReader: Sendable {
         return settings
     }
 
-    private static func settings(_ revision: ClusterRevision, _ secret: Secret) throws -> JSONValue {
-        var settings = try Self.settings(in: secret)
+    private static func settings(_ revision: ClusterRevision, over base: JSONValue) -> JSONValue {
+        var settings = base
         // Copy the raw value: the typed field would read an unknown distribution as the default.
         settings["distribution"] = revision.json[path: ClusterRevision.fields.distribution.path]
         settings["kubernetesVersion"] = .string(revision.kubernetesVersion)

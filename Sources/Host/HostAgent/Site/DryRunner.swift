@@ -6,7 +6,8 @@ import Logging
 import ResourceClient
 import Revisions
 
-/// Applies the objects of planned revisions to the site's API server as a dry run, and tells the hub its verdicts.
+/// Applies the objects of planned revisions to the site's API server as a dry run, and tells the hub its verdicts. The
+/// hub requests the site's workloads in the same way.
 struct DryRunner: Sendable {
     /// The time after which the remaining objects get no verdict. The hub waits a little longer.
     private static let timeLimit = Duration.seconds(15)
@@ -24,9 +25,21 @@ struct DryRunner: Sendable {
         while true {
             let request = try await exchange(message)
             message = [:]
-            guard let id = request["id"], let objects = request["objects"]?.arrayValue else { continue }
-            let verdicts = try await verdicts(on: objects.map { Unstructured(json: $0) })
-            message = ["id": id, "verdicts": .array(verdicts.map(\.json))]
+            guard let id = request["id"] else { continue }
+            if let objects = request["objects"]?.arrayValue {
+                let verdicts = try await verdicts(on: objects.map { Unstructured(json: $0) })
+                message = ["id": id, "verdicts": .array(verdicts.map(\.json))]
+            } else if request["workloads"] != nil {
+                message = ["id": id, "workloads": try await workloads().json]
+            }
+        }
+    }
+
+    private func workloads() async throws -> SiteWorkloads {
+        do {
+            return try await WorkloadReporter(site: site).report()
+        } catch let error as StatusError {
+            return SiteWorkloads(omittedBecause: "its leader cannot read them: \(error.message)")
         }
     }
 

@@ -26,26 +26,34 @@ struct SiteAccess: Sendable {
     /// unknown. A host has this client even before it joins.
     ///
     /// The hub issues the host's certificate, which expires if the link is down for a month, and which the disk may
-    /// have damaged. A control-plane host then acts as the administrator.
+    /// have damaged. A control-plane host then acts as the administrator, and any other uses a certificate of the site.
     func host() async throws -> (any ResourceClient)? {
         guard let caBundle = try await directory.caBundle() else { return nil }
-        let identity = try await hub.identity(trusting: caBundle)
+        let identity = try await hostIdentity(trusting: caBundle)
         if !isUsable(identity), let administrator = try await administrator() { return administrator }
         let httpClient = try effects.httpClient(identity)
         return KubeClient(
             server: "https://\(balancer)", httpClient: httpClient, registry: .site, userAgent: "corbel-agent")
     }
 
-    /// Returns the identity with which this host reads the content of others; `nil` while the site is unknown. Once the
-    /// certificate from the hub has expired, it is that of kubelet, which the site renews.
+    /// Returns the identity with which this host reads the content of others; `nil` while the site is unknown. A host
+    /// without a valid certificate of its own uses that of kubelet.
     func peerIdentity() async throws -> ClientIdentity? {
         guard let caBundle = try await directory.caBundle() else { return nil }
-        let identity = try await hub.identity(trusting: caBundle)
+        let identity = try await hostIdentity(trusting: caBundle)
         if isUsable(identity) { return identity }
         return try await kubeconfigs.kubeconfig(at: effects.files.nodeLayout().nodeKubeconfig).identity
     }
 
-    private func isUsable(_ identity: ClientIdentity) -> Bool {
+    /// Returns the host's key with its certificate from the hub or, if that is not usable, with one from the site.
+    private func hostIdentity(trusting caBundle: [UInt8]) async throws -> ClientIdentity {
+        var identity = try await hub.identity(trusting: caBundle)
+        if !isUsable(identity), let issued = await directory.hostCertificate { identity.certificate = issued.bytes }
+        return identity
+    }
+
+    /// Whether the certificate is undamaged and has not expired.
+    func isUsable(_ identity: ClientIdentity) -> Bool {
         guard let info = try? CertificateInfo(pem: PEM(bytes: identity.certificate)) else { return false }
         return effects.time.now <= info.validity.notAfter
     }
@@ -60,6 +68,12 @@ struct SiteAccess: Sendable {
     /// Returns a client with all permissions; `nil` on a host outside the control plane.
     func administrator() async throws -> (any ResourceClient)? {
         try await client([effects.files.nodeLayout().adminKubeconfig])
+    }
+
+    /// Returns the name of the user as whom ``administrator()`` acts.
+    func administratorName() async throws -> String {
+        let kubeconfig = try await kubeconfigs.kubeconfig(at: effects.files.nodeLayout().adminKubeconfig)
+        return try CertificateInfo(pem: PEM(bytes: kubeconfig.certificate)).subject.commonName
     }
 
     /// Whether this host has the administrator's kubeconfig.

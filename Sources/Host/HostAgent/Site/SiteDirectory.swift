@@ -1,6 +1,7 @@
 import CorbelAPI
 import Distributions
 import Effects
+import PKI
 
 /// What this host knows of its site: the addresses of the API servers, their CA, and which are ready.
 ///
@@ -14,6 +15,8 @@ actor SiteDirectory {
     private var readiness = APIServerReadiness()
     /// Whether the agent is doing something that may restart this host's API server or datastore member.
     private var mayRestartOwnServer = false
+    /// The certificate that the site has issued for the host's key; see ``HostCertificateRequester``.
+    private(set) var hostCertificate: PEM?
 
     init(_ configuration: AgentConfiguration, files: any FileStore) {
         self.configuration = configuration
@@ -100,8 +103,11 @@ actor SiteDirectory {
         (known, isLoaded) = (site, true)
     }
 
+    func adopt(hostCertificate: PEM) { self.hostCertificate = hostCertificate }
+
     /// Forgets the site of a host that no longer belongs to a cluster.
     func forget() async throws {
+        hostCertificate = nil
         guard try await address() != nil else { return }
         try await files.remove(path)
         known = nil

@@ -61,16 +61,19 @@ struct SiteLeader: Sendable {
         try await SiteKinds(site: site, logger: logger).define()
         let runner = ControllerRunner(
             client: site, reconcilers: Reconcilers.site(term: term), time: effects.time, random: effects.random,
-            name: "corbel-site", logger: logger, reading: ClusterUpdateReconciler.probedObjects,
+            name: "corbel-site", logger: logger, reading: Reconcilers.siteQueries,
             layerContent: layerContent)
         let publisher = JoinPublisher(namespace: registration.namespace, effects: effects, site: site, logger: logger)
+        let policy = EditPolicyPublisher(namespace: registration.namespace, site: site, access: access, logger: logger)
         let dryRunner = DryRunner(
             hubURL: await hub.url, httpClient: { await hub.httpClient() }, site: site, time: effects.time,
             logger: logger)
         let endpoint = EndpointPublisher(
             host: EdgeHost.key(namespace: registration.namespace, name: registration.name), site: site,
             hub: { await hub.client() }, directory: access.directory, effects: effects, logger: logger)
-        try await runTogether([runner.run, { try await runLink(site) }, publisher.run, dryRunner.run, endpoint.run])
+        try await runTogether([
+            runner.run, { try await runLink(site) }, publisher.run, policy.run, dryRunner.run, endpoint.run,
+        ])
     }
 
     /// Exchanges with the hub whenever the link is up, until it is cancelled.

@@ -2,7 +2,8 @@ public import CorbelAPI
 
 /// A change to a host that the Kubernetes distribution turns into a sequence of steps.
 public enum HostProcedure: Sendable, Hashable {
-    case bootstrap(HostState)
+    /// Initializes or joins a cluster. With `restore`, initializes it from what the host has prepared under that ID.
+    case bootstrap(HostState, restore: String? = nil)
     /// Upgrades with the programs of the target before it becomes active, if it has another Kubernetes image or
     /// `fromNewSlot` is set. Otherwise upgrades with the active programs.
     case upgradeKubernetes(from: HostState, to: HostState, fromNewSlot: Bool = false)
@@ -19,6 +20,8 @@ public enum ConfigurationOccasion: Sendable, Hashable {
     /// A task applies the configuration or rolls back to it. Fails as `invalid` if the booted system has a different
     /// Kubernetes version. If `restartsNode` is false, a later step restarts the node service.
     case task(restartsNode: Bool)
+    /// A repair applies the configuration or rolls back to it, as far as that is possible without an API server.
+    case repair
 }
 
 /// A moment before or after the writing of the spare slot, at which the user's stages run. A host that joins a cluster
@@ -77,6 +80,8 @@ public struct HostAction: Sendable, Hashable, Identifiable {
         case renewCertificates(HostState, within: Duration?)
         /// Stops Kubernetes and wipes its data.
         case resetHost
+        /// Does the same for the restore with this ID, but keeps the datastore's data aside.
+        case resetHostForRestore(String)
         /// Deletes the saved addresses of the site's API servers. The hub supplies those of the next site.
         case forgetSite
         /// Updates the status of the HostMachine. A newer report replaces an undelivered one.

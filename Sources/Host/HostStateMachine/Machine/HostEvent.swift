@@ -56,7 +56,7 @@ public enum HostEvent: Sendable, Hashable {
     /// The agent has started. Of all events before this one, only the newest spec is kept.
     case started(HostFacts)
     case specChanged(HostSpec)
-    /// The hub has assigned or withdrawn a standalone task. A cluster's spec takes precedence.
+    /// The hub has assigned or withdrawn a standalone task or a repair. A cluster's spec takes precedence.
     case standaloneSpecChanged(HostSpec)
     /// The progress of a long action, in per cent.
     case progressed(HostAction.ID, percent: Int)

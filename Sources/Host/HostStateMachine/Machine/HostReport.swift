@@ -13,6 +13,9 @@ public struct HostReport: Sendable, Hashable {
     public var bootID: String
     /// The Kubernetes certificate that expires first; `nil` until the certificates have been checked.
     public var certificates: HostCertificates?
+    /// For the EdgeHost: that the site's Kubernetes is down, and the progress of the latest repair.
+    public var outage: HostOutage?
+    public var repair: HostTaskStatus?
 
     /// The slots, as the API shows them.
     public var slotStatus: SlotStatus {

@@ -10,7 +10,8 @@ extension HostStateMachine {
         if let variables = restoredTries() { return Effects(purpose: .tries, operations: writing(variables)) }
         if !isConfigured, !isConfigurationPostponed {
             if let state = configurationAtStart {
-                return Effects(purpose: .configuration, operations: [.applyConfiguration(state, at: .start)])
+                let occasion: ConfigurationOccasion = isRepairing ? .repair : .start
+                return Effects(purpose: .configuration, operations: [.applyConfiguration(state, at: occasion)])
             }
             isConfigured = true
         }
@@ -137,7 +138,7 @@ extension HostStateMachine {
     private func apply(_ progress: TaskProgress) -> [HostAction.Operation] {
         let task = progress.task
         switch (task.type, task.target) {
-        case (.bootstrap, let target?): return [.runSteps(.bootstrap(target))]
+        case (.bootstrap, let target?): return [.runSteps(.bootstrap(target, restore: task.parameters.restore))]
         case (.upgradeKubernetes, let target?), (.reboot, let target?), (.repave, let target?):
             guard let previous = progress.previous else { return [] }
             let fromNewSlot = progress.isUpgradingFromNewSlot && target.kubernetesImage == nil
@@ -151,7 +152,9 @@ extension HostStateMachine {
         case (.renewCertificates, _):
             let within = task.parameters.withinSeconds.map { Duration.seconds($0) }
             return progress.previous.map { [.renewCertificates($0, within: within)] } ?? []
-        case (.reset, _): return task.parameters.forgetsSite ? [.resetHost, .forgetSite] : [.resetHost]
+        case (.reset, _):
+            let reset = task.parameters.restore.map(HostAction.Operation.resetHostForRestore) ?? .resetHost
+            return task.parameters.forgetsSite ? [reset, .forgetSite] : [reset]
         default: return []
         }
     }
@@ -159,7 +162,8 @@ extension HostStateMachine {
     private func configure(_ state: HostState?, by task: HostTask) -> [HostAction.Operation] {
         // The other task types restart the node service themselves, or must not restart anything.
         let restartsNode = task.type == .repave || task.type == .upgradeKubernetes
-        return state.map { [.applyConfiguration($0, at: .task(restartsNode: restartsNode))] } ?? []
+        let occasion: ConfigurationOccasion = task.isRepair ? .repair : .task(restartsNode: restartsNode)
+        return state.map { [.applyConfiguration($0, at: occasion)] } ?? []
     }
 
     private func undo(_ progress: TaskProgress) -> [HostAction.Operation] {
@@ -219,9 +223,11 @@ extension HostStateMachine {
     }
 
     /// Whether rendering is still postponed. It also waits for the current task, which may remove the cause of the
-    /// failure.
+    /// failure, and after a repair for an API server.
     private var isConfigurationPostponed: Bool {
-        configurationPostponedUntil.map { moment.uptime < $0 || record.current != nil } ?? false
+        let awaitsAPIServer = outage != nil && record.finished.last?.isRepair == true
+        return configurationPostponedUntil.map { moment.uptime < $0 || record.current != nil || awaitsAPIServer }
+            ?? false
     }
 
     /// The state to render when the agent starts; `nil` if there is nothing to render, or if a step renders it.

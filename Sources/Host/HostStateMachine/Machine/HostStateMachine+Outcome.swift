@@ -21,7 +21,7 @@ extension HostStateMachine {
         case .setBootVariables(let write), .commit(let write):
             world?.blocks.apply(write)
             world?.variables = write.variables
-        case .resetHost: world?.hasDatastoreMember = false
+        case .resetHost, .resetHostForRestore: world?.hasDatastoreMember = false
         default: break
         }
         if let check = result.certificates { certificates.record(check, at: moment.uptime) }
@@ -299,11 +299,12 @@ extension HostStateMachine {
     ) {
         let irreversible = progress.cannotBeUndone.joined(separator: "; ")
         let tail = irreversible.isEmpty || phase == .done ? "" : "; cannot be undone: \(irreversible)"
-        persist(
-            .finished(
-                HostTaskStatus(
-                    id: progress.task.id, type: progress.task.type, phase: phase, cause: cause, reason: reason,
-                    message: message + tail,
-                    since: moment.now, result: progress.result)))
+        var status = HostTaskStatus(
+            id: progress.task.id, type: progress.task.type, phase: phase, cause: cause, reason: reason,
+            message: message + tail, since: moment.now, result: progress.result)
+        status.repairTarget = progress.repairTarget
+        // A repair leaves out what needs an API server, if there is none yet.
+        if progress.task.isRepair { postponeConfiguration() }
+        persist(.finished(status))
     }
 }

@@ -46,7 +46,23 @@ extension HostStateMachine {
             task: status, running: runningState(world), booted: world.booted, committed: world.variables.committed,
             slots: world.slots, failedImages: record.failedImages, fencingToken: record.fencingToken,
             bootID: world.bootID,
-            certificates: certificates.reported)
+            certificates: certificates.reported, outage: reportedOutage(world), repair: repairStatus)
+    }
+
+    private func reportedOutage(_ world: World) -> HostOutage? {
+        guard let outage, outage.isConfirmed else { return nil }
+        var reported = HostOutage()
+        reported.since = outage.start.now
+        reported.running = runningState(world)
+        return reported
+    }
+
+    /// The status of the repair that is running or assigned, or else of the last one.
+    private var repairStatus: HostTaskStatus? {
+        let id = assignedRepair?.id
+        if let progress = record.current, isRepairing || progress.task.id == id { return status(of: progress) }
+        if let refused, refused.id == id { return refused }
+        return record.finished.last { $0.id == id } ?? record.finished.last { $0.isRepair }
     }
 
     /// Returns the state that the host runs now. While a slot is on trial, that is the task's target.
@@ -70,9 +86,11 @@ extension HostStateMachine {
         if !retry.message.isEmpty, retry.attempts > 0 {
             message += " (attempt \(retry.attempts) failed: \(retry.message))"
         }
-        return HostTaskStatus(
+        var status = HostTaskStatus(
             id: progress.task.id, type: progress.task.type, phase: progress.step.phase, cause: progress.cause,
             reason: reason(of: progress), message: message, since: progress.since)
+        status.repairTarget = progress.repairTarget
+        return status
     }
 
     private func reason(of progress: TaskProgress) -> HostTaskStatus.Reason? {

@@ -29,6 +29,7 @@ extension HostStateMachine {
         batch = nil
         retry = Retry()
         health = HealthTracker()
+        outage = nil
         (reachesHub, failedBoot) = (false, facts.failedBoot)
         certificates = CertificateTracker()
         (isConfigured, configurationPostponedUntil, hasFailedBootVariables) = (false, nil, false)

@@ -5,6 +5,7 @@ import CorbelAPI
 extension HostStateMachine {
     /// - Returns: Cancellations of the actions in flight for a task that is no longer desired.
     mutating func reconcileSpec() -> [HostAction.Operation] {
+        if let cancellations = followRepair() { return cancellations }
         guard let spec else { return [] }
         restoreRunningState(spec)
         guard let task = spec.task else {
@@ -24,6 +25,10 @@ extension HostStateMachine {
             return []
         }
         if hasEnded(task.id) { return record.current.map { supersede($0) } ?? [] }
+        if let repaired = repair(undoneBy: task) {
+            refuse(task, .superseded, "the host has been repaired with the later revision \(repaired)")
+            return []
+        }
         return switchTo(task)
     }
 
@@ -36,13 +41,13 @@ extension HostStateMachine {
     }
 
     /// Whether `id` is the task that finished last. A task counts as new if it is assigned again after another one, or
-    /// after it was superseded.
+    /// after it was superseded. Repairs do not count as other tasks, since the site has not replaced its own.
     func hasEnded(_ id: String) -> Bool {
-        guard let last = record.finished.last, last.id == id else { return false }
-        return last.reason != .superseded
+        let start = record.finished.lastIndex { !$0.isRepair } ?? 0
+        return record.finished[start...].contains { $0.id == id && $0.reason != .superseded }
     }
 
-    private mutating func switchTo(_ task: HostTask) -> [HostAction.Operation] {
+    mutating func switchTo(_ task: HostTask) -> [HostAction.Operation] {
         let token = FencingToken(of: task)
         guard token >= record.fencingToken || task.isStandalone else {
             refuse(task, .staleFencingToken, staleMessage(token))
@@ -114,7 +119,7 @@ extension HostStateMachine {
 
     /// Drops a task that is still before its gate. Its running action is cancelled first. Whatever it wrote to the
     /// spare slot stays there, unbootable.
-    private mutating func supersede(_ current: TaskProgress) -> [HostAction.Operation] {
+    mutating func supersede(_ current: TaskProgress) -> [HostAction.Operation] {
         guard current.step.isBeforeGate else { return [] }
         if let batch {
             guard batch.purpose == .step, let id = batch.lastID, cancelled != id else { return [] }
@@ -220,6 +225,7 @@ extension HostStateMachine {
 
     /// Returns the problem with a task, naming the field; `nil` if the task is valid.
     private func problem(with task: HostTask) -> String? {
+        if task.isRepair, let text = problem(withRepair: task) { return text }
         if let image = task.target?.kubernetesImage, task.target?.kubernetesDigest == nil {
             return "spec.task.target.kubernetesImage: \"\(image)\" does not end in `@sha256:` and 64 hexadecimal digits"
         }

@@ -18,9 +18,10 @@ extension HostStateMachine {
 
     mutating func observe(_ report: HealthReport) {
         reachesHub = report.hub == .healthy
+        observeAPIServers(report)
         if reachesHub, world?.isOnTrial == true { record.current?.awaitsHub = false }
         guard let progress = record.current else { return }
-        var report = report
+        var report = isRepairing ? report.duringRepair : report
         if !progress.isValidatingBoot { report.stages = .healthy }
         if case .failing(let message) = report.stages, batch == nil { return stageOfBootFailed(message) }
         // Only a joining host becomes a datastore member. At any other time, the report may predate a reset.

@@ -97,7 +97,7 @@ public struct HostStateMachine: Sendable {
     public internal(set) var record = HostRecord()
     var world: World?
     var spec: HostSpec?
-    /// What the hub wants of a host without a cluster; `nil` until it has responded.
+    /// What the hub wants of a host without a cluster, or as a repair; `nil` until it has responded.
     var standaloneSpec: HostSpec?
     var moment = HostMoment(uptime: .zero, now: Timestamp(microseconds: 0))
 
@@ -105,6 +105,8 @@ public struct HostStateMachine: Sendable {
     var health = HealthTracker()
     /// Whether the hub accepted the last heartbeat.
     var reachesHub = false
+    /// `nil` while an API server is ready, and on a host outside the control plane.
+    var outage: Outage?
     var failedBoot = FailedBoot.neverStarted
     var retry = Retry()
     /// Whether the task has changed nothing since its gate opened.
@@ -152,7 +154,9 @@ public struct HostStateMachine: Sendable {
 
     /// How long the host must be healthy in the booted slot.
     var requiredHealthyTime: Duration {
-        world?.isOnTrial == true ? configuration.trialPeriod : configuration.settlePeriod
+        // A repair gives the API server time to start, before the hub turns to the next host.
+        let isUnproven = world?.isOnTrial == true || isRepairing && outage != nil
+        return isUnproven ? configuration.trialPeriod : configuration.settlePeriod
     }
 
     public var committed: Slot { world?.variables.committed ?? .a }

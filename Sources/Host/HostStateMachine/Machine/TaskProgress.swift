@@ -71,6 +71,9 @@ public struct TaskProgress: Sendable, Hashable {
         cannotBeUndone = []
     }
 
+    /// The target revision of a repair; `nil` for any other task.
+    var repairTarget: String? { task.isRepair ? task.target?.revision : nil }
+
     /// Whether Kubernetes ran before the task.
     var wasBootstrapped: Bool { previous.map { !$0.kubernetesVersion.isEmpty } ?? false }
 

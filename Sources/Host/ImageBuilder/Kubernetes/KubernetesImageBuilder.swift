@@ -7,7 +7,7 @@ public struct KubernetesImageBuilder: Sendable {
     /// The name of the image and of its pack, which selects the distribution.
     public static let packName = "edge-k8s"
 
-    static let programs = ["etcdctl", "etcdutl", "kubeadm", "kubectl", "kubelet"]
+    static let programs = ["etcd", "etcdctl", "etcdutl", "kubeadm", "kubectl", "kubelet"]
     static let optionalPrograms = ["crictl"]
     private static let units = [
         SystemFile("/usr/lib/systemd/system/kubelet.service", PackageResources.kubelet_service),

@@ -9,6 +9,8 @@ struct ClusterDetails: Sendable {
     var hosts: [EdgeHost] = []
     /// The unfinished updates, and the one to the desired revision.
     var updates: [ClusterUpdate] = []
+    /// The unfinished restores.
+    var restores: [ClusterRestore] = []
     /// Whether the user may change the cluster, which also requires that it is not being deleted.
     var mayEdit = false
     var mayDelete = false
@@ -30,6 +32,7 @@ struct ClusterDetails: Sendable {
         let project = "Project " + TenantName.shortName(object.namespace)
         var page = BasicPage(object.name, section: .fleet, subtitle: project, tabs: tabs) {
             if let notice = site.notice(now: now) { HTML.notice(notice) }
+            for restore in restores { RestorePage.notice(of: restore) }
             content()
         }
         let desired = updates.first { $0.key == object.desiredUpdateKey }
@@ -42,7 +45,7 @@ struct ClusterDetails: Sendable {
     private var tabs: [PageLink] {
         let others = [
             ("Machine Pools", "pools"), ("Layers", "layers"), ("Variables", "variables"), ("Events", "events"),
-            ("Updates", "updates"),
+            ("Updates", "updates"), ("Backups", "backups"), ("Alerts", "alerts"),
         ]
         return [PageLink("Overview", ConsolePath.cluster(object))]
             + others.map { PageLink($0.0, ConsolePath.cluster(object, page: $0.1)) }
@@ -52,6 +55,7 @@ struct ClusterDetails: Sendable {
         if mayConnect {
             HTML.button("Download Kubeconfig", link: ConsolePath.cluster(object, page: "kubeconfig"), icon: .download)
         }
+        HTML.button("Support Bundle", link: SupportBundlePage.path(of: object))
         if mayDelete {
             HTML.button("Delete", link: ConsolePath.cluster(object, page: "delete"), style: .danger, icon: .trash)
         }
@@ -69,6 +73,8 @@ extension ClusterDetails {
         let updateNames = Set(cluster.openUpdates + [cluster.desiredUpdateKey?.name].compactMap(\.self))
         updates = try await context.find(ClusterUpdate.self, in: project, names: updateNames.sorted())
         guard !cluster.isDeleting else { return }
+        restores = try await context.list(ClusterRestore.self, in: project)
+            .filter { $0.clusterName == cluster.name && !$0.isFinal }
         mayEdit = await context.may("patch", EdgeCluster.self, in: project, name: cluster.name)
         mayDelete = await context.may("delete", EdgeCluster.self, in: project, name: cluster.name)
         let roles = await KubeconfigForm.roles(for: cluster, context)

@@ -13,6 +13,7 @@ enum ClusterRoutes {
         .page(base + "/variables", VariablesTab.page),
         .page(base + "/events", EventsTab.page),
         .page(base + "/updates", UpdatesTab.page),
+        .page(base + "/backups", BackupsTab.page),
     ]
 
     private static let edits: [Route] = [
@@ -28,6 +29,16 @@ enum ClusterRoutes {
 
     private static let actions: [Route] = [
         .form(base + "/kubeconfig", page: KubeconfigForm.page, submit: KubeconfigForm.submit),
+        .page(base + "/support-bundle", SupportBundlePage.page),
+        .action(base + "/support-bundle", SupportBundlePage.request),
+        .get(base + "/support-bundle/download", SupportBundlePage.download),
+        .action(base + "/backups", SnapshotActions.take),
+        .form(base + "/backups/policy", page: BackupPolicyForm.page, submit: BackupPolicyForm.submit),
+        .get(base + "/backups/:snapshot/download", SnapshotActions.download),
+        .form(base + "/backups/:snapshot/delete", page: SnapshotActions.deletionPage, submit: SnapshotActions.delete),
+        .form(base + "/restore", page: RestoreForm.page, submit: RestoreForm.submit),
+        .page(base + "/restores/:restore", RestorePage.page),
+        .action(base + "/restores/:restore/cancel", RestorePage.cancel),
         .form(base + "/delete", page: ClusterDeletionForm.page, submit: ClusterDeletionForm.submit),
     ]
 }

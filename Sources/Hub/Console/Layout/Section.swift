@@ -2,6 +2,7 @@
 enum Section: String, Sendable, CaseIterable {
     case fleet = "Fleet"
     case hosts = "Hosts"
+    case alerts = "Alerts"
     case profiles = "Profiles"
     case packs = "Packs"
     case audit = "Audit log"
@@ -18,6 +19,7 @@ enum Section: String, Sendable, CaseIterable {
         switch self {
         case .fleet: ConsolePath.root
         case .hosts: ConsolePath.hosts
+        case .alerts: "/alerts"
         case .profiles: ConsolePath.profiles
         case .packs: ConsolePath.packs
         case .audit: ConsolePath.audit
@@ -35,6 +37,7 @@ enum Section: String, Sendable, CaseIterable {
         switch self {
         case .fleet: .cluster
         case .hosts: .host
+        case .alerts: .flag
         case .profiles: .layers
         case .packs: .pack
         case .audit: .list

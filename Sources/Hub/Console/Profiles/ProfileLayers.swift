@@ -35,6 +35,7 @@ struct ProfileLayers {
                 HTML.fact("Presets", layer.presets.joined(separator: ", "))
                 if layer.type == .addon { HTML.fact("Install priority", layer.priorityText) }
                 HTML.fact("Probes", layer.readyToProceed.map(\.name).joined(separator: ", "))
+                HTML.fact("Volume snapshots", layer.volumeSnapshots.map(\.name).joined(separator: ", "))
             }
             HTML(blocks)
         }

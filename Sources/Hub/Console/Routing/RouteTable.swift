@@ -9,7 +9,7 @@ struct RouteTable: Sendable {
     /// The routes of all sections. A new first segment also has to be added to `APIRequest.isForConsole`.
     static let all: [Route] = [
         FleetRoutes.all, ClusterRoutes.all, UpdateRoutes.all, HostRoutes.all, ProfileRoutes.all, PackRoutes.all,
-        SignInRoutes.all, SettingsRoutes.all, AuditRoutes.all, SystemRoutes.all, [Theme.route],
+        SignInRoutes.all, SettingsRoutes.all, AuditRoutes.all, SystemRoutes.all, AlertPages.routes, [Theme.route],
     ].flatMap(\.self)
 
     private let routes: [Route]

@@ -10,10 +10,13 @@ struct ApprovalForm {
 
     /// Whether there is anything to approve.
     var isNeeded: Bool {
-        !update.isAborted && (update.awaitsApproval || update.awaitsWindow || update.missingDowntime != nil)
+        guard !update.isAborted else { return false }
+        return update.awaitsApproval || update.awaitsWindow || update.missingDowntime != nil
+            || update.awaitsRepairApproval
     }
 
     var title: String {
+        if update.awaitsRepairApproval { return "Kubernetes is down: this change runs only as a repair" }
         if update.awaitsWindow { return "This change waits for a maintenance window" }
         return update.isApproved ? "The downtime requires approval" : "This change requires approval"
     }
@@ -26,6 +29,7 @@ struct ApprovalForm {
         // What was ticked for another plan does not count for this one.
         if form["plan"] != fingerprint { form.fields = nil }
         let urgency = "It is urgent: hosts may go down at any time, from now on"
+        let repair = "Repair: the hub updates the control-plane hosts now, one at a time and without a drain"
         return form.render(submit: update.awaitsWindow ? "Start now" : "Approve this change") {
             // If these change while the user reads the plan, the script stops the live updates and disables the form.
             HTML.hidden("revision", update.toRevision)
@@ -33,6 +37,7 @@ struct ApprovalForm {
             if let downtime = update.missingDowntime {
                 form.checkbox("downtime", "I approve the downtime: \(downtime)", isRequired: true)
             }
+            if update.awaitsRepairApproval { form.checkbox("repair", repair, isRequired: update.isApproved) }
             if hasWindow { form.checkbox("outsideWindows", urgency, isRequired: update.awaitsWindow) }
         }
     }
@@ -49,7 +54,7 @@ struct ApprovalForm {
         }
         let approval = Approval(
             by: user, time: now, allowsDowntime: form["downtime"] == "yes",
-            ignoresWindows: form["outsideWindows"] == "yes")
+            ignoresWindows: form["outsideWindows"] == "yes", isRepair: form["repair"] == "yes")
         return try approval.patch(update)
     }
 }

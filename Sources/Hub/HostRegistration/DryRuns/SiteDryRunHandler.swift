@@ -5,9 +5,9 @@ public import ResourceClient
 
 /// The end of ``SiteDryRuns`` that a site's leader calls, in a loop.
 ///
-///     POST /dry-runs/v1alpha1/exchange   {"id"?, "verdicts"?} -> {"id"?, "objects"?}
+///     POST /dry-runs/v1alpha1/exchange   {"id"?, "verdicts"?, "workloads"?} -> {"id"?, "objects"?, "workloads"?}
 ///
-/// The request has the verdicts on the previous objects. The response comes when there are new objects, or without any
+/// The request has what the previous response asked for. The response comes when the hub needs more, or is empty
 /// after ``holdTime``. Only a host that may write its cluster's status may call it.
 public struct SiteDryRunHandler: RequestHandler {
     private static let holdTime = Duration.seconds(240)

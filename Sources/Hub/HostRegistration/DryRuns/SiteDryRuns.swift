@@ -2,7 +2,8 @@ public import CorbelAPI
 public import Effects
 import Synchronization
 
-/// Passes objects to the leaders of sites, which apply them as a dry run, and returns their verdicts.
+/// Passes objects to the leaders of sites, which apply them as a dry run, and returns their verdicts. It requests
+/// their workloads in the same way.
 ///
 /// The hub has no credentials for a site and cannot dial in, so each leader keeps one request open
 /// (``SiteDryRunHandler``). A site that has none open at this hub is not waited for.
@@ -36,10 +37,22 @@ public final class SiteDryRuns: Sendable {
     /// Returns the site's verdicts in the order of the objects, which may end early. They are empty if the site is not
     /// connected to this hub, is busy, or does not respond in time.
     public func verdicts(on objects: [Unstructured], at cluster: ObjectKey) async throws -> [JSONValue] {
-        guard !objects.isEmpty, isConnected(cluster) else { return [] }
+        guard !objects.isEmpty else { return [] }
+        let message: JSONValue = ["objects": .array(objects.map(\.json))]
+        return try await response(to: message, from: cluster)?["verdicts"]?.arrayValue ?? []
+    }
+
+    /// Returns the site's report of its workloads; `nil` if it is not connected, is busy, or does not respond in time.
+    public func workloads(at cluster: ObjectKey) async throws -> JSONValue? {
+        try await response(to: ["workloads": true], from: cluster)?["workloads"]
+    }
+
+    private func response(to message: JSONValue, from cluster: ObjectKey) async throws -> JSONValue? {
+        guard isConnected(cluster) else { return nil }
         // With the time, a response to an earlier run of the hub cannot match.
         let id = "\(time.now.rfc3339)/\(count.add(1, ordering: .relaxed).newValue)"
-        let body: JSONValue = ["id": .string(id), "objects": .array(objects.map(\.json))]
+        var body = message
+        body["id"] = .string(id)
         let request = Request(id: id, body: body.encoded)
         let arrival = update(cluster) { site -> Signal? in
             guard site.requests.count < Self.openLimit else { return nil }
@@ -47,17 +60,17 @@ public final class SiteDryRuns: Sendable {
             defer { site.arrival = Signal() }
             return site.arrival
         }
-        guard let arrival else { return [] }
+        guard let arrival else { return nil }
         defer { update(cluster) { $0.requests.removeAll { $0.id == id } } }
         arrival.send()
         let response = try await time.result(within: Self.timeout) { await request.response.next() }
-        return response.flatMap { try? JSONValue(parsing: $0) }?.arrayValue ?? []
+        return response.flatMap { try? JSONValue(parsing: $0) }
     }
 
     /// Whether the site waits for objects, or is working on some.
     func isConnected(_ cluster: ObjectKey) -> Bool { sites.withLock { $0[cluster] != nil } }
 
-    /// Delivers a site's verdicts, if `message` has any, and waits for its next objects.
+    /// Delivers a site's response, if `message` is one, and waits for its next request.
     ///
     /// - Returns: `nil` if the task is cancelled.
     func exchange(_ message: JSONValue, with cluster: ObjectKey) async -> [UInt8]? {
@@ -67,7 +80,7 @@ public final class SiteDryRuns: Sendable {
             return site.requests.first { $0.id == message["id"]?.stringValue }
         }
         defer { update(cluster) { $0.listeners -= 1 } }
-        _ = await answered?.response.send((message["verdicts"] ?? []).encoded)
+        _ = await answered?.response.send(message.encoded)
         while !Task.isCancelled {
             let (body, arrival) = update(cluster) { site -> ([UInt8]?, Signal) in
                 guard let index = site.requests.firstIndex(where: { $0.body != nil }) else {

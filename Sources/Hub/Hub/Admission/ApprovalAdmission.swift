@@ -60,6 +60,9 @@ struct ApprovalAdmission: AdmissionPlugin {
                 "spec.approval.revision", approval.revision.encodedField ?? .null,
                 "must be \(update.toRevision), the update's target revision")
         }
+        if approval.isRepair, !approval.allowsDowntime {
+            return .invalid("spec.approval.downtime", .bool(false), "must be true, because a repair drains no host")
+        }
         // Otherwise the rollout would start, and then wait halfway through for the approval of the downtime.
         guard !approval.allowsDowntime, let downtime = update.plan.downtime else { return nil }
         return .invalid(

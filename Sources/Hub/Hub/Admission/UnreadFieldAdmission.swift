@@ -17,18 +17,9 @@ struct UnreadFieldAdmission: AdmissionPlugin {
         MachineHealthCheck.groupKind: ["checks.unhealthyMachineConditions", "remediation"],
     ]
 
-    let kinds: Set<GroupKind>? = Set(UnreadFieldAdmission.unread.keys).union([
-        ClusterProfile.groupKind, EtcdSnapshot.groupKind,
-    ])
+    let kinds: Set<GroupKind>? = Set(UnreadFieldAdmission.unread.keys).union([ClusterProfile.groupKind])
 
-    func admit(_ request: AdmissionRequest) throws -> Unstructured {
-        guard request.object.hasKind(EtcdSnapshot.groupKind), request.old == nil, !request.isFromHub else {
-            return request.object
-        }
-        throw StatusError.forbidden(
-            request.definition.groupResource, request.object.name,
-            "a site creates EtcdSnapshots itself before a minor upgrade, and takes none on request")
-    }
+    func admit(_ request: AdmissionRequest) -> Unstructured { request.object }
 
     func warnings(_ request: AdmissionRequest) -> [String] {
         guard request.subresource.isEmpty, !request.isFromHub else { return [] }

@@ -31,6 +31,8 @@ struct HostSystemReconciler: Reconciler {
         guard let stored = snapshot.get(EdgeHost.self, namespace: key.namespace, name: key.name),
             stored.system != nil || stored.assignedTask != nil
         else { return .done }
+        // `SiteRepair` withdraws its task too, but not from a host that has left the control plane.
+        if stored.assignedTask?.isRepair == true, stored.outage != nil { return .done }
         var host = stored
         if let system = host.system, isFree(host, in: snapshot) {
             let task = Self.task(for: system, of: host, now: now)

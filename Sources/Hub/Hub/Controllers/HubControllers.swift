@@ -1,5 +1,6 @@
 import APIMachinery
 import APIServer
+import Alerts
 import ClusterControllers
 import ContentStore
 import ControlLoop
@@ -8,6 +9,7 @@ import CorbelAPI
 import EdgeClusterController
 import Effects
 import Logging
+import PKI
 import Planning
 import Registry
 import ResourceClient
@@ -25,6 +27,7 @@ struct HubControllers: Sendable {
     let registry: Registry
     let resolver: HubResolver
     let catalogs: CatalogSync
+    let notifier: Notifier
     /// Runs under the lease if several hubs share a store; `nil` if ``HubServer`` runs it without one.
     let housekeeping: Housekeeping?
     let time: any TimeSource
@@ -45,11 +48,12 @@ struct HubControllers: Sendable {
             let forecasts = rehearser.map {
                 ForecastService(
                     client: client, rehearser: $0, imageBytes: registry.size(ofImage:in:),
-                    embedded: resolver.layers.embedded, checkContent: resolver.check(_:of:), time: time, logger: logger)
+                    embedded: resolver.layers.embedded, checkContent: resolver.check(_:of:),
+                    workloads: resolver.workloads(at:), time: time, logger: logger)
             }
-            let images = ImageArrivals(client: client, checker: resolver.checker, time: time, logger: logger)
+            let outdated = OutdatedForecasts(client: client, checker: resolver.checker, time: time, logger: logger)
             try await runTogether([
-                runner.run, catalogs.run, background.run, housekeeping?.run, forecasts?.run, images.run,
+                runner.run, catalogs.run, background.run, housekeeping?.run, forecasts?.run, outdated.run, notifier.run,
             ])
         }
     }
@@ -57,7 +61,15 @@ struct HubControllers: Sendable {
     private func reconcilers(_ term: LeadershipTerm, _ resolver: BackgroundResolver) -> [any Reconciler] {
         Reconcilers.hub(resolver: resolver, readYAML: Self.readYAML)
             + Reconcilers.bootstrap(term: term) + ProfileProtectionReconciler.all
-            + [HostSystemReconciler(), HostSiteReconciler()]
+            + [
+                HostSystemReconciler(), HostSiteReconciler(), SnapshotReconciler(generateKey: Self.snapshotKey),
+                AlertReconciler(),
+            ]
+    }
+
+    private static func snapshotKey() -> (identity: String, recipient: String) {
+        let identity = AgeIdentity()
+        return (identity.secretText, identity.recipient.description)
     }
 
     private static func readYAML(_ text: String) throws(YAMLSyntaxError) -> JSONValue {

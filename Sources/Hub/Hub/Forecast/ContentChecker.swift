@@ -27,6 +27,12 @@ struct ContentChecker: Sendable {
         return check
     }
 
+    /// Requests the report of a site's workloads.
+    func workloads(at cluster: ObjectKey) async throws -> SiteWorkloads {
+        try await dryRuns.workloads(at: cluster).map { SiteWorkloads(received: $0) }
+            ?? SiteWorkloads(omittedBecause: "its leader is not connected to this hub, or has not responded")
+    }
+
     /// Returns the revision that a cluster runs; `nil` if it runs none yet.
     func running(in cluster: EdgeCluster) async throws -> ClusterRevision? {
         let stored = try await client.find(EdgeCluster.self, namespace: cluster.namespace, name: cluster.name)

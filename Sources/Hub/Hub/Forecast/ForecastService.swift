@@ -18,6 +18,8 @@ struct ForecastService: Sendable {
     let embedded: @Sendable (ClusterRevision) async throws -> ClusterRevision
     /// Checks the objects and container images of a cluster's next revision.
     let checkContent: @Sendable (ClusterRevision, EdgeCluster) async throws -> ContentCheck
+    /// Requests the workloads of a cluster from its site.
+    let workloads: @Sendable (ObjectKey) async throws -> SiteWorkloads
     let time: any TimeSource
     let logger: Logger
 
@@ -114,6 +116,10 @@ struct ForecastService: Sendable {
         case .failure(let failure): return .refused(failure)
         case .success(var change):
             change.kubernetesImageBytes = kubernetes.bytes
+            if change.cluster.isAtSite, SiteWorkloads.affects(change.plan) {
+                change.site = try await workloads(change.cluster.key)
+            }
+            let content = change.site.adding(to: content, for: change.plan)
             let outcome = try await rehearsal(of: change, for: update)
             guard case .forecast(let forecast)? = outcome else { return outcome }
             let hosts = try await client.find(

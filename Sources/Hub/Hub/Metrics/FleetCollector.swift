@@ -17,14 +17,14 @@ struct FleetCollector: Sendable {
 
     /// Returns a gauge for every family, from the objects' samples and `extraSamples`. Samples with the same labels are
     /// summed.
-    func gauges(with extraSamples: [MetricSample]) -> [Gauge] {
+    func gauges(with extraSamples: [MetricSample]) -> [Metric] {
         var sums: [MetricFamily: [[String]: Int]] = [:]
         for group in [extraSamples] + samples.values {
             for sample in group { sums[sample.family, default: [:]][sample.labels, default: 0] += sample.value }
         }
         return MetricFamily.allCases.map { family in
             let values = (sums[family] ?? [:]).sorted { $0.key.lexicographicallyPrecedes($1.key) }
-            return Gauge(
+            return Metric(
                 family.rawValue, family.descriptor.help, labels: family.descriptor.labels,
                 values: values.map { ($0.key, $0.value) })
         }

@@ -40,7 +40,7 @@ final class FleetMetrics: Sendable {
         }
     }
 
-    func gauges(customCertificateExpiry: Timestamp? = nil) async -> [Gauge] {
+    func gauges(customCertificateExpiry: Timestamp? = nil) async -> [Metric] {
         var hubSamples = await directory.certificateSamples()
         if let expiry = customCertificateExpiry {
             hubSamples.append(MetricSample(.certificates, ["", "", "custom"], expiry))
@@ -53,7 +53,7 @@ final class FleetMetrics: Sendable {
         if let free = try? await directory.files.freeBytes(at: directory.path) {
             hubSamples.append(MetricSample(.freeSpace, [], Int(free)))
         }
-        return collector.withLock { $0 }.gauges(with: hubSamples)
+        return collector.withLock { $0 }.gauges(with: hubSamples) + (await Metric.ofProcess(directory.files))
     }
 }
 

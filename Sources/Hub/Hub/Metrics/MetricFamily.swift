@@ -3,7 +3,10 @@ enum MetricFamily: String, CaseIterable {
     case hosts = "corbel_hosts"
     case unreachableHosts = "corbel_host_unreachable_since_timestamp_seconds"
     case clusters = "corbel_clusters"
+    case clusterInfo = "corbel_cluster_info"
+    case clusterHosts = "corbel_cluster_hosts"
     case unhealthyClusters = "corbel_cluster_unhealthy"
+    case failingChecks = "corbel_cluster_check_failing"
     case updates = "corbel_updates"
     case blockedUpdates = "corbel_update_created_timestamp_seconds"
     case certificates = "corbel_certificate_expiry_timestamp_seconds"
@@ -17,8 +20,13 @@ enum MetricFamily: String, CaseIterable {
             (["namespace", "cluster", "host"], "Unix time since which a ready or in-use host is unreachable.")
         case .clusters:
             (["namespace", "phase", "health"], "Number of clusters by phase and health.")
+        case .clusterInfo:
+            (["namespace", "cluster", "phase", "health", "kubernetes"], "1 for each cluster whose Kubernetes runs.")
+        case .clusterHosts: (["namespace", "cluster", "ready"], "Number of such a cluster's hosts by readiness.")
         case .unhealthyClusters:
             (["namespace", "cluster", "reason"], "1 if the cluster is Red or its site is unreachable.")
+        case .failingChecks:
+            (["namespace", "cluster", "check", "level"], "1 for each health check that is Yellow or Red.")
         case .updates: (["namespace", "phase"], "Number of unfinished updates by phase.")
         case .blockedUpdates:
             (

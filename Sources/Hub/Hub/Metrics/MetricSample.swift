@@ -52,6 +52,21 @@ extension MetricSample {
         } else if health.level == .red {
             samples.append(MetricSample(.unhealthyClusters, [namespace, name, health.level.rawValue]))
         }
+        if let version = cluster.kubernetesVersion.flatMap({ SemanticVersion($0) }) {
+            let kubernetes = "\(version.major).\(version.minor).\(version.patch)"
+            samples += [
+                MetricSample(
+                    .clusterInfo, [namespace, name, cluster.phase.rawValue, health.level.rawValue, kubernetes]),
+                MetricSample(.clusterHosts, [namespace, name, "True"], cluster.readyHosts),
+                MetricSample(.clusterHosts, [namespace, name, "False"], cluster.hostCount &- cluster.readyHosts),
+            ]
+        }
+        // The checks of an unreachable site are out of date. A site could list a check twice.
+        for checkName in HealthCheck.Name.allCases where cluster.reportedHealth == nil {
+            let level = cluster.healthChecks.first { $0.name == checkName }?.level ?? .unknown
+            guard level == .yellow || level == .red else { continue }
+            samples.append(MetricSample(.failingChecks, [namespace, name, checkName.rawValue, level.rawValue]))
+        }
         if let expiry = cluster.certificates?.expires {
             samples.append(MetricSample(.certificates, [namespace, name, "kubernetes"], expiry))
         }

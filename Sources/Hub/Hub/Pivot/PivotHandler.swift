@@ -44,7 +44,7 @@ struct PivotHandler: RequestHandler {
             edgeHost.isAuthorized(as: request.user)
         else { throw StatusError(.forbidden, "the EdgeHost \(host.namespace)/\(host.name) is not approved") }
         let cluster = try await client.find(EdgeCluster.self, namespace: parts[0], name: parts[1])
-        guard let cluster, edgeHost.consumerCluster == cluster.name,
+        guard let cluster, edgeHost.consumerCluster == cluster.name, !cluster.isFenced(host.name),
             cluster.controlPlanePool?.hosts.contains(host.name) == true
                 || cluster.controlPlaneMembers.contains(host.name)
         else { throw StatusError(.forbidden, "\(host.name) is not a control-plane host of \(parts[1])") }

@@ -14,6 +14,7 @@ struct BlobCollector: Sendable {
     /// The kinds whose objects refer to blobs.
     private static let kinds = [
         Pack.groupKind, PackRegistry.groupKind, ClusterProfile.groupKind, ClusterRevision.groupKind,
+        EtcdSnapshot.groupKind,
     ]
 
     let registry: Registry

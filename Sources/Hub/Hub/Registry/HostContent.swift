@@ -9,7 +9,8 @@ import Revisions
 import Synchronization
 
 /// Decides what a host may pull: the system, Kubernetes and container images of its cluster's revisions, and for a
-/// control-plane host also the content of their layers. A host that is in no cluster may pull the image of its task.
+/// control-plane host also the content of their layers. A host that is in no cluster may pull the image of its task,
+/// and one that prepares a restore the archive of its snapshot.
 final class HostContent: Sendable {
     /// An image in the registry.
     private struct Image: Hashable {
@@ -45,6 +46,14 @@ final class HostContent: Sendable {
             edgeHost.isAuthorized(as: user)
         else { return false }
         if edgeHost.assignedTask?.target?.osDigest == requested.reference.description { return true }
+        if let name = edgeHost.restoreRequest?.snapshotName, requested.repository == .snapshot(name, of: host.namespace)
+        {
+            // A host may report any digest, but only the hub calls a snapshot in its registry stored.
+            guard let snapshot = try await client.find(EtcdSnapshot.self, namespace: host.namespace, name: name)
+            else { return false }
+            return snapshot.phase == .stored && snapshot.bucket == nil
+                && snapshot.digest == requested.reference.description
+        }
         guard let consumer = edgeHost.consumerCluster,
             let cluster = try await client.find(EdgeCluster.self, namespace: host.namespace, name: consumer)
         else { return false }
@@ -54,7 +63,7 @@ final class HostContent: Sendable {
             HostMachine.self, namespace: host.namespace, name: ObjectName.machine(host.name, of: cluster.name))
         let target = machine?.hostName == host.name ? machine?.task?.target : nil
         if target?.osDigest == name || target?.kubernetesDigest == name { return true }
-        let isUsed = try await history(of: cluster) { revision in
+        let isUsed = try await history(of: cluster, for: edgeHost) { revision in
             if ImageDigest.of(reference: revision.osImage) == name || revision.kubernetesDigest == name { return true }
             if revision.hasLayerContent(name) { return cluster.isOfControlPlane(host.name) }
             return try await images(of: revision, contain: requested)
@@ -72,9 +81,11 @@ final class HostContent: Sendable {
     /// revision that the control plane runs. Listing revisions would read those of the whole namespace, so this walks
     /// the chain of updates by name, newest first.
     private func history(
-        of cluster: EdgeCluster, contains matches: (ClusterRevision) async throws -> Bool
+        of cluster: EdgeCluster, for host: EdgeHost, contains matches: (ClusterRevision) async throws -> Bool
     ) async throws -> Bool {
         var names = ([cluster.latestRevision, cluster.currentRevision].compactMap(\.self) + cluster.openUpdates)[...]
+        // No update leads to the revision of a snapshot.
+        names += [host.restoreRequest?.target?.revision, cluster.pendingRestore?.firstRevision].compactMap(\.self)
         var seen: Set<String> = []
         while let name = names.popFirst() {
             guard !name.isEmpty, seen.insert(name).inserted,

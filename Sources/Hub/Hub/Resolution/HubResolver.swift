@@ -82,6 +82,8 @@ struct HubResolver: PlanningService {
         try await checker.check(revision, of: cluster)
     }
 
+    func workloads(at cluster: ObjectKey) async throws -> SiteWorkloads { try await checker.workloads(at: cluster) }
+
     func embedded(_ revision: ClusterRevision) async throws -> ClusterRevision { try await layers.embedded(revision) }
 
     // MARK: Controllers

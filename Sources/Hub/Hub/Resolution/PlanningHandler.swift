@@ -10,7 +10,8 @@ import Revisions
 ///     POST /plan/v1/namespaces/<namespace>/objects   an object, which is kept in memory for this user
 ///     POST /plan/v1/namespaces/<namespace>/resolve   {"cluster", "objects": [digest], "newestKubernetes"}
 ///     POST /plan/v1/namespaces/<namespace>/check     {"cluster", "revision"}, and a `ContentCheck` in response
-///     POST /plan/v1/namespaces/<namespace>/packs     the same; responds with the {"packs"} that `resolve` imports
+///     POST /plan/v1/namespaces/<namespace>/workloads {"name"} of a cluster, and its `SiteWorkloads` in response
+///     POST /plan/v1/namespaces/<namespace>/packs     as `resolve`; responds with the {"packs"} that it imports
 ///
 /// The response to `resolve` is a `PlanResolution`, or `{"missing": [digest]}` if objects have to be sent first. The
 /// client sends everything that is resolved, so the hub reads no Secret on its behalf.
@@ -60,6 +61,12 @@ struct PlanningHandler: RequestHandler {
                 return ["packs": .array(try await resolver.importedPacks(request).map(\.json))]
             }
         case "check": return try await check(body, by: user, in: namespace).json
+        case "workloads":
+            let cluster = EdgeCluster.key(namespace: namespace, name: body["name"]?.stringValue ?? "")
+            guard await mayUseSite(of: cluster, user) else {
+                return SiteWorkloads(omittedBecause: "\(user.name) may not patch the EdgeCluster").json
+            }
+            return try await resolver.workloads(at: cluster).json
         default: throw StatusError(.notFound, "plans have no operation \(operation)")
         }
     }
@@ -72,10 +79,16 @@ struct PlanningHandler: RequestHandler {
         }
         // The findings tell what the cluster runs, and a dry run also what else is at its site.
         try await require("get", ClusterRevision.definition, of: user, in: namespace)
-        let change = RequestAttributes(
-            user: user, verb: "patch", resource: EdgeCluster.definition.groupResource, namespace: namespace,
-            name: cluster.name)
-        return try await resolver.checker.check(revision, of: cluster, usesSite: await authorizer.allows(change))
+        let usesSite = await mayUseSite(of: cluster.key, user)
+        return try await resolver.checker.check(revision, of: cluster, usesSite: usesSite)
+    }
+
+    /// Whether a user may learn what is at a cluster's site.
+    private func mayUseSite(of cluster: ObjectKey, _ user: UserInfo) async -> Bool {
+        await authorizer.allows(
+            RequestAttributes(
+                user: user, verb: "patch", resource: EdgeCluster.definition.groupResource, namespace: cluster.namespace,
+                name: cluster.name))
     }
 
     /// Calls `respond` with the request in `body`, unless some of its objects are missing.

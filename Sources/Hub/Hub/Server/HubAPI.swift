@@ -10,6 +10,7 @@ import Planning
 import Registry
 import ResourceClient
 import Revisions
+import Snapshots
 
 /// All that a hub serves except the console: the handler of each path, its limits, and what a request passes first.
 struct HubAPI: Sendable {
@@ -47,7 +48,7 @@ struct HubAPI: Sendable {
             revocation, log: hub.audit, time: hub.environment.time,
             readOnlyPaths: [
                 RegistrationHandler.pathPrefix + "heartbeat", SiteConnectionHandler.bytesPath, DryRunVerdict.path,
-            ], isRoutine: HubRegistryHandler.isRoutine, hostGroup: HostIdentity.group)
+            ], isRoutine: Self.isRoutine, hostGroup: HostIdentity.group)
     }
 
     /// The objects, the registry, plans and accounts.
@@ -78,8 +79,10 @@ struct HubAPI: Sendable {
         let relay = SiteConnectionHandler(connections, client: client, authorizer: authorizer, time: time)
         let dryRuns = SiteDryRunHandler(
             hub.resolver.checker.dryRuns, client: client, authorizer: authorizer, time: time)
+        let snapshots = SnapshotHandler(client: client, registry: hub.registry, budget: hub.hostBudget, time: time)
         return [
             RegistrationHandler.pathPrefix: registration,
+            HubSnapshots.pathPrefix: OpenRequestLimitHandler(snapshots, limit: { _ in 4 }),
             PivotHandler.pathPrefix: OpenRequestLimitHandler(pivot, limit: { _ in 2 }),
             // Separate limits, so that opening connections cannot block sending on existing ones.
             SiteConnectionHandler.pathPrefix: OpenRequestLimitHandler(relay, limit: Self.connectionLimit),
@@ -97,6 +100,10 @@ struct HubAPI: Sendable {
             AdministrationClient.pathPrefix: OpenRequestLimitHandler(administration, limit: { _ in 4 }),
             "/livez": health, "/healthz": health, "/readyz": health, "/metrics": page,
         ]
+    }
+
+    private static func isRoutine(_ request: APIRequest, code: Int) -> Bool {
+        HubRegistryHandler.isRoutine(request, code: code) || SnapshotHandler.isRoutine(request, code: code)
     }
 
     /// Returns a user's limit of concurrent API requests. A host needs only a few; a controller may watch thousands of

@@ -1,5 +1,7 @@
 import APIServer
+import Alerts
 import Daemon
+import EffectsLinux
 import HostRegistration
 import PKI
 
@@ -22,7 +24,17 @@ extension HubComponents {
         return HubControllers(
             client: client, rehearser: environment.rehearser, registry: registry, resolver: resolver,
             catalogs: CatalogSync(client: client, importer: importer, time: time, logger: logger),
+            notifier: makeNotifier(),
             housekeeping: housekeeping, time: time, random: environment.random, logger: logger)
+    }
+
+    private func makeNotifier() -> Notifier {
+        let configuration = environment.configuration
+        let sender = CurlSender(
+            policy: DestinationPolicy(allowing: configuration.receiverNetworks),
+            directory: configuration.dataDirectory + "/notifications", files: environment.files,
+            commands: SubprocessRunner())
+        return Notifier(client: client, sender: sender, time: environment.time, logger: environment.logger)
     }
 
     private func makeHousekeeping() throws -> Housekeeping {

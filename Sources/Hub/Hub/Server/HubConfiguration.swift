@@ -1,4 +1,4 @@
-import CorbelAPI
+public import CorbelAPI
 public import Identity
 public import PKI
 
@@ -27,6 +27,8 @@ public struct HubConfiguration: Sendable {
     public var imageRate: Double?
     /// The limit for sending content to the hosts of one cluster, in megabits per second.
     public var imageRatePerSite: Double?
+    /// The networks that notifications may be sent to, in addition to all public addresses.
+    public var receiverNetworks: [IPAddressRange] = []
 
     public init(dataDirectory: String, host: String, port: Int, alternativeNames: [String] = [], version: String) {
         self.dataDirectory = dataDirectory

@@ -73,7 +73,7 @@ public struct DefaultRoles: Sendable {
     /// Kinds that only the server and its reconcilers write.
     private static let serverWritten: Set<GroupResource> = [
         ClusterRevision.definition.groupResource, Event.definition.groupResource,
-        Event.newerDefinition.groupResource,
+        Event.newerDefinition.groupResource, AlertLog.definition.groupResource,
     ]
 
     private static func sources(_ registry: ResourceRegistry) -> [ClusterRole] {

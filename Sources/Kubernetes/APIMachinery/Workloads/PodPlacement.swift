@@ -1,10 +1,13 @@
 public import CorbelAPI
 
 /// Finds the nodes that can run a pod, by the filters of Kubernetes' scheduler: cordons, taints, readiness, node
-/// selectors, required node affinity, host ports, and required anti-affinity between pods on the same host.
+/// selectors, required node affinity, host ports, required anti-affinity between pods on the same host, and resources.
 ///
-/// Resources, preferences, affinity between pods and topologies other than hosts are not considered.
+/// Preferences, preemption, affinity between pods and topologies other than hosts are not considered.
 public struct PodPlacement: Sendable {
+    /// The start of the reason for a node that would take the pod if it had room.
+    public static let insufficient = "Insufficient"
+
     private let pod: Pod
     private let tolerations: [Toleration]
     private let hostPorts: Set<String>
@@ -58,7 +61,10 @@ public struct PodPlacement: Sendable {
         let hasAntiAffinity = others.contains { other in
             other.namespace == pod.namespace && antiAffinities.contains { $0.matches(other.labels) }
         }
-        return hasAntiAffinity ? "node(s) didn't match pod anti-affinity rules" : nil
+        if hasAntiAffinity { return "node(s) didn't match pod anti-affinity rules" }
+        guard let allocatable = node.allocatable else { return nil }
+        let free = allocatable.subtracting(others.reduce(ResourceAmounts()) { $0 + $1.requests })
+        return pod.requests.firstLacking(in: free).map { "\(Self.insufficient) \($0)" }
     }
 
     /// Returns the first taint of a node that repels the pod.
@@ -68,7 +74,8 @@ public struct PodPlacement: Sendable {
         }
     }
 
-    func selects(_ node: Node) -> Bool {
+    /// Whether a node has the labels that the pod requires.
+    public func selects(_ node: Node) -> Bool {
         let labels = node.labels
         return holds(selector, of: labels) && (affinities.isEmpty || affinities.contains { holds($0, of: labels) })
     }
@@ -94,6 +101,15 @@ extension LabelSelector {
 }
 
 extension Pod {
+    /// The spec with only what ``PodPlacement`` reads, in a single container.
+    public var schedulingSpec: JSONValue {
+        let ports = (spec["containers"]?.arrayValue ?? []).flatMap { $0["ports"]?.arrayValue ?? [] }
+        let container: JSONValue = ["name": "main", "ports": .array(ports), "resources": ["requests": requests.json]]
+        var outline: JSONValue = ["containers": [container]]
+        for field in ["nodeSelector", "affinity", "tolerations", "hostNetwork"] { outline[field] = spec[field] }
+        return outline
+    }
+
     /// The host ports that the pod uses, with their protocols.
     fileprivate var hostPorts: Set<String> {
         let isOnHostNetwork = spec["hostNetwork"]?.boolValue == true

@@ -56,12 +56,12 @@ public struct MetricsPage: RequestHandler {
     private let metrics: RequestMetrics
     private let store: any ResourceStore
     private let authorizer: any Authorizer
-    private let gauges: @Sendable () async -> [Gauge]
+    private let gauges: @Sendable () async -> [Metric]
 
     /// - Parameter gauges: A closure that returns further gauges, called for each request to `/metrics`.
     public init(
         metrics: RequestMetrics, store: any ResourceStore, authorizer: any Authorizer,
-        gauges: @escaping @Sendable () async -> [Gauge] = { [] }
+        gauges: @escaping @Sendable () async -> [Metric] = { [] }
     ) {
         self.metrics = metrics
         self.store = store
@@ -78,10 +78,13 @@ public struct MetricsPage: RequestHandler {
         // Metrics have to work during outages too: if the store is unavailable, only its gauge is missing.
         let revision = try? await store.currentRevision()
         let storeGauges = revision.map {
-            [Gauge("corbel_store_revision", "The revision of the last write.", values: [([], Int($0.rawValue))])]
+            [Metric("corbel_store_revision", "The revision of the last write.", values: [([], Int($0.rawValue))])]
         }
-        let text = metrics.text((storeGauges ?? []) + (await gauges()))
-        return .document(
-            .init(contentType: "text/plain; version=0.0.4; charset=utf-8", body: Array(text.utf8)))
+        return Self.response(metrics.text((storeGauges ?? []) + (await gauges())))
+    }
+
+    /// Returns the response with a text in Prometheus' format.
+    public static func response(_ text: String) -> APIResponse {
+        .document(.init(contentType: "text/plain; version=0.0.4; charset=utf-8", body: Array(text.utf8)))
     }
 }

@@ -78,16 +78,16 @@ public final class RequestMetrics: Sendable {
     // MARK: Text
 
     /// Returns all metrics in Prometheus' text format, version 0.0.4.
-    func text(_ gauges: [Gauge]) -> String {
+    func text(_ gauges: [Metric]) -> String {
         let state = state.withLock { $0 }
-        var text = Family("apiserver_request_total", "counter", "Requests by verb, resource and response code.")
+        var text = FamilyText("apiserver_request_total", "counter", "Requests by verb, resource and response code.")
         for (label, codes) in sorted(state.counts) {
             for (code, count) in codes.sorted(by: { $0.key < $1.key }) {
                 text.add("", label.text + ",code=\"\(code)\"", String(count))
             }
         }
         var result = text.text
-        text = Family(
+        text = FamilyText(
             "apiserver_request_duration_seconds", "histogram", "Response latency in seconds, without watches.")
         for (label, latency) in sorted(state.latencies) {
             var sum = 0
@@ -100,33 +100,13 @@ public final class RequestMetrics: Sendable {
             text.add("_count", label.text, String(latency.count))
         }
         result += text.text
-        text = Family("apiserver_longrunning_requests", "gauge", "Open watches and connections to sites.")
+        text = FamilyText("apiserver_longrunning_requests", "gauge", "Open watches and connections to sites.")
         for (label, count) in sorted(state.watchers) { text.add("", label.text, String(count)) }
-        result += text.text
-        for gauge in gauges {
-            text = Family(gauge.name, "gauge", gauge.help)
-            for value in gauge.values { text.add("", gauge.text(value.labels), String(value.number)) }
-            result += text.text
-        }
-        return result
+        return result + text.text + gauges.map(\.text).joined()
     }
 
     private func sorted<Value>(_ values: [Label: Value]) -> [(key: Label, value: Value)] {
         values.sorted { $0.key.text < $1.key.text }
-    }
-
-    private struct Family {
-        var name: String
-        var text: String
-
-        init(_ name: String, _ type: String, _ help: String) {
-            self.name = name
-            text = "# HELP \(name) \(help)\n# TYPE \(name) \(type)\n"
-        }
-
-        mutating func add(_ suffix: String, _ labels: String, _ value: String) {
-            text += name + suffix + (labels.isEmpty ? "" : "{\(labels)}") + " \(value)\n"
-        }
     }
 }
 

@@ -1,7 +1,8 @@
 extension APIRequest {
     /// The first segments of the console's paths.
     private static let consoleSegments: Set<Substring> = [
-        "assets", "audit", "clusters", "hosts", "packs", "profiles", "registration", "session", "settings", "setup",
+        "alerts", "assets", "audit", "clusters", "hosts", "packs", "profiles", "registration", "session", "settings",
+        "setup",
         "system", "updates",
     ]
 

@@ -23,6 +23,10 @@ struct Approve: TerminalCommand {
             An update waits while a system pod, such as kube-proxy, CoreDNS or the pod network, is not ready. If only \
             the update can fix that pod, approve it again with --ignore-system-pods.
 
+            While Kubernetes is down at a site, no update runs there. If this one corrects the cause, pass --repair: \
+            the hub then updates the control-plane hosts itself, one at a time and without a drain, until the site \
+            can take over.
+
             With --waves, the command approves the updates of all clusters that you name or select, and skips those \
             with an unsafe forecast. The next wave starts when all earlier clusters have completed their updates and \
             have been healthy for the soak time. A failure stops the rollout. --timeout applies to each wave, \
@@ -54,6 +58,9 @@ struct Approve: TerminalCommand {
 
     @Flag(help: "Also let the update continue while system pods are not ready.")
     var ignoreSystemPods = false
+
+    @Flag(help: "Also run the update while Kubernetes is down. Implies --downtime and --outside-windows.")
+    var repair = false
 
     @Flag(help: "Approve without asking for confirmation.")
     var yes = false
@@ -104,6 +111,7 @@ struct Approve: TerminalCommand {
             }
             return
         }
+        guard !repair else { throw ValidationError("--repair and --waves: cannot be combined; repair one cluster") }
         guard names.isEmpty || !selects else {
             throw ValidationError("--selector, --all and --all-namespaces: cannot be combined with names")
         }
@@ -131,11 +139,11 @@ struct Approve: TerminalCommand {
         var preflight = UpdatePreflight(
             client: connection.client, images: connection.images, cluster: update.clusterName)
         let findings = try await preflight.check(update, now: context.time.now)
-        let preview = ApprovalPreview(update: update, preflight: findings, ignoresWindows: outsideWindows)
+        let preview = ApprovalPreview(update: update, preflight: findings, ignoresWindows: outsideWindows || repair)
         for line in preview.lines { context.progress.event(line) }
         var approval = Approval(
             by: connection.user, time: context.time.now, allowsDowntime: downtime, ignoresWindows: outsideWindows,
-            ignoresSystemPods: ignoreSystemPods)
+            ignoresSystemPods: ignoreSystemPods, isRepair: repair)
         if !yes, context.terminal.isInteractive, try approval.patch(update) != nil {
             guard try await context.confirm("Approve this update of \(update.clusterName)?") else {
                 throw UserFacingError("\(update.name) was not approved; nothing was changed")

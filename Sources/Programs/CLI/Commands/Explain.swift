@@ -44,7 +44,10 @@ struct Explain: TerminalCommand {
         if kind != ClusterUpdate.groupKind,
             let cluster = try await client.find(EdgeCluster.self, namespace: namespace, name: name)
         {
-            return Explanation(cluster, updates: try await selection.ofCluster(name), hosts: hosts, now: now)
+            var explanation = Explanation(cluster, updates: try await selection.ofCluster(name), hosts: hosts, now: now)
+            // A role may cover clusters, but not their restores.
+            explanation.add((try? await client.list(ClusterRestore.self, namespace: namespace)) ?? [])
+            return explanation
         }
         let update = try await selection.find(name)
         let cluster = try await client.find(EdgeCluster.self, namespace: namespace, name: update.clusterName)

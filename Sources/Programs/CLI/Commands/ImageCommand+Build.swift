@@ -90,7 +90,7 @@ extension ImageCommand {
 
         @Option(
             help: ArgumentHelp(
-                "The directory with kubeadm, kubelet, kubectl, etcdctl and etcdutl, and optionally crictl.",
+                "The directory with kubeadm, kubelet, kubectl, etcd, etcdctl and etcdutl, and optionally crictl.",
                 valueName: "directory"), completion: .directory)
         var from: String
 

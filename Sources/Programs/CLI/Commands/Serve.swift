@@ -84,6 +84,13 @@ struct Serve: AsyncParsableCommand, Sendable {
     var imageRatePerSite: Double?
 
     @Option(
+        name: .customLong("receiver-network"),
+        help: ArgumentHelp(
+            "A private network to which the alert receivers of all tenants may send, such as 10.0.5.0/24. May be "
+                + "repeated. (default: only public addresses)", valueName: "cidr"))
+    var receiverNetworks: [String] = []
+
+    @Option(
         name: .customLong("log-level"), help: "The log level: trace, debug, info, notice, warning, error or critical.")
     var logLevel = "notice"
 
@@ -112,6 +119,9 @@ struct Serve: AsyncParsableCommand, Sendable {
         for (option, rate) in [("--image-rate", imageRate), ("--image-rate-per-site", imageRatePerSite)] {
             guard let rate, !Self.imageRates.contains(rate) else { continue }
             throw ValidationError("\(option): \(rate) is not between 0.1 and 100000 Mbit/s")
+        }
+        if let network = receiverNetworks.first(where: { IPAddressRange($0) == nil }) {
+            throw ValidationError("--receiver-network: \"\(network)\" is not a range such as 10.0.5.0/24")
         }
         guard !dataDirectory.isEmpty else { throw ValidationError("--data-dir: must not be empty") }
         _ = try level
@@ -150,6 +160,7 @@ struct Serve: AsyncParsableCommand, Sendable {
         configuration.backupDirectory = backupDirectory.map(context.absolute)
         configuration.bucket = bucket.configuration(in: context)
         configuration.oidc = try oidc.configuration(in: context)
+        configuration.receiverNetworks = receiverNetworks.compactMap { IPAddressRange($0) }
         configuration.imageRate = imageRate
         configuration.imageRatePerSite = imageRatePerSite
         return configuration

@@ -2,6 +2,7 @@ import APIMachinery
 import ClusterControllers
 import ControlLoop
 import CorbelAPI
+import HostStateMachine
 
 /// Before Corbel takes a host down, it evicts the host's pods within their PodDisruptionBudgets.
 struct BudgetInvariant: Invariant {
@@ -32,12 +33,18 @@ struct BudgetInvariant: Invariant {
         case .wrote(let object?, _, _, _) where object.groupKind == Node.groupKind && Node(object).isUnschedulable:
             uncordoned.remove(object.name)
             return []
+        case .goesDown(let host) where isRepaired(host, world): return []
         case .goesDown(let host) where world.isAvailable(host) && !isTornDown(host, world):
             return checkDisruption(host, world)
         case .resets(let host) where world.isAvailable(host) && hasResetTask(host, world) && !isTornDown(host, world):
             return checkDisruption(host, world)
         default: return []
         }
+    }
+
+    /// Whether the hub updates a host, which cannot be drained without an API server.
+    private func isRepaired(_ host: Int, _ world: SimulatedWorld) -> Bool {
+        world.machines[host].agent.stateMachine.record.current?.task.isRepair == true
     }
 
     private func hasResetTask(_ host: Int, _ world: SimulatedWorld) -> Bool {

@@ -50,6 +50,9 @@ struct EvidenceInvariant: Invariant {
     private mutating func checkReport(_ report: HostReport, of host: Int, in world: SimulatedWorld) -> [String] {
         agentReports[host, default: []].append(report)
         if let running = report.running { systems[host, default: []].insert(running.versionKey) }
+        if let repair = report.repair, repair.id != report.task?.id {
+            phases[host, default: []].insert(TaskPhase(id: repair.id, phase: repair.phase))
+        }
         var violations = falseClaims(of: report, host, world)
         if let task = report.task, phases[host, default: []].insert(TaskPhase(id: task.id, phase: task.phase)).inserted
         {

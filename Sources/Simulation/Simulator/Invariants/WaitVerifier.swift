@@ -30,7 +30,9 @@ struct WaitVerifier {
         .userDataInvalid, .userDataMissing, .userDataNameTaken, .versionSkew, .volumesAttached,
         .invalidSpec, .profilesNotResolved, .resolving, .hostUnavailable, .waitingForWorkersDeletion,
         .waitingForControlPlaneDeletion, .waitingForInfrastructureDeletion, .siteUnreachable, .hostUnreachable,
-        .notAcknowledged, .layerContentMissing, .hookRunning, .hookFailed,
+        .restoreBlocked, .preparingRestore, .restoringCluster,
+        .notAcknowledged, .kubernetesDown, .repairing, .layerContentMissing, .hookRunning, .hookFailed,
+        .volumeSnapshotNotReady,
     ]
 
     /// The reasons whose subject may be missing.

@@ -21,7 +21,7 @@ extension Forecast {
         record.workloads = workloads
         record.notRehearsed = notRehearsed
         record.faultScenarios = trials.map(\.record)
-        record.durationSource = durations.source
+        record.durationSource = precedents > 0 ? .history : durations.source
         record.steps = durations.records
         record.kubernetesImageBytes = kubernetesImageBytes
         if let imageBytes {

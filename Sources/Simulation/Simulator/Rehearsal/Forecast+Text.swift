@@ -27,10 +27,13 @@ extension Forecast {
         lines += notRehearsed.map { "  unknown: \($0)" }
         lines.append("If something goes wrong:")
         for trial in trials { lines += trial.lines }
-        lines.append(durations.text)
-        lines.append(
-            "The rehearsal starts with all hosts and pods ready, covers only the workloads of layers, and assumes "
-                + "that hosts have enough CPU and memory.")
+        let scaled = "Times are scaled to this cluster's earlier updates of the same kind (\(precedents))."
+        lines.append(precedents > 0 ? scaled : durations.text)
+        let scope =
+            usesSiteWorkloads
+            ? "and with the workloads, budgets and free capacity that the site has now."
+            : "covers only the workloads of layers, and assumes that hosts have enough CPU and memory."
+        lines.append("The rehearsal starts with all hosts and pods ready, \(scope)")
         return lines.joined(separator: "\n") + "\n"
     }
 

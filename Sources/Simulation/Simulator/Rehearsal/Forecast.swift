@@ -58,6 +58,10 @@ public struct Forecast: Sendable, Hashable {
     public let notRehearsed: [String]
     /// The durations that were assumed for the steps.
     public internal(set) var durations: StepDurations
+    /// The number of earlier updates of the same kind to which the times are scaled.
+    public let precedents: Int
+    /// Whether the workloads are those that the site has reported, and not only those of the layers.
+    public let usesSiteWorkloads: Bool
     /// The size of the image that hosts fetch, if known and if any do, and the number of these hosts.
     public let imageBytes: Int64?
     public let fetchingHosts: Int
@@ -76,7 +80,9 @@ public struct Forecast: Sendable, Hashable {
         fromRevision = plan.fromRevision ?? ""
         toRevision = plan.toRevision
         ending = runs.first { $0.ending != .completes }?.ending ?? .completes
-        total = Estimate(runs.map(\.length))
+        let scale = TimeScale(simulated: runs.map(\.length), measured: ending == .completes ? change.precedents : [])
+        (total, precedents) = (scale.total, scale.measured.count)
+        usesSiteWorkloads = !change.site.rehearsed.pods.isEmpty
         let hasAddress = change.cluster.network?.controlPlaneEndpoint?.host != nil
         let isAlone = plan.hosts.count { $0.role == .controlPlane } == 1
         apiDowntime = hasAddress || isAlone ? Estimate(runs.map(\.apiDowntime)) : nil
@@ -85,7 +91,7 @@ public struct Forecast: Sendable, Hashable {
             let starts = samples.compactMap { sample in sample.phases.first { Self.isDisruptive($0.phase) }?.start }
             return Host(
                 name: planned.name, impact: planned.impact, phases: Self.phases(in: samples),
-                start: Estimate(starts), end: Estimate(samples.compactMap(\.end)),
+                start: scale.estimate(starts), end: scale.estimate(samples.compactMap(\.end)),
                 down: Estimate(samples.compactMap(\.down)))
         }
         self.hosts = hosts.sorted { ($0.start?.typical ?? .zero) < ($1.start?.typical ?? .zero) }

@@ -40,11 +40,9 @@ public struct Rehearsal: Sendable {
             cluster.name, controlPlane: hosts.filter { $0.role == .controlPlane }.map(\.name),
             workers: hosts.filter { $0.role == .worker }.map(\.name))
         var configuration = SimulationConfiguration(clusters: [subject])
-        // The update would wait forever for these probes.
-        let unsatisfiable = change.unsatisfiableProbes
-        let revisions = ([from] + change.origins + [change.to]).map { $0.removing(unsatisfiable) }
+        let revisions = ([from] + change.origins + [change.to]).map(change.withoutStorageWaits)
         configuration.resolver = RehearsedRevisions(revisions: revisions)
-        configuration.durations = change.durations
+        configuration.durations = change.durations.assuming(workers: subject.workers)
         configuration.updatePolicy = UpdatePolicy(json: cluster.updateLimits ?? [:])
         configuration.image = SlotContent(version: from.osVersion, digest: from.hostState.osDigest)
         configuration.pools = Self.pools(of: cluster, limitedTo: hosts)
@@ -60,6 +58,7 @@ public struct Rehearsal: Sendable {
                 throw RehearsalError(cluster: cluster.name, reasons: world.reasons)
             }
         }
+        world.adopt(change.site.rehearsed)
         if let leader = cluster.datastoreLeader.flatMap({ world.index(of: $0) }) {
             world.moveDatastoreLeader(to: leader)
         }
@@ -70,7 +69,8 @@ public struct Rehearsal: Sendable {
     /// Returns a world in which the cluster has come up, or has had the time to.
     ///
     /// A control plane gets its default taint only if the cluster has workers when it is created, and the spec does not
-    /// tell whether it had. If the workloads find no place with the taint, the real cluster cannot have it.
+    /// tell whether it had. If the workloads find no place with the taint, the real cluster cannot have it. The
+    /// site's report replaces this guess.
     private static func provision(_ configuration: SimulationConfiguration, secrets: [Secret]) -> SimulatedWorld {
         var world = SimulatedWorld(seed: 0, configuration: configuration)
         for secret in secrets { world.sites[0].apiServer.put(secret, now: world.now) }
@@ -128,7 +128,7 @@ public struct Rehearsal: Sendable {
         if drains {
             scenarios += world.budgetedWorkloads.prefix(Self.workloadLimit).map(FaultScenario.evictedPodsNotReady)
         }
-        let replaced = change.changedWorkloads.filter { $0.kind != "DaemonSet" }.prefix(Self.workloadLimit)
+        let replaced = change.changedWorkloads.prefix(Self.workloadLimit)
         return scenarios + replaced.map { .newPodsNotReady($0.path) } + [.linkDown]
     }
 
@@ -296,7 +296,8 @@ extension SimulatedWorld {
     fileprivate var budgetedWorkloads: [String] {
         let budgets = sites[0].apiServer.snapshot.list(PodDisruptionBudget.self)
         return workloads(at: 0).filter { workload in
-            budgets.contains { $0.namespace == workload.namespace && workload.isCovered(by: $0) }
+            workload.kind != "DaemonSet"
+                && budgets.contains { $0.namespace == workload.namespace && workload.isCovered(by: $0) }
         }.map(\.path)
     }
 }

@@ -1,4 +1,3 @@
-import APIMachinery
 import ControlLoop
 public import CorbelAPI
 import Revisions
@@ -89,22 +88,7 @@ public struct RehearsedRun: Sendable, Hashable {
             workload.isRemoved = world.sites[0].apiServer.snapshot[key] == nil
             return workload
         }
-        workloads = (workloads + daemons(in: world)).sorted { $0.key < $1.key }
-    }
-
-    /// Returns the DaemonSets that run on only one of several hosts, and are down while it reboots.
-    private func daemons(in world: SimulatedWorld) -> [Workload] {
-        let snapshot = world.sites[0].apiServer.snapshot
-        let nodes = snapshot.list(Node.self)
-        let labels = Set(nodes.flatMap { $0.labels.keys })
-        return snapshot.list(DaemonSet.self).compactMap { daemon in
-            let own = daemon.nodes(among: nodes, knownLabels: labels)
-            guard nodes.count > 1, own.count == 1, let host = hosts.first(where: { $0.name == own.first?.name }),
-                host.phases.contains(where: { $0.phase == .rebooting })
-            else { return nil }
-            return Workload(
-                key: daemon.key, pods: 1, least: 0, needed: 0, short: host.down ?? length, isDown: host.down == nil)
-        }
+        workloads.sort { $0.key < $1.key }
     }
 
     private static func downtime(in entries: [Timeline.Entry]) -> Duration? {

@@ -21,6 +21,7 @@ extension Script {
         case .setVariable(let name, let value): "set \(name) \(value)"
         case .approve(let downtime): downtime ? "approve downtime" : "approve"
         case .window(let delay, let length): "window after \(text(of: delay)) for \(text(of: length))"
+        case .approveRepair: "approve repair"
         case .pause: "pause"
         case .resume: "resume"
         case .abort: "abort"
@@ -37,6 +38,7 @@ extension Script {
         case .backup: "backup"
         case .restore: "restore"
         case .forceDetach: "force-detach"
+        case .restoreCluster: "restore-cluster"
         case .run(let name, let pods): "run \(name) by \(pods)"
         case .budget(let name, let pods): "budget \(name) by \(pods)"
         case .drift(let name, let pods): "drift \(name) by \(pods)"
@@ -135,6 +137,7 @@ extension Script {
         switch words {
         case ["approve"]: .approve(downtime: false)
         case ["approve", "downtime"]: .approve(downtime: true)
+        case ["approve", "repair"]: .approveRepair
         case ["pause"]: .pause
         case ["resume"]: .resume
         case ["abort"]: .abort
@@ -144,6 +147,7 @@ extension Script {
         case ["backup"]: .backup
         case ["restore"]: .restore
         case ["force-detach"]: .forceDetach
+        case ["restore-cluster"]: .restoreCluster
         default:
             words.count == 3 && words[0] == "set"
                 ? .setVariable(words[1], words[2]) : poolAction(words) ?? siteAction(words) ?? window(words)

@@ -12,9 +12,11 @@ public struct ScriptError: Error, Sendable, Hashable, CustomStringConvertible {
 
     /// The syntax of the events.
     private static let events = [
-        "set VARIABLE VALUE", "approve [downtime]", "window after TIME for TIME", "pause", "resume", "abort", "retry",
+        "set VARIABLE VALUE", "approve [downtime|repair]", "window after TIME for TIME",
+        "pause", "resume", "abort", "retry",
         "add HOST… to POOL", "remove HOST…", "replace HOST by HOST", "standby HOST… for POOL", "scale POOL to N",
         "max-unavailable POOL to N", "maintain HOST", "unmaintain HOST", "delete", "create", "backup", "restore",
+        "restore-cluster",
         "force-detach", "run NAME by PODS", "budget NAME by PODS", "drift NAME by PODS", "cordon HOST", "uncordon HOST",
         "power-cut HOST for TIME", "lost HOST", "agent-killed HOST", "isolation HOST [from hub|site] for TIME",
         "full-disk HOST for TIME", "slow-disk HOST by FACTOR for TIME", "bit-rot HOST in variables|journal|slot",

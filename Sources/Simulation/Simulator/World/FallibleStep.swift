@@ -27,7 +27,7 @@ enum FallibleStep: String, Sendable, Hashable, CaseIterable {
         case .moveDatastoreLeader: self = .leadership
         case .renewCertificates: self = .renewal
         case .writeJournal, .rewriteJournal, .confirmQuorum, .removeDatastoreMember, .resetHost, .forgetSite,
-            .runStages, .report, .scheduleTick, .cancel:
+            .resetHostForRestore, .runStages, .report, .scheduleTick, .cancel:
             return nil
         }
     }

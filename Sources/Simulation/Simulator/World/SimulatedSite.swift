@@ -14,6 +14,8 @@ struct SimulatedSite {
     var linkIsIntermittentUntil = SimulatedWorld.start
     /// Whether a user waits for the cluster to be gone, to create it again.
     var awaitsRecreation = false
+    /// Whether agents report outages of the site to the hub.
+    var reportsOutages = false
     /// When a user retries a request that a restored hub rejected.
     var retriesAt = SimulatedWorld.start
     /// Incremented whenever the site's etcd cluster is created anew.

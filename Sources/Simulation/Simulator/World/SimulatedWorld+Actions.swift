@@ -71,7 +71,7 @@ extension SimulatedWorld {
         case .confirmQuorum, .removeDatastoreMember, .moveDatastoreLeader: .milliseconds(100)...(.seconds(1))
         case .snapshotDatastore: .seconds(1)...(.seconds(5))
         case .renewCertificates: .seconds(5)...(.seconds(20))
-        case .resetHost: .seconds(5)...(.seconds(10))
+        case .resetHost, .resetHostForRestore: .seconds(5)...(.seconds(10))
         case .report, .scheduleTick, .cancel: .zero...(.zero)
         }
     }
@@ -124,7 +124,7 @@ extension SimulatedWorld {
             }
             return nil
         case .renewCertificates: return renewalBlocker(on: host)
-        case .resetHost: return resetBlocker(of: host)
+        case .resetHost, .resetHostForRestore: return resetBlocker(of: host)
         default: return nil
         }
     }
@@ -180,7 +180,7 @@ extension SimulatedWorld {
     private mutating func applySiteEffect(of operation: HostAction.Operation, from host: Int) {
         let site = machines[host].site
         switch operation {
-        case .runSteps(.bootstrap(let state)):
+        case .runSteps(.bootstrap(let state, _)):
             machines[host].disk.setUp(state)
             becomeMember(host)
         case .runSteps(.upgradeKubernetes(_, let state, _)), .runSteps(.undoUpgrade(_, let state)):
@@ -205,7 +205,7 @@ extension SimulatedWorld {
             etcd.moveLeader(to: wanted.flatMap(index), where: memberIsAlive)
             sites[site].etcd = etcd
         case .renewCertificates(_, let time): renewCertificates(of: host, within: time)
-        case .resetHost: leaveCluster(host)
+        case .resetHost, .resetHostForRestore: leaveCluster(host)
         case .forgetSite: machines[host].disk.knowsSite = false
         default: break
         }

@@ -20,6 +20,8 @@ extension SimulatedWorld {
         guard machines[host].agents == agent, machines[host].agentIsUp else { return }
         if canReach(.hub, to: host) {
             recordHeartbeat(from: host)
+            prepareRestore(on: host)
+            exchangeRepair(with: host)
             // The hub knows where a site is once the site runs the cluster.
             if !machines[host].disk.knowsSite, clusterAtHub(machines[host].site).isAtSite {
                 machines[host].disk.knowsSite = true

@@ -35,6 +35,7 @@ extension SimulatedWorld {
         let cluster = hub.get(EdgeCluster.self, namespace: Self.namespace, name: sites[site].cluster)
         guard let cluster else { return releaseBlocker(of: Array(sites[site].hosts)) ?? leftover(at: site) }
         if cluster.isRestored { return "the restored hub has not taken the cluster over" }
+        if let restore = incompleteRestore(of: site) { return "\(restore.name) is \(restore.phase.rawValue)" }
         if cluster.phase != .running { return "the cluster is \(cluster.phase.rawValue)" }
         let level = cluster.health?.level ?? .unknown
         if level != .green { return "its health is \(level.rawValue)" }

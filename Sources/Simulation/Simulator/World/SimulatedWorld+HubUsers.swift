@@ -16,6 +16,7 @@ extension SimulatedWorld {
         switch action {
         case .backup: backUp()
         case .restore: restore()
+        case .restoreCluster: restoreCluster(at: site)
         case .forceDetach:
             log("a user force-detaches the site of \(sites[site].cluster)")
             hub.change(EdgeCluster.self, namespace: Self.namespace, name: sites[site].cluster, now: now) {
@@ -41,6 +42,7 @@ extension SimulatedWorld {
                     approval.ignoresWindows = downtime
                 }
             }
+        case .approveRepair: approveRepair(at: site)
         case .pause: change(openUpdate(of: site), "pauses") { $0.isPaused = true }
         case .resume:
             // Removing the field leaves an update that is not paused unchanged.

@@ -40,7 +40,7 @@ extension SimulatedWorld {
         var placed = Dictionary(grouping: all.filter { $0.nodeName != nil }) { $0.nodeName ?? "" }
         for pod in waiting {
             let placement = PodPlacement(of: pod, knownLabels: labels)
-            let volumeNode = sites[site].volumeNodes[pod.key]
+            let volumeNode = sites[site].volumeNodes[pod.key] ?? sites[site].volumeNodes[pod.workloadKey]
             let fitting = nodes.filter { node in
                 (volumeNode ?? node.name) == node.name
                     && placement.unschedulableReason(on: node, beside: placed[node.name] ?? []) == nil

@@ -31,7 +31,8 @@ extension SimulatedWorld {
     /// Whether the hub rejects an action because it would change a restored cluster whose site has not reported yet.
     func isRejected(_ action: UserAction, at site: Int) -> Bool {
         switch action {
-        case .setVariable, .window, .approve, .pause, .resume, .abort, .retry, .add, .remove, .replace, .standBy:
+        case .setVariable, .window, .approve, .approveRepair, .pause, .resume, .abort, .retry, .add, .remove, .replace,
+            .standBy:
             clusterAtHub(site).isRestored || openUpdate(of: site)?.isRestored ?? false
         default: false
         }

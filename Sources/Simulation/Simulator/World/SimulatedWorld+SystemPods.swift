@@ -5,7 +5,7 @@ import HostStateMachine
 
 /// One kube-proxy pod on each node, which represents all system DaemonSets.
 extension SimulatedWorld {
-    private static let kubeProxy: DaemonSet = {
+    static let kubeProxy: DaemonSet = {
         var daemonSet = DaemonSet(namespace: "kube-system", name: "kube-proxy")
         daemonSet.uid = "kube-proxy"
         return daemonSet

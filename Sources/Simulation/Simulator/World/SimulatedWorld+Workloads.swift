@@ -50,7 +50,8 @@ extension SimulatedWorld {
 
     /// Returns the workloads that have pods in this model.
     func workloads(at site: Int) -> [Unstructured] {
-        Self.workloadKinds.prefix(2).flatMap { sites[site].apiServer.snapshot.list($0) }
+        let kinds = Self.workloadKinds.prefix(configuration.runsDaemonSets ? 3 : 2)
+        return kinds.flatMap { sites[site].apiServer.snapshot.list($0) }
     }
 
     func pods(of owner: some Resource, at site: Int) -> [Pod] {
@@ -85,9 +86,10 @@ extension SimulatedWorld {
             }
             return false
         }
-        if pod.isFromDaemonSet { return step(systemPod: pod, of: node, on: host) }
+        if pod.controllerReference?.uid == Self.kubeProxy.uid { return step(systemPod: pod, of: node, on: host) }
         guard node.isReady else {
             report(pod, isReady: false, waiting: nil, at: site)
+            if pod.isFromDaemonSet { return false }
             let isExpired = now - machines[host].lastNodeHeartbeat >= Self.toleration
             if isExpired { sites[site].apiServer.delete(pod.key, now: now) }
             return !isExpired
@@ -162,12 +164,19 @@ extension SimulatedWorld {
         return Array(candidates.filter { !taken.contains($0) }.prefix(count))
     }
 
-    mutating func create(_ name: String, _ template: String, of owner: some Resource, at site: Int) {
+    /// - Parameter node: The pod's node; `nil` to leave that to the scheduler.
+    mutating func create(
+        _ name: String, _ template: String, of owner: some Resource, on node: String? = nil, at site: Int
+    ) {
         var pod = Pod(namespace: owner.namespace, name: name)
         pod.labels = owner.spec["template", "metadata", "labels"]?.stringMap ?? [:]
         pod.labels[Self.templateLabel] = template
         pod.spec = owner.spec["template", "spec"] ?? [:]
+        if let node { pod.nodeName = node }
         pod.setController(owner)
+        if pod.isFromDaemonSet {
+            pod.spec["tolerations"] = .array((pod.spec["tolerations"]?.arrayValue ?? []) + DaemonSet.tolerations)
+        }
         sites[site].apiServer.put(pod, now: now)
     }
 
@@ -210,6 +219,7 @@ extension SimulatedWorld {
         var reported = object
         reported.observedGeneration = object.generation
         switch object.kind {
+        case "DaemonSet" where configuration.runsDaemonSets: return step(daemonSet: object, at: site)
         case "DaemonSet":
             let nodes = sites[site].apiServer.snapshot.list(Node.self)
             for field in ["desiredNumberScheduled", "updatedNumberScheduled"] {
@@ -229,8 +239,8 @@ extension Resource {
 }
 
 extension Unstructured {
-    /// The number of pods that a Deployment or a StatefulSet should have.
-    var replicas: Int { spec["replicas"]?.intValue ?? 1 }
+    /// The number of pods that a workload should have.
+    var replicas: Int { (kind == "DaemonSet" ? status["desiredNumberScheduled"] : spec["replicas"])?.intValue ?? 1 }
 
     /// Whether a budget of its namespace covers the pods of a workload.
     func isCovered(by budget: PodDisruptionBudget) -> Bool {

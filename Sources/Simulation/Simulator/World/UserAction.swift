@@ -3,6 +3,8 @@ enum UserAction: Sendable, Hashable {
     case setVariable(String, String)
     /// Approve the pending update; with its downtime, also outside the maintenance windows.
     case approve(downtime: Bool)
+    /// Approve the open update as a repair.
+    case approveRepair
     /// Set a daily maintenance window that first opens after a delay.
     case window(after: Duration, for: Duration)
     case pause
@@ -32,6 +34,8 @@ enum UserAction: Sendable, Hashable {
     case restore
     /// Force-detach the site.
     case forceDetach
+    /// Restore the cluster from a snapshot, on the same hosts.
+    case restoreCluster
 
     // At the site, bypassing the hub:
 

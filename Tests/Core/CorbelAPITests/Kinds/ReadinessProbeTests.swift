@@ -21,7 +21,8 @@ struct ReadinessProbeTests {
             (["path": "status.pools.-1.state"], false), (["path": "status.pools.x"], false),
             (["path": "status.none"], false),
             (["path": "status.none", "equals": .null], true), (["path": "status.replicas.x"], false),
-            (["path": "status.absent"], false),
+            (["path": "status.absent"], false), (["path": "status.absent", "notIn": ["synced"]], true),
+            (["path": "status.pools.0.state", "notIn": ["lost", "synced"]], false),
             (["path": "status.replicas", "condition": ["type": "Ready"]], false),
             (["path": "status.none", "condition": ["type": "Ready", "status": "False"]], false),
         ] as [(JSONValue, Bool)])

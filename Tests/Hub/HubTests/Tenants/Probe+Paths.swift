@@ -43,15 +43,17 @@ extension Probe {
                 path: path, headers: headers, isTargeted: isTargeted, isClusterScoped: isSystem, findsVictim: finds,
                 isPage: true)
         }
-        let lists = ["/", "/hosts", "/registration", "/profiles", "/packs"]
+        let lists = ["/", "/hosts", "/registration", "/profiles", "/packs", "/alerts/receivers"]
         let settings = ["projects", "users", "teams", "roles", "api-keys", "sessions", "registries", "account"]
-        var probes = [page("/audit", isTargeted: false)]
+        var probes = [page("/audit", isTargeted: false), page("/alerts", isTargeted: false)]
         probes += lists.map { page($0, isTargeted: false, finds: true) }
         probes += settings.map { page("/settings/\($0)", isTargeted: false) }
         let system = ["", "/tenants", "/registries", "/storage", "/certificate", "/backups"]
         probes += system.map { page("/system\($0)", isSystem: true) }
         probes += lists.map { page("\($0)?project=\(project)", finds: true) }
-        probes += ["clusters", "hosts", "updates", "profiles"].map { page("/\($0)/\(project)/\(name)") }
+        probes += ["alerts/receivers", "clusters", "hosts", "updates", "profiles"].map {
+            page("/\($0)/\(project)/\(name)")
+        }
         return probes
     }
 }

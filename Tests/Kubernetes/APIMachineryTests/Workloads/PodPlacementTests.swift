@@ -29,6 +29,31 @@ struct PodPlacementTests {
     }
 
     @Test(
+        "A node must have room for the requests of containers, sidecars and init containers",
+        arguments: [
+            (["containers": [["resources": ["requests": ["cpu": "0.7", "memory": "1Gi"]]]]], nil),
+            (["containers": [["resources": ["requests": ["cpu": "701m"]]]]], "cpu"),
+            (["containers": [["resources": ["limits": ["memory": "1.1e9"]]]]], "memory"),
+            (["containers": [["resources": ["limits": ["cpu": 2], "requests": ["cpu": "1m"]]]]], nil),
+            (["containers": [["resources": ["limits": ["example.com/gpu": 1]]]]], "example.com/gpu"),
+            (["initContainers": [halfCore], "containers": [halfCore]], nil),
+            (["initContainers": [sidecar], "containers": [halfCore]], "cpu"),
+            (["overhead": ["cpu": "250m"], "containers": [halfCore]], "cpu"),
+        ] as [(JSONValue, String?)])
+    func requiresRoom(spec: JSONValue, lacking: String?) {
+        var node = Self.node()
+        node.json["status", "allocatable"] = ["cpu": "1", "memory": "1048576Ki", "pods": "2"]
+        let other = Self.pod("b", ["containers": [["resources": ["requests": ["cpu": "300m"]]]]])
+        for spec in [spec, Self.pod("a", spec).schedulingSpec] {
+            let reason = PodPlacement(of: Self.pod("a", spec)).unschedulableReason(on: node, beside: [other])
+            #expect(reason == lacking.map { "Insufficient \($0)" })
+        }
+    }
+
+    private static let halfCore: JSONValue = ["resources": ["requests": ["cpu": "500m"]]]
+    private static let sidecar: JSONValue = ["restartPolicy": "Always", "resources": ["requests": ["cpu": "500m"]]]
+
+    @Test(
         "A node must satisfy the selector and the required affinity, except for unknown labels",
         arguments: [
             (["nodeSelector": ["disk": "ssd"]], ["disk": "ssd"], nil, true),

@@ -63,7 +63,7 @@ enum Samples {
         apiVersion: corbel.dev/v1alpha1
         kind: Pack
         metadata: {name: edge-k8s-\(kubernetes)}
-        spec: {name: edge-k8s, version: \(kubernetes), layer: k8s}
+        spec: {name: edge-k8s, version: \(kubernetes), layer: k8s, values: 'metricsServer: {enabled: false}'}
         ---
         apiVersion: corbel.dev/v1alpha1
         kind: Pack

@@ -108,7 +108,7 @@ struct S3Bucket: Sendable {
             }
         return StatusError(
             reason,
-            "the registry's bucket \(location) responded to \(request.method) with status \(status) \(code): "
+            "the bucket \(location) responded to \(request.method) with status \(status) \(code): "
                 + String(body.elements("Message").first ?? "no message"))
     }
 }

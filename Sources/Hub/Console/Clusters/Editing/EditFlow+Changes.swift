@@ -27,10 +27,11 @@ extension EditFlow {
 
     static func addingHosts(to cluster: EdgeCluster, _ context: PageContext) throws -> EditFlow {
         let pool = try namedPool(of: cluster, context)
+        let notice = PoolChange.adding(context.form.all(PoolStep.hostsField), to: pool, among: cluster.pools).notice
         return EditFlow(
             title: "Add hosts to \(pool.name)", start: ClusterEdit(changing: cluster),
-            steps: [PoolStep(operation: .add(pool))], action: "Add the hosts", consequences: [joining],
-            destination: ("pools", "The hosts are added to \(pool.name)."))
+            steps: [PoolStep(operation: .add(pool))], action: "Add the hosts",
+            consequences: [notice, joining].compactMap(\.self), destination: ("pools", "The hosts are added."))
     }
 
     static func removingHosts(from cluster: EdgeCluster, _ context: PageContext) throws -> EditFlow {

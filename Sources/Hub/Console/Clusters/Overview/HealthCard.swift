@@ -13,12 +13,15 @@ struct HealthCard {
         let others = findings.filter { $0.reason?.check == nil }
         return HTML.card("Health", subtitle: summary(level), actions: Self.badge(level)) {
             HTML.table(["Check", "Result", "Last change", "Data"], HealthCheck.Name.allCases.map(row))
+            HTML.detail(cluster.object.restoreDrillSentence(now: cluster.now))
             if !others.isEmpty { HTML.bullets(others.map { "\($0.level.rawValue): \($0.message)" }) }
         }
     }
 
     private var findings: [HealthStatus.Finding] {
-        (cluster.object.lastKnownHealth?.findings ?? []).filter { !omitted.contains($0.message) }
+        // The site cannot report its own outage.
+        let outage = (cluster.object.health?.findings ?? []).filter { $0.reason == .kubernetesDown }
+        return (outage + (cluster.object.lastKnownHealth?.findings ?? [])).filter { !omitted.contains($0.message) }
     }
 
     /// Whether the owner's report still holds. An owner reports every change at once, and nothing in between.

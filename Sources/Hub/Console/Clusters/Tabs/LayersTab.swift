@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import Reports
 
 /// The layers that a cluster runs, as a stack, and the profiles that it requests.
 struct LayersTab {
@@ -15,7 +16,7 @@ struct LayersTab {
         let tab = LayersTab(
             cluster: cluster, revision: try await context.find(ClusterRevision.self, in: object.namespace, name: name),
             profiles: try await context.profiles(availableTo: object))
-        return cluster.page { HTML.columns { HTML([tab.stack, tab.profileList]) } }
+        return cluster.page { HTML([HTML.columns { HTML([tab.stack, tab.profileList]) }, tab.storage]) }
     }
 
     private var stack: HTML {
@@ -37,6 +38,23 @@ struct LayersTab {
         if let message = status.message { shown.detail += ": \(message)" }
         shown.accessory = status.isReady ? .badge("Ready", .success) : .badge("Not ready", .warning)
         return shown
+    }
+
+    /// The layers' probes, including the default ones, and the state of their VolumeSnapshots.
+    private var storage: HTML {
+        let probes = (revision?.layers ?? []).flatMap { layer in
+            layer.readyToProceed.map { [layer.name, "Probe \($0.name)", $0.expectation] }
+        }
+        let snapshots = cluster.object.volumeSnapshots.map { [$0.layer, "Volume snapshots \($0.name)", $0.text] }
+        let rows: [[HTML]] = (probes + snapshots).map { $0.map { HTML(text: $0) } }
+        guard !rows.isEmpty else { return HTML() }
+        let subtitle =
+            cluster.object.updatePolicy.ignoresProbes
+            ? "This cluster ignores the probes: it sets `spec.update.ignoreProbes`."
+            : "Probes must succeed before the next host is updated or removed."
+        return HTML.card("Probes and volume snapshots", subtitle: subtitle) {
+            HTML.table(["Layer", "Name", "Details"], rows)
+        }
     }
 
     private var profileList: HTML {

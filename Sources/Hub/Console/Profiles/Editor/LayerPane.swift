@@ -53,15 +53,19 @@ struct LayerPane {
 
     private var ordering: HTML {
         let (priority, probes) = ("\(path).installPriority", "\(path).readyToProceed")
-        let hasProblems = !form.problems(of: priority, path: probes).isEmpty
-        return HTML.disclosure("Install priority and probes", isOpen: hasProblems) {
+        let snapshots = "\(path).volumeSnapshots"
+        let hasProblems = [probes, snapshots].contains { !form.problems(of: priority, path: $0).isEmpty }
+        return HTML.disclosure("Install priority, probes and snapshots", isOpen: hasProblems) {
             form.text(
                 "priority", "Install priority", value: layer.priorityText,
                 hint: "Among all add-ons of a cluster, lower values are installed first.", path: priority)
             form.textArea(
-                "probes", "Probes", value: layer.probesText,
-                hint: "The list `readyToProceed` as YAML: what must hold before an update disrupts the next host.",
+                "probes", "Probes", value: layer.listText("readyToProceed"),
+                hint: "The list `readyToProceed` as YAML: what must hold before the next host is updated or removed.",
                 path: probes)
+            form.textArea(
+                "snapshots", "Volume snapshots", value: layer.listText("volumeSnapshots"),
+                hint: "The list `volumeSnapshots` as YAML: which claims get snapshots, and when.", path: snapshots)
         }
     }
 

@@ -42,11 +42,8 @@ extension ClusterProfile {
 }
 
 extension ProfileLayer {
-    /// The probes as YAML, or the text that was typed if that is not YAML.
-    var probesText: String {
-        guard let probes = json["readyToProceed"], probes != [] else { return "" }
-        return probes.stringValue ?? probes.yamlText
-    }
+    /// Returns a list of the layer as YAML, or the text that was typed if that is not YAML.
+    func listText(_ key: String) -> String { json[key].map { $0.stringValue ?? $0.yamlText } ?? "" }
 
     var priorityText: String { json["installPriority"]?.plainText ?? "0" }
 
@@ -64,9 +61,10 @@ extension ProfileLayer {
             let text = form["priority"]
             json["installPriority"] = text.isEmpty ? nil : Int(text).map { JSONValue($0) } ?? JSONValue.string(text)
         }
-        if let text = form.edited("probes", from: probesText) {
-            let probes = (try? JSONValue(yaml: text)) ?? .string(text)
-            json["readyToProceed"] = probes.isNull ? nil : probes
+        for (name, key) in [("probes", "readyToProceed"), ("snapshots", "volumeSnapshots")] {
+            guard let text = form.edited(name, from: listText(key)) else { continue }
+            let list = (try? JSONValue(yaml: text)) ?? .string(text)
+            json[key] = list.isNull ? nil : list
         }
         var manifests = self.manifests
         for index in manifests.indices {

@@ -16,8 +16,9 @@ extension EdgeCluster {
     }
 
     /// Whether a host is a member of the control plane, or is named in its pool as a host or a spare. Such a host may
-    /// act on behalf of the site.
+    /// act on behalf of the site, unless it is fenced.
     public func isOfControlPlane(_ host: String) -> Bool {
+        if isFenced(host) { return false }
         if let pool = controlPlanePool, pool.hosts.contains(host) || pool.spares.contains(host) { return true }
         return self.controlPlaneMembers.contains(host)
     }

@@ -33,7 +33,9 @@ extension EdgeCluster {
     public var dnsKeySecretName: String? { self.network?.dynamicDNS?.keyFrom?.name }
 
     /// The Secrets of users that control-plane hosts receive as they are.
-    public var siteSecretNames: [String] { variableSecretNames + [dnsKeySecretName].compactMap(\.self) }
+    public var siteSecretNames: [String] {
+        variableSecretNames + [dnsKeySecretName, self.backup.bucket?.credentialsFrom?.name].compactMap(\.self)
+    }
 
     /// All Secrets that the spec names.
     public var referencedSecretNames: [String] {

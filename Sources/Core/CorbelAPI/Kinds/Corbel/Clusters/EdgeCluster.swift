@@ -24,6 +24,10 @@ public struct EdgeCluster: TypedResource, JSONView {
             "The proxy, CAs, time servers and DNS of the cluster's hosts. Interfaces are set on each EdgeHost.",
             .omitEmpty)
         public let updatePolicy = Field<UpdatePolicy>("spec.update", "How updates are rolled out.", .omitEmpty)
+        public let healthPolicy = Field<HealthPolicy>(
+            "spec.health", "The thresholds of the health checks, and when they raise alerts.", .omitEmpty)
+        public let backup = Field<BackupPolicy>(
+            "spec.backup", "When etcd is saved, and where the snapshots go. By default daily, to the hub.", .omitEmpty)
         private let certificateSpec = FieldSchema(
             "spec.certificates", "How the Kubernetes certificates on control-plane hosts are renewed.")
         public let certificateRenewal = Field<CertificateRenewalPolicy>(
@@ -59,6 +63,8 @@ public struct EdgeCluster: TypedResource, JSONView {
         public let pivot = Field<PivotStatus?>("status.pivot", "The progress of the pivot.", .extensible, .hubToSite)
         public let restoreReport = Field<RestoreReport?>(
             "status.pivot.site", "What the site reports to a restored hub.", .extensible)
+        public let restoredFrom = Field<RestorePoint?>(
+            "status.restoredFrom", "The snapshot that the cluster was last restored from.", .extensible, .hubToSite)
         public let acceptedPools = Field<[HostPool]>(
             "status.pools", "The pools of the spec, with only the hosts that have been claimed.", .extensible,
             .count(0...64), .hubToSite)
@@ -70,12 +76,19 @@ public struct EdgeCluster: TypedResource, JSONView {
         public let layersWithSecrets = Field<[String]>(
             "status.layersWithSecrets", "The layers of retained revisions that have a Secret. The site requests these.",
             .omitEmpty, .hubToSite)
+        public let snapshotRequests = Field<SnapshotRequests>(
+            "status.snapshots", "The key for the site's snapshots, and which it has to take or delete.", .extensible,
+            .omitEmpty, .hubToSite)
         public let hostsInMaintenance = Field<[String: Timestamp]>(
             "status.hostsInMaintenance", "The hosts in maintenance, and when their maintenance was first observed.",
             .omitEmpty, .hubToSite)
         public let revokedHosts = Field<[String]>(
             "status.revokedHosts", "The revoked hosts that the pools still name. The site does not wait for them.",
             .hostNames, .omitEmpty, .hubToSite)
+        public let hostKeys = Field<[String: String]>(
+            "status.hostKeys",
+            "The SHA-256 digest of the public key of each claimed host, unless it is revoked. The site issues a "
+                + "certificate for such a key once that from the hub has expired.", .omitEmpty, .hubToSite)
         public let resetCompleted = Field<[String]>(
             "status.resetCompleted", "The hosts in `pendingReset` that have been reset.", .hostNames, .hubToSite)
 
@@ -109,6 +122,11 @@ public struct EdgeCluster: TypedResource, JSONView {
             "status.certificates", "The Kubernetes certificate that expires first on any host.", .siteToHub)
         public let layers = Field<[LayerStatus]?>(
             "status.layers", "The readiness of each layer.", .extensible, .count(0...4096), .siteToHub)
+        public let volumeSnapshots = Field<[VolumeSnapshotSummary]>(
+            "status.volumeSnapshots", "The state of each policy for VolumeSnapshots.", .extensible, .count(0...4096),
+            .omitEmpty, .siteToHub)
+        public let restoreDrill = Field<RestoreDrill?>(
+            "status.restoreDrill", "Whether the newest snapshot restores into a scratch etcd.", .extensible, .siteToHub)
         public let site = Field<SiteAddress?>(
             "status.site", "How to reach the site's API servers.", .extensible, .siteToHub)
         public let dynamicDNSStatus = Field<DynamicDNS.Status?>(

@@ -30,8 +30,10 @@ extension HealthStatus.Reason {
         case .systemPodNotReady, .crashLoopBackOff, .imagePullBackOff, .createContainerError: .podStatus
         case .layerMissing, .layerNotReady, .profileDrift, .systemRolledBack: .profileDrift
         case .quorumLost, .datastoreMemberUnhealthy: .datastore
+        case .restoreDrillFailed, .restoreDrillOverdue: .datastore
         case .resourceThreshold: .resourceUsage
-        case .restored, .stageFailed, .dnsUpdateFailed, .certificateExpires, .certificateExpired, .updateHalted, .more:
+        case .kubernetesDown, .restored, .stageFailed, .dnsUpdateFailed, .certificateExpires, .certificateExpired,
+            .updateHalted, .more:
             nil
         }
     }

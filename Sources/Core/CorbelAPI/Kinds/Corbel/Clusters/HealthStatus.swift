@@ -47,6 +47,8 @@ public struct HealthStatus: NestedObject {
     public enum Reason: String, CaseIterable, FieldValue {
         /// No host of the site sends heartbeats to the hub.
         case siteUnreachable = "SiteUnreachable"
+        /// No API server of the site is ready, so the site cannot report.
+        case kubernetesDown = "KubernetesDown"
         /// The hub was restored from a backup, and the site has not reported since.
         case restored = "Restored"
         /// No host has started to join the cluster.
@@ -73,6 +75,10 @@ public struct HealthStatus: NestedObject {
         case quorumLost = "QuorumLost"
         /// A member of the datastore is unhealthy.
         case datastoreMemberUnhealthy = "DatastoreMemberUnhealthy"
+        /// The newest snapshot did not restore into a scratch etcd.
+        case restoreDrillFailed = "RestoreDrillFailed"
+        /// No restore drill has passed in time.
+        case restoreDrillOverdue = "RestoreDrillOverdue"
         /// A Kubernetes certificate expires soon, and is not being renewed.
         case certificateExpires = "CertificateExpires"
         /// A Kubernetes certificate has expired.

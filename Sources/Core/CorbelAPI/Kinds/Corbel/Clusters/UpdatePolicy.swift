@@ -11,6 +11,9 @@ public struct UpdatePolicy: NestedObject {
         public let validateLimit = Field<Duration>(
             "validateLimit", "The hard limit up to which causes outside the host may extend that time: 1s to 168h.",
             default: Defaults.validateLimit)
+        public let ignoresProbes = Field<Bool>(
+            "ignoreProbes", "Whether hosts are updated and removed regardless of the layers' `readyToProceed` probes.",
+            .omitEmpty)
         public let windows = Field<[MaintenanceWindow]>(
             "windows", "When updates may take hosts down. If unset, at any time.", .count(1...50), .omitEmpty)
         public let timeZone = Field<String?>(

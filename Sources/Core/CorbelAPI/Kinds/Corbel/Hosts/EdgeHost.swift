@@ -39,10 +39,22 @@ public struct EdgeHost: TypedResource, JSONView {
         public let os = Field<BootedSystem>("status.os", "The booted operating system.", .extensible, .omitEmpty)
         public let slots = Field<SlotStatus?>("status.slots", "The operating-system slots.")
         public let assignedTask = Field<HostTask?>(
-            "status.assignedTask", "The task that installs `spec.system`. Set by the hub.")
+            "status.assignedTask", "The task that installs `spec.system`, or that repairs the cluster. Set by the hub.")
         public let observedRetries = Field<Int>(
-            "status.observedRetries", "The value of `spec.system.retries` when that task was assigned.")
-        public let taskStatus = Field<HostTaskStatus?>("status.task", "The progress of that task.")
+            "status.observedRetries", "The value of `spec.system.retries` when the installation was assigned.")
+        public let taskStatus = Field<HostTaskStatus?>("status.task", "The progress of the installation.")
+        public let outage = Field<HostOutage?>(
+            "status.outage", "Set while a control-plane host has found no API server of its site for two minutes.",
+            .extensible)
+        public let repairStatus = Field<HostTaskStatus?>("status.repair", "The progress of the latest repair.")
+        public let restoreRequest = Field<RestoreRequest?>(
+            "status.restoreRequest", "The snapshot that the host prepares to start a cluster from. Set by the hub.")
+        public let restorePreparation = Field<RestorePreparation?>(
+            "status.restorePreparation", "The progress of that preparation.")
+        public let isFenced = Field<Bool>(
+            "status.fenced",
+            "Whether a restore of the host's cluster has yet to reset it. It then ignores its site. Set by the hub.",
+            .omitEmpty)
         public let siteInputsHash = Field<String?>(
             "status.siteInputsHash",
             "Changes with the cluster's `spec.site` and with the proxy's Secret, so that the host notices. Set by the "

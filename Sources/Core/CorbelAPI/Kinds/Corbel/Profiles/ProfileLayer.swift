@@ -18,8 +18,12 @@ public struct ProfileLayer: NestedObject {
             "installPriority", "The priority of an add-on layer: lower values are installed first.", default: 0,
             .range(-10_000...10_000))
         public let readyToProceed = Field<[ReadinessProbe]>(
-            "readyToProceed", "Probes that must succeed before an update disrupts the next host.", .keyed(by: "name"),
-            .count(0...32))
+            "readyToProceed",
+            "Probes that must succeed before the next host is updated or removed. If unset, a layer that installs "
+                + "Longhorn, Rook Ceph or Portworx has a probe of its storage.", .keyed(by: "name"), .count(0...32))
+        public let volumeSnapshots = Field<[VolumeSnapshotPolicy]>(
+            "volumeSnapshots", "The CSI VolumeSnapshots to take, on a schedule and before updates.", .keyed(by: "name"),
+            .count(0...16), .omitEmpty)
     }
 
     public static let fields = Fields()

@@ -1,22 +1,34 @@
-/// A check that must pass before a rollout continues with the next host, such as whether storage has resynced.
+/// A check that must pass before the next host is updated or removed, such as whether storage has resynced.
 ///
-/// It checks one object at the site: a condition, a field, or, with neither, only that the object exists.
+/// It checks one object at the site, or all objects of a kind: a condition, a field, or, with neither, only that the
+/// object exists.
 public struct ReadinessProbe: NestedObject {
     public final class Fields: Sendable {
         public let name = Field<String>("name", "The probe's name.", .dnsLabel, .required)
-        private let object = FieldSchema("object", "The object to check.", .required)
+        private let object = FieldSchema("object", "The objects to check.", .required)
         public let apiVersion = Field<String>(
-            "object.apiVersion", "The object's API version.", .length(1...253), .required)
-        public let kind = Field<String>("object.kind", "The object's kind.", .length(1...63), .required)
+            "object.apiVersion", "The objects' API version.", .length(1...253), .required)
+        public let kind = Field<String>("object.kind", "The objects' kind.", .length(1...63), .required)
         public let namespace = Field<String>(
-            "object.namespace", "The object's namespace; empty for cluster-scoped kinds.")
-        public let objectName = Field<String>("object.name", "The object's name.", .length(1...253), .required)
-        public let condition = Field<ConditionExpectation?>("condition", "A condition that the object must have.")
+            "object.namespace", "The namespace; empty for cluster-scoped kinds or, without a name, for all namespaces.")
+        public let objectName = Field<String?>(
+            "object.name", "The object's name. Without it, all objects of the kind must pass, if there are any.",
+            .length(1...253))
+        public let selector = Field<String>(
+            "object.selector", "In place of a name: a label selector, as for `kubectl get -l`.", .length(0...1024),
+            .omitEmpty)
+        public let condition = Field<ConditionExpectation?>("condition", "A condition that each object must have.")
         public let path = Field<String?>(
-            "path", "A field that the object must have, such as `status.phase` or `status.pools.0.state`.",
-            .length(1...512))
+            "path", "A field of each object, such as `status.phase` or `status.pools.0.state`.", .length(1...512))
         public let equals = Field<JSONValue?>(
-            "equals", "The value that the field must have. If unset, any value but null will do.", .nullable)
+            "equals", "The value that the field must have. Without this and `notIn`, any value but null will do.",
+            .nullable)
+        public let notIn = Field<[String]>(
+            "notIn", "In place of `equals`: the strings that the field must not be. It may be missing.", .count(1...32),
+            .omitEmpty)
+        public let initialDelay = Field<Duration?>(
+            "initialDelay",
+            "How long the probe fails after a node has become ready, because the objects' status lags behind.")
     }
 
     public static let fields = Fields()
@@ -35,25 +47,32 @@ public struct ReadinessProbe: NestedObject {
         public init(json: JSONValue) { self.json = json }
     }
 
-    /// The object that the probe checks.
+    /// The object that the probe checks. The name is empty if it checks a list.
     public var key: ObjectKey {
         let group = GroupVersion.group(ofAPIVersion: self.apiVersion)
-        return ObjectKey(GroupKind(group, self.kind), namespace: self.namespace, name: self.objectName)
+        return ObjectKey(GroupKind(group, self.kind), namespace: self.namespace, name: self.objectName ?? "")
     }
 
     /// The expected state in words, such as `Deployment vm-system/virt-controller is Available`.
     public var expectation: String {
-        let namespace = self.namespace.isEmpty ? "" : "\(self.namespace)/"
         var demands: [String] = []
         if let condition = self.condition {
             let (type, status) = (condition.type, condition.status)
             demands.append(status == .isTrue ? "is \(type)" : "has the condition \(type) \(status.rawValue)")
         }
-        if let path = self.path {
+        if let path = self.path, !self.notIn.isEmpty {
+            demands.append("does not have \(self.notIn.joined(separator: " or ")) at \(path)")
+        } else if let path = self.path {
             demands.append(self.equals.map { "has \($0.encodedText) at \(path)" } ?? "has \(path)")
         }
-        let state = demands.isEmpty ? "exists" : demands.joined(separator: " and ")
-        return "\(self.kind) \(namespace)\(self.objectName) \(state)"
+        return "\(subject) \(demands.isEmpty ? "exists" : demands.joined(separator: " and "))"
+    }
+
+    private var subject: String {
+        let (kind, namespace) = (self.kind, self.namespace)
+        if let name = self.objectName { return namespace.isEmpty ? "\(kind) \(name)" : "\(kind) \(namespace)/\(name)" }
+        let place = namespace.isEmpty ? "" : " in \(namespace)"
+        return "each \(kind)\(place)" + (self.selector.isEmpty ? "" : " with \(self.selector)")
     }
 
     /// Whether `object` passes the probe. A missing object never does.
@@ -62,14 +81,17 @@ public struct ReadinessProbe: NestedObject {
         if let expected = self.condition, object.condition(ConditionType(expected.type))?.status != expected.status {
             return false
         }
-        guard let path = self.path else { return true }
-        let found = Self.value(at: path, in: object.json)
+        guard self.path != nil else { return true }
+        let found = probedValue(in: object)
+        if !self.notIn.isEmpty { return !self.notIn.contains { found == .string($0) } }
         if let expected = self.equals { return found == expected }
         return found?.isNull == false
     }
 
-    private static func value(at path: String, in root: JSONValue) -> JSONValue? {
-        var current = root
+    /// Returns the value of `object` at the probe's path; `nil` if either is missing.
+    public func probedValue(in object: Unstructured) -> JSONValue? {
+        guard let path = self.path else { return nil }
+        var current = object.json
         for component in path.split(separator: ".") {
             if let elements = current.arrayValue {
                 guard let index = Int(component), elements.indices.contains(index) else { return nil }

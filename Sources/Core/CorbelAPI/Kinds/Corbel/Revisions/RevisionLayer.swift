@@ -22,6 +22,7 @@ public struct RevisionLayer: NestedObject {
         public let secretKeys = Field<[String]>(
             "secretKeys", "The entries of the layer's Secret that its objects have placeholders for.", .omitEmpty)
         public let readyToProceed = ProfileLayer.fields.readyToProceed
+        public let volumeSnapshots = ProfileLayer.fields.volumeSnapshots
     }
 
     public static let fields = Fields()

@@ -39,6 +39,8 @@ public struct ClusterUpdate: TypedResource, JSONView {
         public let affectedHosts = Field<Int?>("status.totalHosts", "The number of hosts that the update affects.")
         public let hostStatuses = Field<[HostRolloutStatus]>(
             "status.hosts", "The progress of each host.", .extensible, .count(0...2 * EdgeCluster.hostLimit))
+        public let volumeSnapshotCount = Field<Int?>(
+            "status.volumeSnapshots", "The number of VolumeSnapshots from before the update, once all are ready.")
         public let startedAt = Field<Timestamp?>("status.startedAt", "When the rollout started.")
         public let completedAt = Field<Timestamp?>("status.completedAt", "When the last host committed the update.")
     }
@@ -80,11 +82,7 @@ public struct ClusterUpdate: TypedResource, JSONView {
     /// The epoch and sequence of the target revision. Of two updates of a cluster, the newer has the higher order.
     ///
     /// Updates are named after their revisions, `<cluster>-<epoch>-<sequence>-<digest>`.
-    public var order: (epoch: Int, sequence: Int) {
-        let parts = self.toRevision.split(separator: "-").suffix(3)
-        let numbers = parts.prefix(2).map { Int($0) ?? 0 }
-        return numbers.count == 2 ? (numbers[0], numbers[1]) : (0, 0)
-    }
+    public var order: (epoch: Int, sequence: Int) { ObjectName.order(ofRevision: self.toRevision) }
 
     /// Whether a user has approved exactly the revision that the update leads to.
     public var isApproved: Bool {
@@ -139,6 +137,10 @@ public struct UpdateApproval: NestedObject {
         public let ignoresWindows = Field<Bool>(
             "outsideWindows", "Whether the update may take hosts down outside the cluster's maintenance windows, too.",
             .omitEmpty)
+        public let isRepair = Field<Bool>(
+            "repair",
+            "Whether control-plane hosts on which Kubernetes is down are updated at once, and without a drain. "
+                + "Requires `downtime`.", .omitEmpty)
         public let ignoresSystemPods = Field<Bool>(
             "ignoreSystemPods", "Whether the update continues while system pods, such as kube-proxy, are not ready.",
             .omitEmpty)

@@ -35,6 +35,8 @@ public struct PreflightFinding: NestedObject {
         case clusterPaused = "ClusterPaused"
         /// A node or a layer is not ready, or containers do not start.
         case clusterUnhealthy = "ClusterUnhealthy"
+        /// No API server of the site is ready, so only a repair can apply the change.
+        case kubernetesDown = "KubernetesDown"
         /// The site is unreachable.
         case healthUnknown = "HealthUnknown"
         /// A host that has to join, or that the update disrupts, has not registered.
@@ -64,6 +66,16 @@ public struct PreflightFinding: NestedObject {
         case diskFull = "DiskFull"
         /// A host's address is within the range of the pods or the services.
         case addressConflict = "AddressConflict"
+        /// While a host is drained, one of its pods fits on no other node.
+        case podDoesNotFit = "PodDoesNotFit"
+        /// A PodDisruptionBudget would refuse an eviction for as long as a drain lasts.
+        case drainBlocked = "DrainBlocked"
+        /// A drain deletes a pod that no controller replaces.
+        case podNotReplaced = "PodNotReplaced"
+        /// A virtual machine on a host that goes down is not live-migrated: it stops, or blocks the drain.
+        case virtualMachineNotMigrated = "VirtualMachineNotMigrated"
+        /// The site has not reported its workloads, so only those of the layers are checked.
+        case workloadsUnknown = "WorkloadsUnknown"
         /// The cluster's API server refuses an object of a layer.
         case objectRefused = "ObjectRefused"
         /// No layer defines the kind of an object in time.

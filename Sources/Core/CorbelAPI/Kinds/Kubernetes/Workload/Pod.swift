@@ -32,6 +32,9 @@ public struct Pod: TypedResource {
     /// Whether the kubelet runs the pod from a file, so that no API request can stop it.
     public var isMirror: Bool { annotation("kubernetes.io/config.mirror") != nil }
 
+    /// Whether the pod runs a virtual machine of KubeVirt.
+    public var runsVirtualMachine: Bool { label("kubevirt.io") == "virt-launcher" }
+
     public var isFromDaemonSet: Bool { controllerReference?.kind == "DaemonSet" }
 
     /// The statuses of the init containers, then those of the other containers (core/v1 ContainerStatus).

@@ -88,6 +88,9 @@ public struct HostTask: JSONView, FieldValue {
     /// and needs no Kubernetes.
     public var isStandalone: Bool { self.type == .repave && self.parameters.isStandalone }
 
+    /// Whether the task is of an update that the hub runs while Kubernetes is down at the site.
+    public var isRepair: Bool { self.parameters.isRepair }
+
     /// `timeoutSeconds` as a duration.
     public var validateTimeout: Duration {
         get { .seconds(self.timeoutSeconds) }

@@ -8,6 +8,7 @@ public struct HostTaskStatus: JSONView, FieldValue {
         public let reason = Field<Reason?>("reason", "Why the task is in this phase.", .extensible)
         public let message = Field<String>("message", "A human-readable message with details.", .omitEmpty)
         public let since = Field<Timestamp?>("since", "When the phase started.")
+        public let repairTarget = Field<String?>("repairTarget", "The target revision, if the task is a repair.")
         public let progress = Field<Int?>("progress", "The progress of a long step in per cent.", .range(0...100))
         public let result = Field<SnapshotResult?>(
             "result", "The snapshot that a SnapshotDatastore task has saved.", .extensible)
@@ -39,6 +40,9 @@ public struct HostTaskStatus: JSONView, FieldValue {
     }
 
     public static func decodeField(_ json: JSONValue) -> HostTaskStatus? { HostTaskStatus(json: json) }
+
+    /// Whether the hub has assigned the task, because Kubernetes was down at the site.
+    public var isRepair: Bool { self.repairTarget != nil }
 
     public enum Phase: String, CaseIterable, FieldValue {
         case accepted = "Accepted"

@@ -7,12 +7,19 @@ public struct TaskParameters: NestedObject {
         public let isClusterInitialized = Field<Bool>(
             "clusterInitialized",
             "Bootstrap: whether the cluster already exists, so that the host must not initialize it again.", .omitEmpty)
+        public let restore = Field<String?>(
+            "restore",
+            "Bootstrap: the ID of the prepared restore that the host initializes the cluster from. Reset: the ID of "
+                + "the restore for which the host keeps its etcd database.")
         public let retriesFailedImage = Field<Bool>(
             "retryFailedImage",
             "Bootstrap and updates: whether to install the image even if it has failed on this host before.",
             .omitEmpty)
         public let isStandalone = Field<Bool>(
             "standalone", "Repave: whether the host is no member of a cluster, and the task is from its EdgeHost.",
+            .omitEmpty)
+        public let isRepair = Field<Bool>(
+            "repair", "Updates: whether the hub has assigned the task, because Kubernetes is down at the site.",
             .omitEmpty)
         public let ignoresSystemPods = Field<Bool>(
             "ignoreSystemPods", "Updates: whether the host counts as healthy while its system pods are not ready.",

@@ -12,7 +12,7 @@ struct PoolStep: EditStep {
         case replace(String, HostPool)
     }
 
-    private static let hostsField = "hosts.selected"
+    static let hostsField = "hosts.selected"
     private static let nameField = "hosts.pool"
 
     let operation: Operation
@@ -48,7 +48,7 @@ struct PoolStep: EditStep {
         let changes: [PoolChange] =
             switch operation {
             case .create: [.addWorkerPool(try context.form.required(Self.nameField), hosts: hosts)]
-            case .add(let pool): [.addHosts(hosts, pool: pool.name)]
+            case .add(let pool): PoolChange.adding(hosts, to: pool, among: edit.cluster.pools).changes
             case .remove: hosts.map { .removeHost($0) }
             case .replace(let host, _): [.replaceHost(host, with: first)]
             }

@@ -1,0 +1,24 @@
+import APIMachinery
+public import CorbelAPI
+
+extension AlertReceiver {
+    /// What is wrong with the spec beyond its schema.
+    public var validationErrors: [FieldError] {
+        var errors: [FieldError] = []
+        let isMail = self.channel == .email
+        if self.url.hasPrefix("smtp") != isMail {
+            let schemes = isMail ? "smtp:// or smtps://" : "https:// or http://"
+            errors.append(
+                .invalid("spec.url", .string(self.url), "must start with \(schemes) for \(self.channel.rawValue)"))
+        }
+        for (field, isSet) in [("spec.from", self.sender != nil), ("spec.to", !self.recipients.isEmpty)]
+        where isSet != isMail {
+            errors.append(isMail ? .required(field, "e-mail needs it") : .forbidden(field, "only e-mail has it"))
+        }
+        if (try? LabelSelector(parsing: self.clusterSelector)) == nil {
+            let detail = "must be a label selector, such as region=north,tier!=test"
+            errors.append(.invalid("spec.clusterSelector", .string(self.clusterSelector), detail))
+        }
+        return errors
+    }
+}

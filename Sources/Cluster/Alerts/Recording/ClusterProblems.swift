@@ -1,0 +1,63 @@
+import ControlLoop
+import CorbelAPI
+import Reports
+
+/// What is wrong with a cluster now, by the name of the alert that it raises.
+struct ClusterProblems {
+    struct Problem {
+        var severity: ClusterAlert.Severity
+        var message: String
+    }
+
+    private(set) var found: [String: Problem] = [:]
+    /// Whether a problem that was not found is known to be gone. Without a current report, it is not.
+    let isComplete: Bool
+
+    init(of cluster: EdgeCluster, in snapshot: Snapshot) {
+        // A cluster is not expected to be healthy while it is being provisioned.
+        let isRunning = [.running, .updating].contains(cluster.phase)
+        isComplete = isRunning && cluster.reportedHealth == nil
+        guard isRunning else { return }
+        for finding in cluster.health?.findings ?? [] {
+            guard let name = finding.reason?.alertName else { continue }
+            add(name, finding.message, isCritical: finding.level == .red || finding.reason == .siteUnreachable)
+        }
+        guard isComplete else { return }
+        addUnreportedHosts(of: cluster, in: snapshot)
+        // The status has room for only some of the findings.
+        guard cluster.health?.findings.last?.reason == .more else { return }
+        for check in cluster.healthChecks where check.level == .yellow || check.level == .red {
+            guard let name = check.name?.rawValue, found[name] == nil else { continue }
+            add(name, "the check fails, along with too many others to list", isCritical: check.level == .red)
+        }
+    }
+
+    /// A site that has lost its quorum cannot report that, so the hub's own view of the hosts counts too.
+    private mutating func addUnreportedHosts(of cluster: EdgeCluster, in snapshot: Snapshot) {
+        let hosts = cluster.members.compactMap { snapshot.get(EdgeHost.self, namespace: cluster.namespace, name: $0) }
+        let site = SiteConnectivity(cluster, hosts: hosts)
+        guard case .staleReport(let lost) = site, let warning = site.staleReportWarning else { return }
+        let lostVoters = cluster.controlPlaneMembers.count { lost.contains($0) }
+        let isQuorumLost = lostVoters > 0 && 2 * lostVoters >= cluster.controlPlaneMembers.count
+        add(HealthCheck.Name.nodeHeartbeat.rawValue, warning, isCritical: isQuorumLost)
+    }
+
+    private mutating func add(_ name: String, _ message: String, isCritical: Bool) {
+        let earlier = found[name]
+        found[name] = Problem(
+            severity: isCritical ? .critical : earlier?.severity ?? .warning,
+            message: (earlier.map { "\($0.message); \(message)" } ?? message).asNotificationText)
+    }
+}
+
+extension String {
+    private static let notificationLimit = 500
+
+    /// The text as one line of limited length. A site may report anything, and this reaches terminals and mail.
+    var asNotificationText: String {
+        let scalars = unicodeScalars.prefix(Self.notificationLimit).map { scalar in
+            [.control, .format].contains(scalar.properties.generalCategory) ? " " : scalar
+        }
+        return String(UnicodeScalarView(scalars)) + (unicodeScalars.count > Self.notificationLimit ? "…" : "")
+    }
+}

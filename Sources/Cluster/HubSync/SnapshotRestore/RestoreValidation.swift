@@ -1,0 +1,61 @@
+import ClusterControllers
+public import CorbelAPI
+
+/// The rules that a ClusterRestore has to meet before it changes its cluster. The plan, admission and the reconciler
+/// all apply them.
+public enum RestoreValidation {
+    /// Returns why a restore cannot start.
+    ///
+    /// - Parameters:
+    ///   - snapshot: The snapshot that the restore names; `nil` if it does not exist.
+    ///   - revision: The revision that the snapshot names; `nil` if it does not exist.
+    public static func problems(
+        of restore: ClusterRestore, cluster: EdgeCluster, snapshot: EtcdSnapshot?, revision: ClusterRevision?
+    ) -> [FieldError] {
+        let found = [
+            ("spec.clusterName", cluster.name, problem(of: cluster)),
+            ("spec.snapshotName", restore.snapshotName, problem(of: snapshot, revision, for: restore)),
+            ("spec.hostName", restore.hostName, problem(ofHostOf: restore, in: cluster)),
+        ]
+        return found.compactMap { field, value, problem in problem.map { .invalid(field, .string(value), $0) } }
+    }
+
+    private static func problem(of cluster: EdgeCluster) -> String? {
+        if cluster.isDeleting { return "the cluster is being deleted" }
+        if cluster.isPaused { return "the cluster is paused; set its spec.paused to false" }
+        guard cluster.isRestored else { return nil }
+        return "the hub was restored from a backup, and the site has not reported since; if it cannot, run "
+            + "`corbel force-detach \(cluster.name) -n \(cluster.namespace)` first"
+    }
+
+    private static func problem(
+        of snapshot: EtcdSnapshot?, _ revision: ClusterRevision?, for restore: ClusterRestore
+    ) -> String? {
+        guard let snapshot, snapshot.clusterName == restore.clusterName, !snapshot.isDeleting else {
+            return "must be an EtcdSnapshot of \(restore.clusterName); `corbel snapshot list` shows them"
+        }
+        if snapshot.phase == .pending { return "the snapshot has not been taken yet" }
+        guard snapshot.isRestorable(on: restore.hostName) else {
+            return "the snapshot is only on \(snapshot.takenBy ?? "its host"), so the cluster has to start there"
+        }
+        guard revision?.clusterName != restore.clusterName else { return nil }
+        return "the hub does not have the snapshot's ClusterRevision \(snapshot.clusterRevision ?? ""); choose "
+            + "another snapshot"
+    }
+
+    private static func problem(ofHostOf restore: ClusterRestore, in cluster: EdgeCluster) -> String? {
+        let active = cluster.controlPlanePool?.activeHosts ?? []
+        guard active.contains(restore.hostName) else {
+            return "must be an active host of the control plane: \(active.joined(separator: ", "))"
+        }
+        if restore.lostHosts.contains(restore.hostName) { return "must not be in spec.lostHosts" }
+        return cluster.hostsInMaintenance[restore.hostName] == nil ? nil : "the host must not be in maintenance"
+    }
+}
+
+extension EtcdSnapshot {
+    /// Whether a host can get the archive: it is stored off its host, or that host has it.
+    public func isRestorable(on host: String) -> Bool {
+        isRestorable || self.phase == .taken && self.takenBy == host && !isDeleting
+    }
+}

@@ -1,0 +1,29 @@
+public import CorbelAPI
+
+/// What runs at a site, reduced to what decides where pods fit and whether they can be evicted.
+///
+/// The site's leader makes the report when the hub requests it for a plan or a forecast, and nothing stores it. It has
+/// no images, commands, environment variables or annotations, which may contain secrets.
+public struct SiteWorkloads: NestedObject {
+    public final class Fields: Sendable {
+        public let objects = Field<[JSONValue]>(
+            "objects", "The outlines of the nodes, the pods and their disruption budgets.")
+        public let unmigratableMachines = Field<[UnmigratableMachine]>(
+            "unmigratableMachines", "The virtual machines that a drain does not migrate.")
+        public let omission = Field<String?>("omission", "Why the report has no objects, such as their number.")
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+
+    /// Returns the problems that the workloads cause for an update.
+    ///
+    /// - Parameter leaving: The hosts that leave the cluster.
+    public func findings(for plan: UpdatePlan, leaving: [String] = []) -> [PreflightFinding] {
+        var findings: [PreflightFinding] = []
+        findings += drainFindings(for: plan, leaving: leaving)
+        findings += self.unmigratableMachines.prefix(UnmigratableMachine.limit).compactMap { $0.finding(for: plan) }
+        return findings
+    }
+}

@@ -1,0 +1,82 @@
+/// When a cluster's etcd is saved, and where the snapshots go: `EdgeCluster.spec.backup`.
+public struct BackupPolicy: NestedObject {
+    public final class Fields: Sendable {
+        public let intervalMinutes = Field<Int>(
+            "intervalMinutes", "The time between scheduled snapshots: a day if unset. 0 turns the schedule off.",
+            ifAbsent: 1440, .range(0...44_640))
+        public let keep = Field<Int>(
+            "keep", "How many scheduled snapshots are kept: 7 if unset.", ifAbsent: 7, .range(1...50))
+        public let drillIntervalMinutes = Field<Int>(
+            "drillIntervalMinutes",
+            "The time between restores of the newest snapshot into a scratch etcd: a week if unset. 0 turns them off.",
+            ifAbsent: 10_080, .range(0...527_040))
+        public let recipient = Field<String?>(
+            "recipient",
+            "The public key from `age-keygen` to which snapshots are encrypted. If unset, the hub creates a key pair, "
+                + "and can read the snapshots.", .ageRecipient)
+        public let bucket = Field<SnapshotBucket?>(
+            "s3", "The bucket to which hosts copy the snapshots. If unset, they go to the hub's registry.")
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+
+    /// The time between scheduled snapshots; `nil` if there are none.
+    public var interval: Duration? { self.intervalMinutes > 0 ? .seconds(60 * self.intervalMinutes) : nil }
+
+    /// The time between restore drills; `nil` if there are none.
+    public var drillInterval: Duration? {
+        self.drillIntervalMinutes > 0 ? .seconds(60 * self.drillIntervalMinutes) : nil
+    }
+}
+
+/// A directory for snapshots in S3-compatible storage.
+public struct SnapshotBucket: NestedObject {
+    public final class Fields: Sendable {
+        public let url = Field<String>(
+            "url", "The bucket, as `https://HOST[:PORT]/BUCKET[/PREFIX]`.", .required, .length(1...512))
+        public let credentialsFrom = Field<SecretName?>(
+            "credentialsFrom",
+            "A Secret with `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY`, and optionally `AWS_REGION` and a CA bundle "
+                + "`ca.crt`. Control-plane hosts receive it.", .required)
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+}
+
+/// What the hub asks of a site's snapshots: `EdgeCluster.status.snapshots`.
+public struct SnapshotRequests: NestedObject {
+    public final class Fields: Sendable {
+        public let recipient = Field<String?>("recipient", "The public key of the hub's key pair for this cluster.")
+        public let requested = Field<[String]>(
+            "requested", "The EtcdSnapshots that were created at the hub, and are not taken yet.", .omitEmpty)
+        public let deleted = Field<[String]>(
+            "deleted", "The EtcdSnapshots that were deleted at the hub, and that the site may still have.", .omitEmpty)
+        public let isFull = Field<Bool>(
+            "full", "Whether the hub has as many snapshots of the cluster as it accepts.", .omitEmpty)
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+}
+
+/// The entries of the Secret ``ObjectName/snapshotKey(_:)``, as text.
+public enum SnapshotKeyEntry {
+    /// The private key, `AGE-SECRET-KEY-1…`.
+    public static let identity = "identity"
+    /// The public key, `age1…`.
+    public static let recipient = "recipient"
+}
+
+extension EdgeCluster {
+    /// The public key to which new snapshots are encrypted; `nil` until the hub has created one.
+    public var snapshotRecipient: String? { self.backup.recipient ?? self.snapshotRequests.recipient }
+}
+
+extension FieldOption {
+    static let ageRecipient = pattern("^age1[02-9ac-hj-np-z]{58}$", "a public key of age, which starts with age1")
+}

@@ -1,0 +1,78 @@
+import CorbelAPI
+import Datastores
+import Distributions
+import Effects
+import HostStateMachine
+import PKI
+import Snapshots
+
+/// Proves that the archive of a snapshot can bring its cluster back: it opens, has the cluster's CA, and a scratch
+/// datastore serves its objects. Drills and the preparation of a restore both do this.
+struct SnapshotTrial: Sendable {
+    /// The key of an object that every cluster has.
+    private static let systemNamespace = "/registry/namespaces/kube-system"
+    /// The most copies of the data that are on the disk at once: opened, served, and saved again.
+    private static let copies: Int64 = 3
+
+    let effects: HostEffects
+    /// The host's address within its site.
+    let address: String
+    /// Receives the plaintext, which the caller removes.
+    let directory: String
+
+    private var content: String { directory + "/content" }
+    private var database: String { "\(content)/\(SnapshotArchive.database)" }
+    private var scratch: String { directory + "/scratch" }
+    /// The directory with the snapshot's CAs and keys.
+    var credentials: String { "\(content)/\(SnapshotArchive.credentials)" }
+
+    /// Runs the trial, and passes the scratch datastore to `body`.
+    ///
+    /// - Throws: ``HostFailure``.
+    func run(
+        _ archive: String, with key: AgeKey, of cluster: String,
+        then body: @escaping @Sendable (any ScratchDatastore) async throws -> Void = { _ in }
+    ) async throws {
+        try await HostFailure.mapping {
+            try await requireRoom(for: archive)
+            let snapshot = try await SnapshotArchive.open(archive, with: key, into: content, files: effects.files)
+            guard snapshot.clusterName == cluster else {
+                throw HostFailure(.invalid, "the archive is of the cluster \(snapshot.clusterName), not of \(cluster)")
+            }
+            try await requireCA()
+            try await effects.datastore(at: address).serve(snapshot: database, in: scratch) { datastore in
+                guard try await datastore.keys(below: Self.systemNamespace).contains(Self.systemNamespace) else {
+                    throw HostFailure(.invalid, "the snapshot lacks the namespace kube-system")
+                }
+                try await body(datastore)
+            }
+        }
+    }
+
+    /// Removes the copies of the data, and keeps the CAs and keys.
+    func removeData() async throws {
+        for path in [scratch, database] { try await effects.files.remove(path) }
+    }
+
+    /// The host's own datastore may use the same disk.
+    private func requireRoom(for archive: String) async throws {
+        try await removeData()
+        try await effects.files.makeDirectory(directory, mode: 0o700)
+        let size = Self.copies * Int64(try await effects.files.entry(at: archive)?.size ?? 0)
+        let free = try await effects.files.freeBytes(at: directory)
+        guard size <= free - HostRecordFiles.reserve else {
+            throw HostFailure(
+                .noSpace,
+                "a restore needs \(size) bytes and \(HostRecordFiles.reserve) must stay free, but the disk has \(free)")
+        }
+    }
+
+    /// Without it, the distribution would create another CA, which no kubeconfig trusts.
+    private func requireCA() async throws {
+        let distribution = try await effects.files.installedDistribution()
+        let relative = String(distribution.layout.clusterCA.dropFirst(distribution.joinMaterial.directory.count))
+        guard try await effects.files.exists(credentials + relative) else {
+            throw HostFailure(.invalid, "the archive lacks the cluster's CA")
+        }
+    }
+}

@@ -1,0 +1,66 @@
+import CorbelAPI
+import Effects
+import Logging
+import PKI
+
+/// Gets a certificate from the site's ``HostCertificateIssuer`` while the host's certificate from the hub is expired or
+/// damaged. The certificate is kept only in memory.
+struct HostCertificateRequester: Sendable {
+    private static let interval = Duration.seconds(10)
+
+    let registration: HostRegistrationRecord
+    let access: SiteAccess
+    let logger: Logger
+
+    /// Runs until it is cancelled.
+    func run() async throws {
+        var errors = RepeatedErrors()
+        while true {
+            // The hub gets the first chance to replace the certificate.
+            try await access.effects.time.sleep(for: Self.interval)
+            do {
+                try await renewIfDue()
+                errors.clear(for: "certificate")
+            } catch let error as StatusError {
+                logger.log(
+                    level: errors.isNew(error, of: "certificate") ? .warning : .debug,
+                    "cannot get a certificate from the site", metadata: ["error": "\(error.message)"])
+            }
+        }
+    }
+
+    func renewIfDue() async throws {
+        let directory = access.directory
+        guard await !directory.hasAPIServer(), let caBundle = try await directory.caBundle() else { return }
+        let identity = try await access.hub.identity(trusting: caBundle)
+        guard !access.isUsable(identity) else { return }
+        let current = await directory.hostCertificate.flatMap { try? CertificateInfo(pem: $0) }
+        guard current?.validity.isDueForRenewal(at: access.effects.time.now) ?? true else { return }
+        let name = EdgeHost.userName(namespace: registration.namespace, name: registration.name)
+        let key = try PrivateKey(pem: PEM(bytes: identity.privateKey))
+        let request = try SigningRequest(CertificateSubject(commonName: name), key: key)
+        await directory.adopt(hostCertificate: try await send(request, trusting: caBundle))
+        logger.notice("got a certificate from the site, because that from the hub is expired or damaged")
+    }
+
+    /// Tries one control-plane host after the other, and returns the first certificate.
+    private func send(_ request: SigningRequest, trusting caBundle: [UInt8]) async throws -> PEM {
+        var anonymous = ClientIdentity(caBundle: caBundle)
+        anonymous.retriesConnections = false
+        let client = try access.effects.httpClient(anonymous)
+        var failure = StatusError(.serviceUnavailable, "no control-plane host is known")
+        for server in await access.directory.otherServers() {
+            let endpoint = SocketEndpoint(host: server.host, port: ContentServers.peerPort)
+            let url = "https://\(endpoint)\(HostCertificateIssuer.path)"
+            do {
+                let response = try await client.send(
+                    HTTPRequest("POST", url, body: request.pem.bytes, timeout: .seconds(15)), limit: 64 << 10)
+                guard response.status == 200 else { throw StatusError(json: try JSONValue(parsing: response.body)) }
+                return PEM(bytes: response.body)
+            } catch let error as StatusError {
+                failure = error
+            }
+        }
+        throw failure
+    }
+}

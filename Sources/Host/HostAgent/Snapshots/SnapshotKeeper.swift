@@ -1,0 +1,162 @@
+import ClusterControllers
+import CorbelAPI
+import Datastores
+import Distributions
+import Effects
+import Logging
+import PKI
+import ResourceClient
+import Snapshots
+
+/// Takes the EtcdSnapshots of a site as `SnapshotPlan` decides, and deletes old ones. It needs the site's API server,
+/// but not the hub. ``SnapshotCopier`` takes the archives off the host.
+struct SnapshotKeeper: Sendable {
+    static let interval = Duration.seconds(5)
+    private static let manager = "corbel-agent"
+
+    let configuration: AgentConfiguration
+    let effects: HostEffects
+    let record: HostRecordFiles
+    let access: SiteAccess
+    let link: MachineLink
+    let logger: Logger
+
+    private var archives: HostSnapshots { HostSnapshots(record) }
+    /// The directory of the datastore's snapshot until it is encrypted.
+    private var scratch: String { record.directory + "/snapshot-scratch" }
+    private var database: String { scratch + "/" + SnapshotArchive.database }
+
+    private var copier: SnapshotCopier {
+        SnapshotCopier(archives: archives, hub: access.hub, time: effects.time, logger: logger)
+    }
+
+    /// Runs until it is cancelled.
+    func run() async throws {
+        try await runTogether([
+            { try await keepRunning("snapshot keeper", time: effects.time, logger: logger, keep) },
+            { try await keepRunning("snapshot copier", time: effects.time, logger: logger, copier.run) },
+        ])
+    }
+
+    private func keep() async throws {
+        try await effects.files.remove(scratch)
+        var nextDeletion = Duration.zero
+        while true {
+            if let site = try await access.administrator() {
+                try await reconcile(site, &nextDeletion)
+            } else {
+                try await archives.removeSecrets()
+            }
+            try await effects.time.sleep(for: Self.interval)
+        }
+    }
+
+    /// - Parameter nextDeletion: The uptime before which a deletion that has failed is not repeated.
+    private func reconcile(_ site: any ResourceClient, _ nextDeletion: inout Duration) async throws {
+        guard let machine = await link.machine, machine.hasBootstrapped,
+            let cluster = try await site.find(
+                EdgeCluster.self, namespace: machine.namespace, name: machine.clusterName),
+            cluster.isAtSite
+        else { return }
+        try await archives.save(destination(of: cluster, at: site))
+        let snapshots = try await site.list(EtcdSnapshot.self, namespace: cluster.namespace)
+        let plan = SnapshotPlan(
+            cluster: cluster, snapshots: snapshots, machine: machine,
+            archives: try await publish(over: snapshots, at: site), now: effects.time.now)
+        do {
+            for snapshot in plan.creations { _ = try await site.create(snapshot, by: Self.manager) }
+            if let next = plan.next { try await take(next, of: cluster, on: machine, at: site) }
+        } catch let error as StatusError where [.alreadyExists, .conflict].contains(error.reason) {
+            logger.debug("another host was first to create or claim a snapshot")
+        }
+        guard effects.time.uptime >= nextDeletion else { return }
+        do {
+            try await copier.delete(plan.deletions, of: cluster, at: site)
+        } catch let error as StatusError {
+            logger.info("cannot delete a snapshot yet", metadata: ["error": "\(error.message)"])
+            nextDeletion = effects.time.uptime + SnapshotPlan.retryDelay
+        }
+    }
+
+    private func destination(of cluster: EdgeCluster, at site: any ResourceClient) async throws -> SnapshotDestination {
+        var destination = SnapshotDestination(clusterName: cluster.name, bucket: cluster.backup.bucket)
+        if let name = destination.bucket?.credentialsFrom?.name {
+            destination.secret = try await site.find(Secret.self, namespace: cluster.namespace, name: name)
+        }
+        return destination
+    }
+
+    /// Writes the state of this host's archives to their objects, and removes those that have none any more.
+    ///
+    /// - Returns: The names of the remaining archives.
+    private func publish(over snapshots: [EtcdSnapshot], at site: any ResourceClient) async throws -> [String] {
+        var names: [String] = []
+        let present = try await archives.list()
+        for own in present {
+            guard var stored = snapshots.first(where: { $0.uid == own.uid && $0.takenBy == own.takenBy }) else {
+                continue
+            }
+            names.append(own.name)
+            guard stored.status != own.status else { continue }
+            stored.status = own.status
+            _ = try await site.updateStatus(stored, by: Self.manager)
+        }
+        if names.count < present.count { try await archives.keep(only: names) }
+        return names
+    }
+
+    /// Claims a snapshot and makes its archive. The next pass publishes the result.
+    private func take(
+        _ pending: EtcdSnapshot, of cluster: EdgeCluster, on machine: HostMachine, at site: any ResourceClient
+    ) async throws {
+        var snapshot = pending
+        snapshot.takenBy = machine.hostName
+        snapshot.startedAt = effects.time.now
+        snapshot.failure = nil
+        snapshot = try await site.updateStatus(snapshot, by: Self.manager)
+        do {
+            try await makeArchive(snapshot, of: cluster, on: machine)
+            logger.notice("took a snapshot", metadata: ["snapshot": "\(snapshot.name)"])
+        } catch {
+            try Task.checkCancellation()
+            logger.warning("cannot take a snapshot", metadata: ["snapshot": "\(snapshot.name)", "error": "\(error)"])
+            snapshot.failure = String("\(error)".prefix(500))
+            _ = try await site.updateStatus(snapshot, by: Self.manager)
+            // The next attempt reports again, and an unreachable hub must not delay it.
+            try? await runTogether([
+                { [snapshot] in try await access.hub.snapshots().report(snapshot) },
+                { try await effects.time.sleep(for: .seconds(10)) },
+            ])
+        }
+        try await effects.files.remove(scratch)
+    }
+
+    private func makeArchive(_ claimed: EtcdSnapshot, of cluster: EdgeCluster, on machine: HostMachine) async throws {
+        if let problem = claimed.nameProblem { throw StatusError(.invalid, problem.description) }
+        guard let recipient = cluster.snapshotRecipient.flatMap({ AgeRecipient($0) }) else {
+            throw StatusError(
+                .invalid, "the site has no key yet: the hub sends one unless spec.backup.recipient is set")
+        }
+        var snapshot = claimed
+        let saved = claimed.trigger == .update ? try await record.snapshot(named: claimed.name) : nil
+        if saved == nil {
+            snapshot.completedAt = effects.time.now
+            snapshot.etcdRevision = try await saveDatastore().revision
+            snapshot.recordVersions(of: cluster, on: machine)
+        }
+        let source = try await effects.files.installedDistribution().joinMaterial
+        var credentials: [String: [UInt8]] = [:]
+        for file in source.controlPlaneFiles {
+            credentials[file.path] = try await effects.files.read("\(source.directory)/\(file.path)", limit: 1 << 20)
+        }
+        _ = try await archives.add(snapshot, database: saved ?? database, credentials: credentials, for: recipient)
+    }
+
+    /// Saves and verifies a snapshot of the datastore in `scratch`.
+    private func saveDatastore() async throws -> SnapshotResult {
+        let datastore = try await effects.datastore(at: configuration.address)
+        try await effects.files.makeDirectory(scratch, mode: 0o700)
+        try await record.requireRoom(forSnapshotOf: try await datastore.databaseSize())
+        return try await datastore.saveSnapshot(to: database)
+    }
+}

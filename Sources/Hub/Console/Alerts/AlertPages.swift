@@ -1,0 +1,83 @@
+import CorbelAPI
+import HTML
+import Reports
+
+/// The alerts of the fleet, and the cluster's tab with its alerts, notifications and thresholds.
+enum AlertPages {
+    private static let tab = "/clusters/:project/:name/alerts"
+    private static let rowLimit = 500
+
+    static let routes: [Route] =
+        [
+            Route.page(Section.alerts.path, fleet), Route.page(tab, clusterTab),
+            Route.form(tab + "/edit", page: HealthPolicyForm.page, submit: HealthPolicyForm.submit),
+        ] + ReceiverPages.routes
+
+    static let tabs = [PageLink("Alerts", Section.alerts.path), PageLink("Receivers", ReceiverPages.path)]
+
+    private static func fleet(_ context: PageContext) async throws -> any Page {
+        var logs: [AlertLog] = []
+        for project in context.selectedProjects where logs.count < rowLimit {
+            logs += try await context.list(AlertLog.self, in: project, fields: "status.firing!=0", limit: rowLimit)
+        }
+        let rows = ClusterAlert.all(in: logs).filter { $0.alert.isFiring }.map { log, alert -> [HTML] in
+            let link = HTML.link(ConsolePath.cluster(log) + "/alerts", log.name)
+            return [HTML([link, .detail(TenantName.shortName(log.namespace))])] + cells(of: alert, now: context.now)
+        }
+        let note = "Only some of the clusters are included. `corbel alerts -A` lists all."
+        let warning = logs.count < rowLimit ? HTML() : HTML.notice(note, .warning)
+        var page = BasicPage("Alerts", section: .alerts, subtitle: "The alerts that are firing.", tabs: tabs) {
+            warning
+            rows.isEmpty ? noAlerts : HTML.table(["Cluster"] + headings, rows)
+        }
+        page.isLive = true
+        return page
+    }
+
+    private static func clusterTab(_ context: PageContext) async throws -> any Page {
+        let cluster = try await ClusterDetails(context)
+        let log = try await context.find(AlertLog.self, in: cluster.object.namespace, name: cluster.object.name)
+        let alerts = ClusterAlert.all(in: log.map { [$0] } ?? []).map { cells(of: $0.alert, now: context.now) }
+        let history = (log?.notifications ?? []).reversed().map { cells(of: $0, now: context.now) }
+        let edit = HTML.button("Edit thresholds", link: ConsolePath.cluster(cluster.object, page: "alerts", "edit"))
+        let delay = "By default, an alert fires after \(cluster.object.healthPolicy.alertAfter.goNotation)."
+        return cluster.page {
+            HTML.card("Alerts", subtitle: delay, actions: cluster.mayEdit ? edit : HTML()) {
+                alerts.isEmpty ? noAlerts : HTML.table(headings, alerts)
+            }
+            if !history.isEmpty {
+                HTML.card("Latest notifications") { HTML.table(["Notification", "State", "Time"], history) }
+            }
+        }
+    }
+
+    private static let headings = ["Alert", "State", "Since"]
+
+    private static var noAlerts: HTML {
+        HTML.emptyState("No alerts", "A health check that keeps failing raises one.", icon: .check)
+    }
+
+    private static func cells(of alert: ClusterAlert, now: Timestamp) -> [HTML] {
+        let state = "\(alert.stateText): \(alert.severity.rawValue.lowercased())"
+        return [
+            HTML([HTML(text: alert.name), .detail(alert.message)]),
+            .badge(state, alert.isFiring ? tone(of: alert.severity) : .neutral), .ago(alert.since, now: now),
+        ]
+    }
+
+    private static func cells(of notification: ClusterNotification, now: Timestamp) -> [HTML] {
+        let colour = notification.state == .resolved ? Tone.success : tone(of: notification.severity)
+        return [
+            HTML([HTML(text: notification.name), .detail(notification.message)]),
+            .badge(notification.state.rawValue, colour), .ago(notification.time, now: now),
+        ]
+    }
+
+    private static func tone(of severity: ClusterAlert.Severity) -> Tone {
+        switch severity {
+        case .info: .neutral
+        case .warning: .warning
+        case .critical: .danger
+        }
+    }
+}

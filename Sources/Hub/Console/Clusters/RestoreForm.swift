@@ -1,0 +1,101 @@
+import CorbelAPI
+import HTML
+import Planning
+import ResourceClient
+
+/// Lets the user choose a snapshot and what becomes of unreachable hosts, shows the plan, and starts the restore.
+enum RestoreForm {
+    /// The hidden field that identifies the plan that the user has seen.
+    private static let reviewedField = "reviewed"
+
+    static func page(_ context: PageContext) async throws -> any Page {
+        let (form, cluster) = (context.form, try await context.read(EdgeCluster.self))
+        let hosts = try await hosts(of: cluster, context)
+        let snapshots = try await context.list(
+            EtcdSnapshot.self, in: cluster.namespace, fields: "spec.clusterName=\(cluster.name)")
+        let choices = choices(among: snapshots.newestFirst(of: cluster.name), hosts, for: cluster, context)
+        // `submit` has reported why there is no plan.
+        let plan = form.isSubmitted ? (try? await Self.plan(for: cluster, hosts, context)) : nil
+        let (label, style) = plan == nil ? ("Show the plan", ButtonStyle.primary) : ("Restore the cluster", .danger)
+        let back = ConsolePath.cluster(cluster, page: "backups")
+        return BasicPage("Restore \(cluster.name)", section: .fleet, breadcrumbs: [PageLink(to: cluster)]) {
+            form.render(submit: label, style: style, cancel: back, showsYAML: false) {
+                choices
+                if let plan { review(of: plan, form) }
+            }
+        }
+    }
+
+    static func submit(_ context: PageContext) async throws -> Submission {
+        let (form, cluster) = (context.form, try await context.read(EdgeCluster.self))
+        let plan = try await plan(for: cluster, hosts(of: cluster, context), context)
+        guard form[reviewedField] == summary(of: plan) else { return .again }
+        try form.requireConfirmation(of: cluster.name)
+        let identity = RestorePlan.identity(in: form["key"])
+        guard identity != nil || !asksForKey(plan) else {
+            throw FormError("Enter the private key, which starts with `AGE-SECRET-KEY-1`.", field: "key")
+        }
+        return Submission([]) { _ in
+            let restore = try await plan.start(identity: identity, with: context.client)
+            return .redirect(ConsolePath.restore(restore), notice: "The restore has started.")
+        }
+    }
+
+    private static func hosts(of cluster: EdgeCluster, _ context: PageContext) async throws -> [EdgeHost] {
+        try await context.client.list(EdgeHost.self, namespace: cluster.namespace)
+    }
+
+    private static func lost(among hosts: [EdgeHost], of cluster: EdgeCluster) -> [String] {
+        hosts.filter { $0.consumerCluster == cluster.name && $0.condition(.reachable)?.status == .isFalse }.map(\.name)
+    }
+
+    private static func plan(
+        for cluster: EdgeCluster, _ hosts: [EdgeHost], _ context: PageContext
+    ) async throws -> RestorePlan {
+        let form = context.form
+        var options = RestoreOptions(
+            snapshot: try form.required("snapshot"), lostHosts: lost(among: hosts, of: cluster))
+        for host in options.lostHosts {
+            let new = form["replace-\(host)"]
+            if options.replacements.values.contains(new) {
+                throw FormError("\(new) can replace only one host.", field: "replace-\(host)")
+            }
+            if !new.isEmpty { options.replacements[host] = new }
+        }
+        return try await RestorePlan.read(options, for: cluster, with: context.client, now: context.now)
+    }
+
+    private static func choices(
+        among snapshots: [EtcdSnapshot], _ hosts: [EdgeHost], for cluster: EdgeCluster, _ context: PageContext
+    ) -> HTML {
+        let taken = snapshots.filter { $0.phase != .pending && !$0.isDeleting }
+            .map { Choice($0.name, "\($0.name) (\($0.time.rfc3339))") }
+        let free = hosts.filter { $0.state == .ready && $0.isTrue(.reachable) }
+            .map { Choice($0.name, "Replace it with \($0.name)") }
+        let remedies = [Choice("", "Restore without it")] + free
+        let named = Set(cluster.pools.flatMap { $0.hosts + $0.spares })
+        return HTML.card {
+            context.form.select("snapshot", "Snapshot", taken, value: context.query["snapshot"] ?? "")
+            for host in lost(among: hosts, of: cluster).filter(named.contains) {
+                context.form.select("replace-\(host)", "\(host) is unreachable", remedies)
+            }
+        }
+    }
+
+    private static func review(of plan: RestorePlan, _ form: FormState) -> HTML {
+        let hint = "The hub keeps it until the cluster is back at its site."
+        return HTML.consequences(plan.consequences) {
+            HTML.hidden(reviewedField, summary(of: plan))
+            if asksForKey(plan) { form.text("key", "Private key", kind: .password, hint: hint, isRequired: true) }
+            form.confirmation(of: plan.cluster.name)
+        }
+    }
+
+    private static func asksForKey(_ plan: RestorePlan) -> Bool { plan.needsKey && plan.continued == nil }
+
+    private static func summary(of plan: RestorePlan) -> String {
+        let replaced = plan.replacements.map { "\($0.key)=\($0.value)" }.sorted()
+        let parts = [[plan.snapshot.name, plan.firstHost, plan.continued?.name ?? ""], plan.lostHosts, replaced]
+        return parts.map { $0.joined(separator: ",") }.joined(separator: ";")
+    }
+}

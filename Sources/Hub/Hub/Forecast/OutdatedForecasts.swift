@@ -1,0 +1,43 @@
+import APIMachinery
+import CorbelAPI
+import Effects
+import Logging
+import ResourceClient
+
+/// Removes the forecast of a pending update once what it lacked is there, so that ``ForecastService`` makes a new one:
+/// container images have been pushed, or a site that was unreachable is back and can report its workloads.
+struct OutdatedForecasts: Sendable {
+    let client: any ResourceClient
+    let checker: ContentChecker
+    let time: any TimeSource
+    let logger: Logger
+
+    /// Runs until it is cancelled.
+    func run() async throws {
+        try await runPeriodically(to: "check forecasts", every: .seconds(60), time: time, logger: logger, pass)
+    }
+
+    private func pass() async throws {
+        for cluster in try await client.list(EdgeCluster.self) {
+            let names = cluster.openUpdates
+            for update in try await client.find(ClusterUpdate.self, namespace: cluster.namespace, names: names) {
+                guard update.awaitsApproval, try await isOutdated(update, of: cluster) else { continue }
+                let options = WriteOptions(fieldManager: "corbel-forecast")
+                _ = try await client.patch(update.key, .merge, ["spec": ["forecast": .null]], subresource: nil, options)
+            }
+        }
+    }
+
+    private func isOutdated(_ update: ClusterUpdate, of cluster: EdgeCluster) async throws -> Bool {
+        let reasons = (update.forecast?.findings ?? []).map { $0.reason }
+        if reasons.contains(.healthUnknown), reasons.contains(.workloadsUnknown) {
+            return !(cluster.health?.findings ?? []).contains { $0.reason == .siteUnreachable }
+        }
+        let findings = update.forecast?.contentCheck?.findings ?? []
+        guard cluster.isAirGapped, findings.contains(where: { $0.reason == .containerImageMissing }),
+            let target = try await client.find(
+                ClusterRevision.self, namespace: update.namespace, name: update.toRevision)
+        else { return false }
+        return try await checker.missingImages(of: target, from: checker.running(in: cluster)).isEmpty
+    }
+}

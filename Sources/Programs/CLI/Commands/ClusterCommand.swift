@@ -1,0 +1,138 @@
+import ArgumentParser
+import CorbelAPI
+import Effects
+import KubeClient
+import Planning
+import Reports
+import ResourceClient
+
+/// `corbel cluster`.
+struct ClusterCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "cluster", abstract: "Restore a cluster from a snapshot.", subcommands: [RestoreCluster.self])
+
+    /// `corbel cluster restore`.
+    struct RestoreCluster: TerminalCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "restore",
+            abstract: "Bring a cluster back from a snapshot of its etcd, on the same hosts or on others.",
+            discussion: """
+                The command shows a plan and, on a terminal, asks for confirmation. One host then tests the \
+                snapshot; until that has succeeded, `corbel delete clusterrestore NAME` cancels the restore. After \
+                that, all hosts are reset, and the cluster starts again with the objects, the CA and the revision of \
+                the snapshot. Volumes keep their current data.
+
+                The restore continues without the command. To follow it again, or to declare further hosts lost, \
+                repeat the command while the restore is unfinished.
+
+                  corbel cluster restore site --dry-run
+                  corbel cluster restore site --snapshot site.before-migration
+                  corbel cluster restore site --lost host-2,host-3
+                  corbel cluster restore site --replace host-1=new-1 --key snapshots.key
+                """)
+
+        @OptionGroup var options: GlobalOptions
+        @OptionGroup var waiting: WaitOptions
+
+        @Argument(help: ArgumentHelp("The cluster.", valueName: "cluster"))
+        var name: String
+
+        @Option(help: ArgumentHelp("The snapshot. (default: the newest)", valueName: "name"))
+        var snapshot: String?
+
+        @Option(
+            help: ArgumentHelp("The private key, if the cluster has its own spec.backup.recipient.", valueName: "file"),
+            completion: .file())
+        var key: String?
+
+        @Option(
+            help: ArgumentHelp(
+                "Hosts not to wait for. They stay in their pools, and join again if they return.",
+                valueName: "host,..."))
+        var lost: [String] = []
+
+        @Option(help: ArgumentHelp("Lost hosts, and the free hosts that take their places.", valueName: "old=new,..."))
+        var replace: [String] = []
+
+        @Flag(help: "Only show the plan.")
+        var dryRun = false
+
+        @Flag(help: "Restore without asking for confirmation.")
+        var yes = false
+
+        func validate() throws { _ = try choices() }
+
+        private func choices() throws -> RestoreOptions {
+            func items(_ values: [String]) -> [String] { values.flatMap { $0.split(separator: ",") }.map(String.init) }
+            var choices = RestoreOptions(snapshot: snapshot, lostHosts: items(lost))
+            for item in items(replace) {
+                let pair = item.split(separator: "=").map(String.init)
+                guard pair.count == 2, choices.replacements[pair[0]] == nil,
+                    !choices.replacements.values.contains(pair[1])
+                else { throw ValidationError("--replace \(item): must be OLD=NEW, and name each host only once") }
+                choices.replacements[pair[0]] = pair[1]
+            }
+            return choices
+        }
+
+        func run(in context: CommandContext) async throws -> Int32 {
+            let identity = try await identity(context)
+            try await context.connected(options) { connection in
+                let (client, namespace) = (connection.client, connection.namespace)
+                guard let cluster = try await client.find(EdgeCluster.self, namespace: namespace, name: name) else {
+                    throw UserFacingError.noCluster(name, in: namespace)
+                }
+                let plan = try await RestorePlan.read(choices(), for: cluster, with: client, now: context.time.now)
+                if dryRun { return context.terminal.writeResult(options.output.render(plan.json, text: plan.text)) }
+                try await confirm(plan, context)
+                var restore = try await plan.start(identity: identity, with: client)
+                if !waiting.doesNotWait { restore = try await wait(for: restore, client, context) }
+                let text =
+                    restore.phase == .completed
+                    ? "restored \(name) from \(restore.snapshotName)\n"
+                    : "started the restore \(restore.name)\n    corbel explain \(name) -n \(namespace)\n"
+                context.terminal.writeResult(options.output.render(restore.withoutManagedFields, text: text))
+            }
+            return 0
+        }
+
+        private func identity(_ context: CommandContext) async throws -> String? {
+            guard let key else { return nil }
+            let bytes = try await context.files.read(context.absolute(key), limit: 64 << 10)
+            guard let identity = RestorePlan.identity(in: String(decoding: bytes, as: UTF8.self)) else {
+                throw UserFacingError(
+                    "--key \(key): the file has no line that starts with AGE-SECRET-KEY-1",
+                    hint: "pass the unencrypted file that `age-keygen` has written")
+            }
+            return identity
+        }
+
+        private func confirm(_ plan: RestorePlan, _ context: CommandContext) async throws {
+            for line in plan.text.split(separator: "\n") { context.progress.event(String(line)) }
+            guard !yes, context.terminal.isInteractive else { return }
+            guard try await context.confirm("Restore \(name)?") else {
+                throw UserFacingError("\(name) was not restored; nothing was changed")
+            }
+        }
+
+        private func wait(
+            for started: ClusterRestore, _ client: KubeClient, _ context: CommandContext
+        ) async throws -> ClusterRestore {
+            let waiter = ObjectWaiter(
+                client: client, time: context.time, progress: context.progress, timeout: waiting.limit,
+                awaited: "completed")
+            return try await waiter.wait(for: started.key) { object in
+                guard let object else { throw UserFacingError("the restore \(started.name) was cancelled") }
+                let restore = ClusterRestore(object)
+                for wait in restore.waits { context.progress.event("\(restore.phase.rawValue): \(wait.message)") }
+                guard restore.phase != .failed else {
+                    throw UserFacingError(
+                        "the restore has failed: \(restore.message)",
+                        hint: "run `corbel explain \(started.clusterName) -n \(started.namespace)` to see the "
+                            + "cluster's state; after a bad snapshot or key, repeat the command with another one")
+                }
+                return restore.isFinal ? restore : nil
+            }
+        }
+    }
+}

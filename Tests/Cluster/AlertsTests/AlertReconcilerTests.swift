@@ -1,0 +1,130 @@
+import Alerts
+import ControlLoop
+import CorbelAPI
+import Testing
+
+@Suite struct AlertReconcilerTests {
+    /// A running cluster, and the log that the reconciler writes for it.
+    private struct World {
+        var cluster = EdgeCluster(namespace: "north", name: "shop")
+        var others: [Unstructured] = []
+        var log: AlertLog?
+        var now = Timestamp(seconds: 1_800_000_000)
+        var requeue: Duration?
+
+        init() { cluster.phase = .running }
+
+        var sent: [String] {
+            (log?.notifications ?? []).map { "\($0.name) \($0.state.rawValue) \($0.severity.rawValue)" }
+        }
+
+        /// Reports a finding or none, and lets time pass. Reconciles at the start and at the end.
+        mutating func report(_ reason: HealthStatus.Reason?, _ level: HealthStatus.Level = .yellow, for seconds: Int) {
+            let findings = reason.map { [HealthStatus.Finding(level: level, reason: $0, message: "the\ncause")] }
+            cluster.health = HealthStatus(level: level, findings: findings ?? [])
+            if reason == .siteUnreachable { cluster.reportedHealth = HealthStatus(level: .green, findings: []) }
+            settle()
+            now = now + .seconds(seconds)
+            settle()
+        }
+
+        mutating func settle() {
+            for _ in 1...3 {
+                var objects = others + [Unstructured(cluster)]
+                if let log { objects.append(Unstructured(log)) }
+                let outcome = AlertReconciler().reconcile(cluster.key, in: Snapshot(objects), now: now)
+                requeue = outcome.requeueAfter
+                switch outcome.mutations.first {
+                case .create(let object)?, .updateStatus(let object)?: log = AlertLog(object)
+                case .delete?: log = nil
+                default: return
+                }
+            }
+            Issue.record("the reconciler keeps writing")
+        }
+    }
+
+    private static let alerts: [(HealthStatus.Reason, String)] = [
+        (.hostUnreachable, "NodeHeartbeat"), (.crashLoopBackOff, "PodStatus"), (.profileDrift, "ProfileDrift"),
+        (.datastoreMemberUnhealthy, "Datastore"), (.resourceThreshold, "ResourceUsage"),
+        (.restoreDrillFailed, "RestoreDrillFailed"), (.certificateExpired, "CertificateExpired"),
+    ]
+
+    @Test("A lasting problem fires once with its cause, and is resolved once", arguments: alerts)
+    func firesAndResolves(reason: HealthStatus.Reason, name: String) {
+        var world = World()
+        world.report(reason, for: 299)
+        #expect(world.sent.isEmpty && world.requeue == .seconds(1))
+        world.report(reason, for: 1000)
+        #expect(world.log?.notifications.last?.message == "the cause")
+        world.report(nil, for: 60)
+        #expect(world.sent == ["\(name) Firing Warning", "\(name) Resolved Warning"])
+        #expect(world.log?.alerts == [])
+    }
+
+    @Test("A problem that comes and goes fires once, and again only when it becomes critical")
+    func toleratesFlapping() {
+        var world = World()
+        for level in [HealthStatus.Level.yellow, .yellow, .yellow, .red, .yellow, .red] {
+            world.report(.resourceThreshold, level, for: 150)
+            world.report(nil, for: 30)
+        }
+        #expect(world.sent == ["ResourceUsage Firing Warning", "ResourceUsage Firing Critical"])
+    }
+
+    @Test("An unreachable site resolves nothing, and a deleted cluster resolves everything")
+    func keepsAlertsOfUnreachableSite() {
+        var world = World()
+        world.report(.crashLoopBackOff, for: 300)
+        world.report(.siteUnreachable, .unknown, for: 300)
+        #expect(world.sent == ["PodStatus Firing Warning", "SiteUnreachable Firing Critical"])
+        world.cluster.json["metadata", "deletionTimestamp"] = .string(world.now.rfc3339)
+        world.report(nil, for: 1)
+        #expect(world.sent.suffix(2) == ["PodStatus Resolved Warning", "SiteUnreachable Resolved Critical"])
+        world.report(nil, for: 86400)
+        #expect(world.log == nil)
+    }
+
+    @Test("A site that has lost its quorum raises an alert without a report")
+    func noticesLostControlPlane() {
+        var world = World()
+        world.cluster.owner = .site
+        world.cluster.members = ["a", "b", "c"]
+        world.cluster.controlPlaneMembers = ["a", "b", "c"]
+        for name in ["a", "b"] {
+            var host = EdgeHost(namespace: "north", name: name)
+            host.consumerCluster = "shop"
+            host.set(Condition(.reachable, .isFalse, reason: .notReady), now: world.now)
+            world.others.append(Unstructured(host))
+        }
+        world.report(nil, .green, for: 300)
+        #expect(world.sent == ["NodeHeartbeat Firing Critical"])
+    }
+
+    @Test("A cluster's settings shorten the wait for an alert, or disable it", arguments: [false, true])
+    func appliesOverrides(isDisabled: Bool) {
+        var world = World()
+        let settings = HealthPolicy.Override {
+            $0.name = "PodStatus"
+            $0.alertAfter = .seconds(10)
+            $0.isDisabled = isDisabled
+        }
+        world.cluster.healthPolicy = HealthPolicy { $0.overrides = [settings] }
+        world.report(.crashLoopBackOff, for: 10)
+        #expect(world.sent.isEmpty == isDisabled)
+    }
+
+    @Test("Each phase of an update is announced once")
+    func announcesUpdates() {
+        var (world, update) = (World(), ClusterUpdate(namespace: "north", name: "shop-1-2-abc"))
+        for phase in [ClusterUpdate.Phase.pendingApproval, .progressing, .halted, .halted, .completed, .completed] {
+            update.phase = phase
+            world.others = [Unstructured(update)]
+            world.cluster.openUpdates = update.isFinal ? [] : [update.name]
+            world.settle()
+        }
+        let events = ["PendingApproval Event Info", "Progressing Event Info", "Halted Event Warning"]
+        #expect(world.sent == (events + ["Completed Event Info"]).map { "Update" + $0 })
+        #expect(world.log?.announcedUpdates == [:])
+    }
+}

@@ -1,0 +1,86 @@
+import ClusterControllers
+import CorbelAPI
+import Testing
+
+@Suite("Which etcd snapshots a host takes and deletes")
+struct SnapshotPlanTests {
+    private static let now = Timestamp(seconds: 1_800_000_000)
+
+    private func snapshot(
+        _ name: String, _ trigger: EtcdSnapshot.Trigger, _ phase: EtcdSnapshot.Phase, age: Int = 0
+    ) -> EtcdSnapshot {
+        var snapshot = EtcdSnapshot(namespace: "default", name: name)
+        snapshot.clusterName = "shop"
+        snapshot.trigger = trigger
+        snapshot.phase = phase
+        if phase != .pending { snapshot.completedAt = Self.now - .seconds(age) }
+        return snapshot
+    }
+
+    private func plan(
+        _ snapshots: [EtcdSnapshot], backup: JSONValue = [:], requests: JSONValue = [:], after seconds: Int = 0
+    ) -> SnapshotPlan {
+        var cluster = EdgeCluster(namespace: "default", name: "shop")
+        cluster.backup = BackupPolicy(json: backup)
+        cluster.snapshotRequests = SnapshotRequests(json: requests)
+        var machine = HostMachine(namespace: "default", name: "shop-a")
+        machine.hostName = "a"
+        machine.datastore = DatastoreStatus(json: ["id": "1", "healthy": true])
+        return SnapshotPlan(
+            cluster: cluster, snapshots: snapshots, machine: machine, archives: [], now: Self.now + .seconds(seconds))
+    }
+
+    @Test("The schedule has one snapshot in each period, and none while one is pending")
+    func schedules() throws {
+        var first = try #require(plan([]).creations.first)
+        #expect(first.trigger == .schedule && first.nameProblem == nil)
+        #expect(plan([first], after: 86_400).creations.isEmpty)
+        first.phase = .stored
+        #expect(plan([first]).creations.isEmpty)
+        #expect(plan([first], after: 86_400).creations.count == 1)
+        #expect(plan([], backup: ["intervalMinutes": 0]).creations.isEmpty)
+    }
+
+    @Test("The hub's requests are followed")
+    func followsHub() {
+        let requests: JSONValue = ["requested": ["shop.new", "shop.known"], "deleted": ["shop.old"]]
+        let present = [snapshot("shop.known", .request, .stored), snapshot("shop.old", .request, .pending)]
+        let plan = plan(present, backup: ["intervalMinutes": 0], requests: requests)
+        #expect(plan.creations.map(\.name) == ["shop.new"])
+        #expect(plan.deletions == ["shop.old"] && plan.next == nil)
+    }
+
+    @Test(
+        "A host takes over a snapshot only if it is its own, has failed, or was abandoned",
+        arguments: [
+            ("a", false, 0, true), ("b", false, 1799, false), ("b", false, 1800, true), ("a", true, 59, false),
+            ("b", true, 60, true),
+        ])
+    func claims(host: String, hasFailed: Bool, seconds: Int, isClaimed: Bool) {
+        var claimed = snapshot("shop.x", .request, .pending)
+        claimed.takenBy = host
+        claimed.startedAt = Self.now
+        claimed.failure = hasFailed ? "the disk is full" : nil
+        #expect((plan([claimed], after: seconds).next != nil) == isClaimed)
+    }
+
+    @Test("The snapshot of an update is left to its task until etcd is saved")
+    func waitsForTask() {
+        var before = snapshot("shop.before", .update, .pending)
+        before.hostName = "a"
+        #expect(plan([before]).next == nil)
+        before.completedAt = Self.now
+        #expect(plan([before]).next == before)
+        before.hostName = "b"
+        #expect(plan([before]).next == nil)
+    }
+
+    @Test("Only stored snapshots displace others, and never those that users have requested")
+    func retains() {
+        let phases: [EtcdSnapshot.Phase] = [.taken, .taken, .stored, .taken, .stored, .stored]
+        let scheduled = phases.enumerated().map { snapshot("s\($0.offset)", .schedule, $0.element, age: $0.offset) }
+        let updates = (0..<4).map { snapshot("u\($0)", .update, .stored, age: $0) }
+        let all = scheduled + updates + [snapshot("r", .request, .stored, age: 99)]
+        #expect(plan(all, backup: ["keep": 2]).deletions == ["s3", "s5", "u3"])
+    }
+}

@@ -1,0 +1,87 @@
+import CorbelAPI
+import Testing
+
+@testable import Revisions
+
+/// The nodes `a` and `b` have two cores each. All pods run on `a`, which is drained.
+@Suite("The workloads of a site")
+struct SiteWorkloadsTests {
+    struct Case: Sendable, CustomTestStringConvertible {
+        var testDescription: String
+        var cores: [String]
+        var owner: [String]? = ["apps/v1", "ReplicaSet"]
+        var minAvailable: Int?
+        var hasLocalVolume = false
+        var isLeaving = false
+        var findings: [String]
+    }
+
+    private static let cases = [
+        Case(testDescription: "room", cores: ["1", "1"], minAvailable: 1, findings: []),
+        Case(testDescription: "no room", cores: ["1", "1100m"], findings: ["Risks PodDoesNotFit"]),
+        Case(testDescription: "strict budget", cores: ["1", "1"], minAvailable: 2, findings: ["Blocks DrainBlocked"]),
+        Case(
+            testDescription: "a budget that the lack of room exhausts", cores: ["3", "3"], minAvailable: 1,
+            findings: ["Risks PodDoesNotFit", "Blocks DrainBlocked"]),
+        Case(testDescription: "no controller", cores: ["1"], owner: nil, findings: ["Risks PodNotReplaced"]),
+        Case(
+            testDescription: "DaemonSet", cores: ["3"], owner: ["apps/v1", "DaemonSet"], minAvailable: 1, findings: []),
+        Case(
+            testDescription: "operator", cores: ["3"], owner: ["example.com/v1", "Database"], minAvailable: 1,
+            findings: ["Warns DrainBlocked"]),
+        Case(testDescription: "local volume", cores: ["1"], hasLocalVolume: true, findings: []),
+        Case(
+            testDescription: "local volume of a host that leaves", cores: ["1"], hasLocalVolume: true, isLeaving: true,
+            findings: ["Risks PodDoesNotFit"]),
+    ]
+
+    private func site(_ sample: Case, hosts: [String] = ["a", "b"], suffix: String = "x") -> SiteWorkloads {
+        let nodes = hosts.map { name -> Node in
+            var node = Node(name: name)
+            node.labels = ["kubernetes.io/hostname": name]
+            node.json["status", "allocatable"] = ["cpu": "2", "pods": "110"]
+            return node
+        }
+        let pods = sample.cores.enumerated().map { number, cores -> Pod in
+            var pod = Pod(namespace: "shop", name: "till-1f-\(suffix)\(number)")
+            pod.labels = ["app": "till", "pod-template-hash": "1f"]
+            pod.spec = ["containers": [["resources": ["requests": ["cpu": .string(cores)]]]]]
+            pod.spec["volumes"] = [["persistentVolumeClaim": ["claimName": "data"]]]
+            pod.nodeName = hosts[0]
+            pod.status = ["phase": "Running", "conditions": [["type": "Ready", "status": "True"]]]
+            guard let owner = sample.owner else { return pod }
+            var controller = Unstructured(json: ["apiVersion": .string(owner[0]), "kind": .string(owner[1])])
+            (controller.name, controller.uid) = ("till-1f", suffix)
+            pod.setController(controller)
+            return pod
+        }
+        var budget = PodDisruptionBudget(namespace: "shop", name: "till")
+        budget.spec = ["selector": ["matchLabels": ["app": "till"]]]
+        budget.status = ["desiredHealthy": JSONValue(sample.minAvailable ?? 0)]
+        let term: JSONValue = ["key": "kubernetes.io/hostname", "operator": "In", "values": ["a"]]
+        var volume = Unstructured(json: ["spec": ["claimRef": ["namespace": "shop", "name": "data"]]])
+        volume.spec["nodeAffinity"] = ["required": ["nodeSelectorTerms": [["matchExpressions": [term]]]]]
+        return SiteWorkloads(
+            nodes: nodes, pods: pods, budgets: sample.minAvailable == nil ? [] : [budget],
+            volumes: sample.hasLocalVolume ? [volume] : [])
+    }
+
+    @Test("A drain finds the pods that have nowhere to go, and the budgets that stop it", arguments: cases)
+    func findsProblems(_ sample: Case) {
+        var check = DrainCheck(of: site(sample))
+        check.drain("a", isLeaving: sample.isLeaving)
+        #expect(check.findings.map { "\($0.severity.rawValue) \($0.reason?.rawValue ?? "")" } == sample.findings)
+        #expect(check.findings.allSatisfy { $0.host == "a" && $0.message.contains("shop/till") })
+    }
+
+    @Test("Sites that differ only in the names of hosts and pods are rehearsed alike")
+    func dropsNames() {
+        let reports = [("a", "b", "x"), ("c", "d", "y")].map { first, second, suffix in
+            let aliases = [first: "one", second: "two"]
+            let report = site(Self.cases[0], hosts: [first, second], suffix: suffix)
+            return report.rehearsed.renamed({ aliases[$0] }, for: [])
+        }
+        #expect(reports[0] == reports[1] && reports[0].pods.map(\.name) == ["till", "till"])
+        #expect(reports[0].rehearsed == reports[0])
+    }
+}

@@ -1,0 +1,49 @@
+import CorbelAPI
+import Effects
+import PKI
+import Synchronization
+import TestSupport
+import Testing
+
+@testable import HostAgent
+
+@Suite("A host's archives of etcd snapshots")
+struct SnapshotCopierTests {
+    @Test("A host keeps two archives and the newest one's key, and copies each once the hub is back")
+    func keepsAndCopies() async throws {
+        let isReachable = Mutex(false)
+        let host = try TestHost(files: TestHost.registeredFiles.merging(["/db": "data"]) { $1 }) { _ in
+            guard isReachable.withLock({ $0 }) else { throw StatusError(.timeout, "the link is down") }
+            return HTTPResponse(status: 200, body: Array("{}".utf8))
+        }
+        let archives = HostSnapshots(HostRecordFiles(directory: "/var/lib/corbel", files: host.files))
+        for number in 1...3 {
+            var snapshot = EtcdSnapshot(namespace: "default", name: "shop.\(number)")
+            snapshot.clusterName = "shop"
+            snapshot.completedAt = Timestamp(seconds: Int64(number))
+            _ = try await archives.add(snapshot, database: "/db", credentials: [:], for: AgeIdentity().recipient)
+        }
+        #expect(
+            try await host.files.list(archives.directory).map(\.name)
+                == ["shop.2.json", "shop.2.tar.age", "shop.3.json", "shop.3.key", "shop.3.tar.age"])
+
+        let hub = host.hub
+        _ = try await hub.register()
+        try await archives.save(SnapshotDestination(clusterName: "shop"))
+        let copier = SnapshotCopier(archives: archives, hub: hub, time: host.time, logger: host.logger)
+        #expect(try await copier.copyAll() == false)
+        #expect(
+            try await archives.list().map { $0.failure }
+                == Array(repeating: "cannot copy the archive: the link is down", count: 2))
+        isReachable.withLock { $0 = true }
+        #expect(try await copier.copyAll())
+        #expect(try await archives.list().allSatisfy { $0.phase == .stored && $0.failure == nil })
+        let requests = host.httpClient.calls.count
+        #expect(try await copier.copyAll())
+        #expect(host.httpClient.calls.count == requests, "an idle host sends nothing")
+
+        try await archives.removeSecrets()
+        #expect(try await archives.key(of: "shop.3") == nil)
+        #expect(try await archives.destination() == nil)
+    }
+}

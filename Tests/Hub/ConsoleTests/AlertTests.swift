@@ -1,0 +1,35 @@
+import CorbelAPI
+import ResourceClient
+import Testing
+
+@testable import Console
+
+@Suite("Alerts in the console")
+struct AlertTests {
+    @Test("The fleet's page shows the alerts that fire")
+    func listsFiringAlerts() async throws {
+        let console = try await TestConsole()
+        var log = try await console.client.create(AlertLog(namespace: "default", name: "shop"), by: "test")
+        var firing = ClusterAlert { $0.message = "etcd has no quorum" }
+        firing.notification = ClusterNotification { $0.sequence = 1 }
+        log.alerts = [firing, ClusterAlert { $0.message = "only pending" }]
+        log.firingCount = 1
+        _ = try await console.client.updateStatus(log, by: "test")
+        let page = await console.get("/alerts").main
+        #expect(page.contains("etcd has no quorum") && !page.contains("only pending"))
+    }
+
+    @Test("A receiver keeps its credentials in a Secret, and can be tested")
+    func managesReceivers() async throws {
+        let (console, path) = (try await TestConsole(), "/alerts/receivers")
+        let fields = [
+            "project": "default", "name": "chat", "type": "Webhook", "url": "https://chat.example", "token": "t",
+            "topics": "Alerts",
+        ]
+        #expect(await console.post(path + "/new", fields).location == path)
+        let secret = try await console.client.find(Secret.self, namespace: "default", name: "receiver-chat")
+        #expect(secret?.encodedData == ["token": "dA=="])
+        _ = await console.post(path + "/default/chat/test")
+        #expect(await console.get(path).main.contains("Testing"))
+    }
+}
