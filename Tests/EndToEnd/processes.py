@@ -43,8 +43,9 @@ def _program(process: Path) -> str:
 
 
 def _is_service(process: Path) -> bool:
-    """Returns whether this is one of the `PROGRAMS`, but neither a fork of one nor a query of its version."""
-    if _program(process) not in PROGRAMS or b"--version" in (process / "cmdline").read_bytes():
+    """Returns whether this is one of the `PROGRAMS`, but no fork of one, query of its version or scratch etcd."""
+    command = (process / "cmdline").read_bytes()
+    if _program(process) not in PROGRAMS or b"--version" in command or b"=unix://client" in command:
         return False
     parent = (process / "stat").read_text().rpartition(")")[2].split()[1]
     return _program(process.with_name(parent)) != _program(process)

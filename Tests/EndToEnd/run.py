@@ -24,7 +24,7 @@ SCENARIOS = {
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("names", nargs="*", metavar="SCENARIO", help="the scenarios to run (default: all but vm-worker)")
+    parser.add_argument("names", nargs="*", metavar="SCENARIO", help="the scenarios to run (default: all usual ones)")
     parser.add_argument("--list", action="store_true", help="list the scenarios")
     options = parser.parse_args()
     if options.list:

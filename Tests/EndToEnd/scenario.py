@@ -150,6 +150,13 @@ class Scenario:
         self.check("it is what `corbel plan` showed", same, plan["impact"] if same else [plan, update["spec"]["plan"]])
         return update
 
+    def expect_forecast(self, update: dict) -> dict:
+        """Waits until the hub has rehearsed an update, and returns the forecast."""
+        self.expect("the hub rehearses it", lambda: ("forecast" in self.current(update)["spec"], ""), PROVISIONING)
+        forecast = self.current(update)["spec"]["forecast"]
+        self.require("it has a forecast", "ending" in forecast, forecast.get("ending", forecast))
+        return forecast
+
     def approve(self, update: dict, *options: str):
         self.lab.hub.corbel("approve", name(update), "--no-wait", *options)
 

@@ -117,6 +117,11 @@ def _archive(name: str, images, *directories: Path) -> Path:
     return cached(CACHE / "containers" / f"{name}-{key}", build, replaces=f"{name}-*") / "images.tar"
 
 
+def debian_program(name: str) -> Path:
+    """Returns a program of the packages that the images are made of, such as `promtool`."""
+    return _debian_root() / "usr/bin" / name
+
+
 def _debian_root() -> Path:
     return cached(CACHE / "programs" / f"debian-{fingerprint(SUITE, *PACKAGES)}",
                   lambda root: programs.unpack_debian(SUITE, PACKAGES, root, dependencies=True), replaces="debian-*")

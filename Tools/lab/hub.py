@@ -27,6 +27,8 @@ class Hub:
         self.ca = self.data / "pki/ca.pem"
         self.log = directory / "hub.log"
         self.api: API | None = None
+        #: Further options of `corbel serve`, for the next start.
+        self.options: list[str] = []
         self._process: subprocess.Popen | None = None
 
     def start(self):
@@ -35,7 +37,7 @@ class Hub:
             start = log.tell()
             self._process = subprocess.Popen(
                 ["nice", CORBEL, "serve", "--data-dir", self.data, "--listen", f"0.0.0.0:{self.port}",
-                 "--tls-san", HUB_ADDRESS, "--image-rate-per-site", str(LINK_RATE)],
+                 "--tls-san", HUB_ADDRESS, "--image-rate-per-site", str(LINK_RATE), *self.options],
                 env=self._environment,
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
         deadline = time.monotonic() + START_SECONDS

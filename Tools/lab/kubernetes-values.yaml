@@ -1,4 +1,7 @@
 # What the lab adds to the values of its Kubernetes packs: settings for hosts that share one machine.
+metricsServer:
+  # The lab assembles its images from packaged programs, and there is no package of this one.
+  enabled: false
 cluster:
   config:
     clusterConfiguration:

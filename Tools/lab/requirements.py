@@ -16,7 +16,7 @@ GIB = 1 << 30
 MEMORY = 4 * GIB
 DISK = 15 * GIB
 DEBIAN_PACKAGES = [
-    "iproute2", "procps", "e2fsprogs", "fdisk", "mtools", "grub-emu", "tinyproxy-bin", *systems.DEBIAN_PACKAGES,
+    "age", "iproute2", "procps", "e2fsprogs", "fdisk", "mtools", "grub-emu", "tinyproxy-bin", *systems.DEBIAN_PACKAGES,
 ]
 # The kernel modules that hosts cannot load themselves, with a path that exists once each is loaded.
 MODULES = {"loop": "/dev/loop-control", "br_netfilter": "/proc/sys/net/bridge"}

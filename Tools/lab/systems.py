@@ -85,7 +85,7 @@ def _system(version: str, broken: bool, recipe: str) -> System:
 @functools.cache
 def _kubernetes(version: str) -> Kubernetes:
     binaries = [programs.kubernetes(version) / name for name in ["kubeadm", "kubectl", "kubelet"]]
-    binaries += [programs.etcd() / name for name in ["etcdctl", "etcdutl"]]
+    binaries += [programs.etcd() / name for name in ["etcd", "etcdctl", "etcdutl"]]
     archives = containers.archives(version)
 
     def prepare(scratch: Path) -> list:

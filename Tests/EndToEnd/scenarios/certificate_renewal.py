@@ -1,19 +1,43 @@
-"""A user requests new certificates. Kubernetes restarts with them, and etcd and all workloads keep running."""
+"""Certificates are renewed on request, while etcd and all workloads keep running, and after they have expired."""
 
 import json
 import ssl
 import time
+from contextlib import suppress
 
 import checks
 import etcd
 import processes
 from lab.api import field
+from lab.host import Host
 from lab.lab import CLUSTER
 from lab.network import API_PORT
+from lab.shell import LabError
+from lab.shell import run as run_here
 from scenario import Scenario
 from scenarios.provision import check_cluster
 
 RESTARTED = {"kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet"}
+# The hosts share the machine's clock, so kubeadm issues certificates that last for a second. As after a year without
+# power, kubelet's kubeconfig names a rotated certificate that has expired too.
+EXPIRE = r"""
+cd /etc/kubernetes
+sed 's/"kind": "ClusterConfiguration"/&, "certificateValidityPeriod": "1s"/' corbel/kubeadm.json > /run/short.json
+kubeadm certs renew all --config /run/short.json
+mv kubelet.conf /run/kubelet.conf
+kubeadm init phase kubeconfig kubelet --config /run/short.json
+for part in certificate key; do
+    sed -n "s/.*client-$part-data: //p" kubelet.conf | base64 -d
+done > /var/lib/kubelet/pki/kubelet-client-current.pem
+mv /run/kubelet.conf kubelet.conf
+sync
+"""
+CERTIFICATES = [
+    "/etc/kubernetes/pki/apiserver.crt", "/etc/kubernetes/pki/apiserver-etcd-client.crt",
+    "/etc/kubernetes/pki/etcd/server.crt", "/etc/kubernetes/pki/etcd/peer.crt",
+    "/var/lib/kubelet/pki/kubelet-client-current.pem",
+]
+DAY = 86400
 
 
 def run(test: Scenario):
@@ -44,5 +68,43 @@ def run(test: Scenario):
     failures = checks.waits(test.lab.cluster(), "CertificateRenewalFailed")
     test.check("the cluster reports no failed renewal", not failures, failures or "")
     test.expect_green()
+    renew_expired(test, host)
+    test.expect_green()
     etcd.expect_members(test, hosts)
     check_cluster(test, hosts)
+
+
+def renew_expired(test: Scenario, host: Host):
+    test.say("the certificates expire while the site is off, and the hub is down when it returns")
+    # The agent would renew them before the power is cut.
+    host.run("systemctl", "stop", "corbel-agent")
+    host.run("sh", "-ec", EXPIRE)
+    test.expect("the certificates have expired", lambda: (not valid(host, 0), valid(host, 0) or ""), 30)
+    host.cut_power()
+    test.lab.hub.kill()
+    host.power_on()
+
+    def renewed():
+        left = sorted(set(CERTIFICATES) - set(valid(host, 300 * DAY)))
+        return not left, left or ""
+
+    test.expect(f"{host.name} renews them by itself", renewed, 420)
+    checks.expect_rejoined(test, [host])
+    test.lab.hub.start()
+
+    def reported():
+        expires = field(test.lab.cluster(), "status", "certificates", "expires", default="")
+        return expires > time.strftime("%Y-%m-%d", time.gmtime(time.time() + 300 * DAY)), expires
+
+    test.expect("the hub shows no expired certificate", reported)
+
+
+def valid(host: Host, seconds: int) -> list[str]:
+    """Returns the `CERTIFICATES` that exist, and are valid for this long."""
+    found = []
+    for file in CERTIFICATES:
+        with suppress(LabError):
+            # kubelet's is an absolute link, which resolves only on the host.
+            run_here("openssl", "x509", "-noout", "-checkend", seconds, input=host.run("cat", file))
+            found.append(file)
+    return found
