@@ -185,6 +185,22 @@ import Testing
         #expect(saved.allSatisfy { $0.trigger == .update && $0.clusterRevision == before && $0.nameProblem == nil })
     }
 
+    @Test(
+        "After an update of only a layer, the next etcd snapshot is taken, and has the revision with that layer",
+        arguments: [("apiServer", "two"), ("kubernetes", "1.34.1")])
+    func takesSnapshotAfterLayerUpdate(variable: String, value: String) {
+        var world = TestWorld.running()
+        world.approveUpdate(of: "web", to: "two")
+        world.run(rounds: 120) { $0.updatePhases == [.completed] }
+        world.run(rounds: 3)
+        let before = world.clusterAtSite.currentRevision
+        world.approveUpdate(of: variable, to: value)
+        world.run(rounds: 120) { $0.updatePhases == [.completed, .completed] }
+        let saved = world.site.snapshot.list(EtcdSnapshot.self)
+        #expect(saved.count == 1)
+        #expect(saved.first?.clusterRevision == before)
+    }
+
     @Test("An update takes the etcd snapshot that an aborted one to the same Kubernetes version did not take")
     func takesSnapshotAfterAbort() {
         var world = TestWorld.running()

@@ -23,10 +23,16 @@ struct UpdateEtcdSnapshot {
     private var changesStorageSettings: Bool {
         let (target, controlPlane) = (context.target, hosts.filter { $0.machine.role == .controlPlane })
         guard let current: ClusterRevision = context.scope.find(context.scope.edgeCluster?.currentRevision ?? ""),
-            controlPlane.allSatisfy({ $0.machine.running?.revision == current.name })
+            controlPlane.allSatisfy({ !isAhead($0.machine, of: current) })
         else { return false }
         let paths = Distributions.named(target.distribution.rawValue)?.storageValues ?? []
         return paths.contains { current.kubernetesValues[path: $0] != target.kubernetesValues[path: $0] }
+    }
+
+    /// A host may also be behind: an update that changes only layers leaves it with the revision from before.
+    private func isAhead(_ machine: HostMachine, of revision: ClusterRevision) -> Bool {
+        guard let running = machine.running?.revision else { return false }
+        return ObjectName.order(ofRevision: revision.name) < ObjectName.order(ofRevision: running)
     }
 
     /// Whether a control-plane host changes its minor version. This compares what the hosts run, not the revisions: an

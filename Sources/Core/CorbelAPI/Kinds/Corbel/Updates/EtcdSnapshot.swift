@@ -88,10 +88,14 @@ public struct EtcdSnapshot: TypedResource, JSONView {
     /// The time by which snapshots are ordered.
     public var time: Timestamp { self.completedAt ?? creationTimestamp ?? Timestamp(seconds: 0) }
 
-    /// Records what the cluster runs. During an update, that is what the host runs whose member was saved.
+    /// Records what the cluster runs. During an update, the host whose member was saved may be ahead of the cluster.
+    /// One that is behind does not count: its revision lacks the later changes of layers, which a restore would undo.
     public mutating func recordVersions(of cluster: EdgeCluster, on machine: HostMachine) {
         let own = cluster.phase == .updating ? machine.running?.revision : nil
-        self.clusterRevision = own ?? cluster.currentRevision
+        let names: [String?] = [own, cluster.currentRevision]
+        self.clusterRevision = names.compactMap(\.self).max {
+            ObjectName.order(ofRevision: $0) < ObjectName.order(ofRevision: $1)
+        }
         self.kubernetesVersion = machine.running?.kubernetesVersion
     }
 
