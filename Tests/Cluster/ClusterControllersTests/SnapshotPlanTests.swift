@@ -75,6 +75,12 @@ struct SnapshotPlanTests {
         #expect(plan([before]).next == nil)
     }
 
+    @Test("Snapshots that cannot be copied do not pile up")
+    func boundsAttempts() {
+        let all = (0...12).map { snapshot("s\($0)", .schedule, $0 == 12 ? .stored : .taken, age: $0) }
+        #expect(plan(all).deletions == ["s10", "s11"])
+    }
+
     @Test("Only stored snapshots displace others, and never those that users have requested")
     func retains() {
         let phases: [EtcdSnapshot.Phase] = [.taken, .taken, .stored, .taken, .stored, .stored]
