@@ -50,6 +50,21 @@ import Testing
         #expect(health.reasons == expected)
     }
 
+    @Test(
+        "A scheduled snapshot that is not stored within an hour is a finding",
+        arguments: [(30, false, []), (90, false, ["SnapshotOverdue"]), (90, true, [])] as [(Int, Bool, [String])])
+    func reportsSnapshots(minutesAgo: Int, isStored: Bool, expected: [String]) {
+        let health = level { world in
+            var snapshot = EtcdSnapshot(namespace: world.clusterAtSite.namespace, name: "edge.scheduled")
+            snapshot.clusterName = "edge"
+            snapshot.trigger = .schedule
+            snapshot.phase = isStored ? .stored : .taken
+            snapshot.completedAt = world.now - Duration.seconds(minutesAgo * 60)
+            world.site.put(snapshot)
+        }
+        #expect(health.reasons == expected)
+    }
+
     @Test("A cluster has its own thresholds", arguments: [(60, "Yellow"), (70, "Green")])
     func appliesOwnThreshold(threshold: Int, expected: String) {
         let health = level { world in

@@ -19,11 +19,12 @@ struct ClusterHealth {
     init(_ scope: ClusterScope, layers: [LayerPlan.Layer], now: Timestamp) {
         let hosts = scope.hostMachines
         let policy = scope.edgeCluster?.healthPolicy ?? HealthPolicy()
+        let snapshots: [Finding] = AwaitedSnapshot(scope)?.findings(now: now) ?? []
         let groups: [[Finding]] = [
             Self.nodes(hosts, scope), Self.systems(hosts, scope), Self.datastore(scope),
             hosts.flatMap { Self.resources($0, policy) },
             Self.pods(scope), layers.flatMap(Self.layer), Self.updates(scope), Self.certificates(scope),
-            hosts.compactMap(Self.stages), Self.endpoint(scope),
+            hosts.compactMap(Self.stages), Self.endpoint(scope), snapshots,
             scope.edgeCluster?.drillFindings(now: now) ?? [],
         ]
         findings = groups.joined().sorted { Self.sortKey($0) < Self.sortKey($1) }

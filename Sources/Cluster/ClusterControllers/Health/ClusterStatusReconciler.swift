@@ -42,6 +42,9 @@ public struct ClusterStatusReconciler: Reconciler {
                 [update.phase.rawValue, update.condition(.halted)?.message]
             },
             Watching.cluster(of: Machine.self, wakes: EdgeCluster.groupKind) { $0.isTrue(.ready) },
+            WatchedKind(EtcdSnapshot.groupKind) { object, _ in
+                [EdgeCluster.key(namespace: object.namespace, name: EtcdSnapshot(object).clusterName)]
+            },
         ]
         return read + own.map { Watching.everything(of: $0, wakes: EdgeCluster.groupKind) }
     }
@@ -89,6 +92,7 @@ public struct ClusterStatusReconciler: Reconciler {
         let plan = reportsLayers && scope.hasWorkloadAPI ? scope.revision.map { LayerPlan(scope, $0, now: now) } : nil
         let health = ClusterHealth(scope, layers: plan?.layers ?? [], now: now)
         if let deadline = edgeCluster.drillDeadline, deadline > now { decision.requeue(after: deadline - now) }
+        if let deadline = AwaitedSnapshot(scope)?.deadline, deadline > now { decision.requeue(after: deadline - now) }
         status.health = health.status
         status.healthChecks = health.checks(after: edgeCluster.healthChecks, now: now)
         status.layers = plan.map { ($0.layers + $0.removed.filter { !$0.leftBehind.isEmpty }).map(Self.layerStatus) }

@@ -35,7 +35,7 @@ extension HealthStatus.Reason {
         // A halted update is announced as an event of that update.
         case .more, .restored, .updateHalted: nil
         // Under the name of their check, these would hide its other problems for as long as they last.
-        case .siteUnreachable, .restoreDrillFailed, .restoreDrillOverdue: rawValue
+        case .siteUnreachable, .snapshotOverdue, .restoreDrillFailed, .restoreDrillOverdue: rawValue
         default: check?.rawValue ?? rawValue
         }
     }

@@ -30,7 +30,7 @@ extension HealthStatus.Reason {
         case .systemPodNotReady, .crashLoopBackOff, .imagePullBackOff, .createContainerError: .podStatus
         case .layerMissing, .layerNotReady, .profileDrift, .systemRolledBack: .profileDrift
         case .quorumLost, .datastoreMemberUnhealthy: .datastore
-        case .restoreDrillFailed, .restoreDrillOverdue: .datastore
+        case .snapshotOverdue, .restoreDrillFailed, .restoreDrillOverdue: .datastore
         case .resourceThreshold: .resourceUsage
         case .kubernetesDown, .restored, .stageFailed, .dnsUpdateFailed, .certificateExpires, .certificateExpired,
             .updateHalted, .more:

@@ -75,6 +75,8 @@ public struct HealthStatus: NestedObject {
         case quorumLost = "QuorumLost"
         /// A member of the datastore is unhealthy.
         case datastoreMemberUnhealthy = "DatastoreMemberUnhealthy"
+        /// A scheduled snapshot has not been taken, or not been copied off its host.
+        case snapshotOverdue = "SnapshotOverdue"
         /// The newest snapshot did not restore into a scratch etcd.
         case restoreDrillFailed = "RestoreDrillFailed"
         /// No restore drill has passed in time.
