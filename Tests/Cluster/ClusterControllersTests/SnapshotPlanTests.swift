@@ -18,9 +18,11 @@ struct SnapshotPlanTests {
     }
 
     private func plan(
-        _ snapshots: [EtcdSnapshot], backup: JSONValue = [:], requests: JSONValue = [:], after seconds: Int = 0
+        _ snapshots: [EtcdSnapshot], backup: JSONValue = [:], requests: JSONValue = [:], after seconds: Int = 0,
+        uid: String = "first"
     ) -> SnapshotPlan {
         var cluster = EdgeCluster(namespace: "default", name: "shop")
+        cluster.uid = uid
         cluster.backup = BackupPolicy(json: backup)
         cluster.snapshotRequests = SnapshotRequests(json: requests)
         var machine = HostMachine(namespace: "default", name: "shop-a")
@@ -35,6 +37,7 @@ struct SnapshotPlanTests {
         var first = try #require(plan([]).creations.first)
         #expect(first.trigger == .schedule && first.nameProblem == nil)
         #expect(plan([first], after: 86_400).creations.isEmpty)
+        #expect(plan([], uid: "second").creations.first?.name != first.name, "the hub may still have that name")
         first.phase = .stored
         #expect(plan([first]).creations.isEmpty)
         #expect(plan([first], after: 86_400).creations.count == 1)

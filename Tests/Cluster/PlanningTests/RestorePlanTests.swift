@@ -10,6 +10,7 @@ import Testing
     private func plan(_ options: RestoreOptions, restores: [ClusterRestore] = []) throws -> RestorePlan {
         var cluster = EdgeCluster(namespace: "default", name: "site")
         cluster.pools = [HostPool(name: "cp", role: .controlPlane, hosts: ["a", "b", "c"])]
+        cluster.json["metadata", "creationTimestamp"] = .string((Self.now + Duration.seconds(-4 * 3600)).rfc3339)
         cluster.latestRevision = "site-2-1-bbbb"
         let hosts = ["a", "b", "c", "new"].map { name in
             var host = EdgeHost(namespace: "default", name: name)
@@ -66,6 +67,12 @@ import Testing
         for part in ["The data is 3h old", "are reset: b, c.", "on their disks: a.", "needs approval", "address of c"] {
             #expect(text.contains(part), "\(text)")
         }
+    }
+
+    @Test("The plan warns of an earlier cluster's snapshot", arguments: [("stored", true), ("on-c", false)])
+    func warnsOfEarlierCluster(name: String, isEarlier: Bool) throws {
+        let text = try plan(RestoreOptions(snapshot: name, lostHosts: ["a"])).text
+        #expect(text.contains("an earlier cluster") == isEarlier)
     }
 
     @Test("Planning again continues an unfinished restore, unless its host is lost")

@@ -46,12 +46,13 @@ public struct SnapshotPlan: Sendable {
     /// Returns the name of the snapshot of the current period; `nil` without a schedule.
     ///
     /// The periods of each cluster start at another time, so that a fleet does not upload at once. The epoch keeps a
-    /// restored cluster from using a name again.
+    /// restored cluster from using a name again, and the UID one that was deleted and created again.
     private static func scheduledName(of cluster: EdgeCluster, at now: Timestamp) -> String? {
         guard let interval = cluster.backup.interval?.components.seconds else { return nil }
         let offset = Int64(StableHash.of("\(cluster.namespace)/\(cluster.name)".utf8) % UInt64(interval))
         let period = (now.microseconds / 1_000_000 + offset) / interval
-        return ObjectName.snapshot("scheduled-\(cluster.epoch)-\(period)", of: cluster.name)
+        let suffix = String(StableHash.of(cluster.uid.utf8) % 0x10000, radix: 16)
+        return ObjectName.snapshot("scheduled-\(cluster.epoch)-\(period)-\(suffix)", of: cluster.name)
     }
 
     private static func snapshot(_ name: String, of cluster: EdgeCluster, _ cause: EtcdSnapshot.Trigger) -> EtcdSnapshot

@@ -18,8 +18,11 @@ extension RestorePlan {
             "The data is \(HumanDuration.text(age)) old: the snapshot \(snapshot.name) was taken at "
                 + "\(snapshot.time.rfc3339). All changes to Kubernetes objects since then are lost.",
             "The cluster comes back with the revision \(snapshot.clusterRevision ?? "") (Kubernetes "
-                + "\(snapshot.kubernetesVersion ?? "")), and with the same CA, so that credentials stay valid.",
+                + "\(snapshot.kubernetesVersion ?? "")), and with the snapshot's CA, whose credentials stay valid.",
         ]
+        if let created = cluster.creationTimestamp, (snapshot.creationTimestamp ?? snapshot.time) < created {
+            lines.append("The snapshot is of an earlier cluster with this name. Its CA replaces the current one.")
+        }
         if leavesUpdate { lines.append("The spec has changed since. That becomes an update, which needs approval.") }
         return lines
     }
