@@ -13,14 +13,16 @@ enum SharedFields {
 
     private static let byKind: [GroupKind: [String]] = [
         EdgeCluster.groupKind: below(
-            "spec", "profiles.name profiles.version pools paused airGapped network update certificates"),
+            "spec", "profiles.name profiles.version pools paused airGapped network update certificates health")
+            + below("spec.backup", "intervalMinutes keep drillIntervalMinutes recipient"),
         EdgeHost.groupKind: below("spec", "approved consumerRef maintenance system revoked"),
         ClusterRevision.groupKind: below("spec", "clusterName distribution kubernetesVersion kubernetesImage profiles")
             + below("spec.os", "pack version image") + below("spec.layers", "profile layer pack version images"),
         ClusterUpdate.groupKind: below("spec", "clusterName fromRevision toRevision approval paused aborted")
             + below("spec.plan", "impact hosts irreversible downtime")
             + below("spec.plan.layers", "layer change from to impact changes.path changes.impact"),
-        EtcdSnapshot.groupKind: below("spec", "clusterName hostName"),
+        EtcdSnapshot.groupKind: below("spec", "clusterName hostName trigger"),
+        ClusterRestore.groupKind: below("spec", "clusterName snapshotName hostName lostHosts"),
         Event.groupKind: ["involvedObject", "type", "reason", "message", "count", "lastTimestamp"],
     ]
 

@@ -70,12 +70,13 @@ public struct SupportArchive: Sendable {
         add("hub/edgeclusters.json", Self.text(of: [Unstructured(cluster)]))
         add("hub/edgehosts.json", Self.text(of: bundle.hosts.map { Unstructured($0) }))
         var updates: [ClusterUpdate] = []
-        var options = ListOptions(namespace: cluster.namespace, ofCluster: cluster.name)
-        options.limit = Self.listLimit
-        let own = [ClusterUpdate.definition, ClusterRevision.definition, EtcdSnapshot.definition]
+        let own = [
+            ClusterUpdate.definition, ClusterRevision.definition, EtcdSnapshot.definition, ClusterRestore.definition,
+            AlertLog.definition,
+        ]
         for kind in own + (cluster.isAtSite ? [] : EditRules.kinds) {
             try await collect("hub/\(kind.plural).json") {
-                let objects = try await client.list(kind.groupKind, options).items
+                let objects = try await Self.list(kind.groupKind, of: cluster, client: client)
                 if kind.groupKind == ClusterUpdate.groupKind { updates = objects.map { ClusterUpdate($0) } }
                 return Self.text(of: objects)
             }
@@ -83,7 +84,8 @@ public struct SupportArchive: Sendable {
         let subjects = Set([cluster.name] + cluster.openUpdates + bundle.hosts.map(\.name)).sorted()
         try await collect("hub/events.json") {
             var events: [Unstructured] = []
-            options.labelSelector = ""
+            var options = ListOptions(namespace: cluster.namespace)
+            options.limit = Self.listLimit
             for name in subjects {
                 options.fieldSelector = "involvedObject.name=\(name)"
                 events += try await client.list(Event.groupKind, options).items
@@ -91,6 +93,21 @@ public struct SupportArchive: Sendable {
             return Self.text(of: events)
         }
         return updates
+    }
+
+    /// Returns the cluster's objects of a kind. Not all kinds have the cluster's label.
+    private static func list(
+        _ kind: GroupKind, of cluster: EdgeCluster, client: any ResourceClient
+    ) async throws -> [Unstructured] {
+        var options = ListOptions(namespace: cluster.namespace)
+        options.limit = listLimit
+        switch kind {
+        case EtcdSnapshot.groupKind, ClusterRestore.groupKind:
+            options.fieldSelector = "spec.clusterName=\(cluster.name)"
+        case AlertLog.groupKind: options.fieldSelector = "metadata.name=\(cluster.name)"
+        default: options.labelSelector = "\(WellKnown.clusterName)=\(cluster.name)"
+        }
+        return try await client.list(kind, options).items
     }
 
     private mutating func addHosts() async throws {

@@ -44,6 +44,12 @@ struct SupportBundleTests {
         let change: JSONValue = ["path": "db.word", "from": "planted before", "to": "planted after"]
         let update = Samples.update(plan: ["impact": "Reboot", "layers": [["layer": "db", "changes": [change]]]])
         _ = try await hub.client.create(update, by: "test")
+        var snapshot = EtcdSnapshot(namespace: "default", name: "site.nightly")
+        snapshot.clusterName = "site"
+        _ = try await hub.client.create(snapshot, by: "test")
+        for name in ["site", "planted-elsewhere"] {
+            _ = try await hub.client.create(AlertLog(namespace: "default", name: name), by: "test")
+        }
         var event = Event(namespace: "default", name: "site.1")
         event.json["involvedObject"] = ["kind": "EdgeCluster", "namespace": "default", "name": "site"]
         event.json["message"] = "cannot reach https://ada:planted@proxy.example"
@@ -90,7 +96,7 @@ struct SupportBundleTests {
             #expect(result.isSuccess)
             let expected = [
                 "the logs of a; quoted: ***, ***, ***; ***.", "the site-state of a", "tills", "db.word",
-                "ada:***@proxy.example", "isStoreShared", "missing: hosts/b.log",
+                "ada:***@proxy.example", "isStoreShared", "missing: hosts/b.log", "site.nightly", "AlertLog",
             ]
             #expect(expected.filter { !text.contains($0) } == [])
             #expect(text.split(separator: "\n").filter { $0.contains(Self.marker) } == [])

@@ -47,7 +47,7 @@ public struct ClusterRestore: TypedResource, JSONView {
             .init("Phase", field: fields.phase, otherwise: fields.phase.absentValue.encodedField),
             .age,
             .init("Host", field: fields.hostName, wide: true),
-        ])
+        ], selectableFields: [fields.clusterName.path])
 
     /// The phases of a restore, in order.
     public enum Phase: String, CaseIterable, FieldValue {
