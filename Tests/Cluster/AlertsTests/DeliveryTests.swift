@@ -82,6 +82,15 @@ import Testing
         #expect(throws: DeliveryError.self) { try request.configuration(address: address, bodyFile: "/b", caFile: nil) }
     }
 
+    @Test("curl is limited to the protocols of receivers")
+    func limitsProtocols() throws {
+        let test = OutgoingNotification(testing: receiver, now: now)
+        let request = try CurlRequest([test], to: receiver, secret: nil, now: now)
+        let address = try #require(IPAddress("192.0.2.1"))
+        let text = try request.configuration(address: address, bodyFile: "/b", caFile: nil)
+        #expect(text.contains(#"proto = "=http,https,smtp,smtps""#))
+    }
+
     @Test("The fields of a receiver have to fit its type")
     func validatesReceiver() {
         var mail = receiver

@@ -56,9 +56,10 @@ public struct CurlRequest: Sendable {
         all.append(isMail ? ("upload-file", bodyFile) : ("data-binary", "@" + bodyFile))
         // Without a path of its own, curl would trust the system's CAs too.
         if let caFile { all += [("cacert", caFile), ("capath", "/dev/null")] }
+        // Outside of quotes, curl takes the `=` for a separator, and then allows all other protocols too.
+        all.append(("proto", "=http,https,smtp,smtps"))
         let fixed = [
-            "no-progress-meter", "globoff", "proto = =http,https,smtp,smtps", "max-time = 15", "output = /dev/null",
-            "write-out = %{response_code}",
+            "no-progress-meter", "globoff", "max-time = 15", "output = /dev/null", "write-out = %{response_code}",
         ]
         let lines = try all.map { "\($0.name) = \"\(try Self.escaped($0.value))\"" }
         return (fixed + (isMail ? ["ssl-reqd"] : []) + lines + [""]).joined(separator: "\n")
