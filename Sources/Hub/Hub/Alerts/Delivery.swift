@@ -34,7 +34,7 @@ struct Delivery {
             if receiver.awaitsTest { try await test() }
             try await refresh(job.refreshedLogs ?? [])
             let end = time.uptime + Self.turn
-            for name in job.logs where time.uptime < end { try await deliver(name) }
+            for name in job.logs where time.uptime < end { try await deliver(name, until: end) }
         } catch let error as DeliveryError {
             failure = error.message
             setReady(failure: failure)
@@ -68,12 +68,14 @@ struct Delivery {
     }
 
     /// Sends the notifications of one log, and records each there before it sends the next.
-    private mutating func deliver(_ name: String) async throws {
+    ///
+    /// - Parameter end: The uptime from which the rest is left to the receiver's next turn.
+    private mutating func deliver(_ name: String, until end: Duration) async throws {
         guard let log = try await client.find(AlertLog.self, namespace: receiver.namespace, name: name) else { return }
         let existing = notifier.receiverUIDs(in: log.namespace)
         var positions: JSONValue = [:]
         for uid in log.delivered.keys where !existing.contains(uid) { positions[uid] = JSONValue.null }
-        for notification in receiver.notifications(dueFrom: log, now: time.now) {
+        for notification in receiver.notifications(dueFrom: log, now: time.now) where time.uptime < end {
             try await send([OutgoingNotification(notification, of: log)])
             sentCount += 1
             receiver.lastDeliveryTime = time.now
