@@ -19,6 +19,18 @@ struct AlertTests {
         #expect(page.contains("etcd has no quorum") && !page.contains("only pending"))
     }
 
+    @Test("Credentials that would not be used are refused", arguments: ["password", "username token", "path"])
+    func refusesUnusedCredentials(keys: String) async throws {
+        let console = try await TestConsole()
+        var fields = [
+            "project": "default", "name": "am", "type": "Alertmanager", "url": "https://am.example", "topics": "Alerts",
+        ]
+        for key in keys.split(separator: " ") { fields[String(key)] = "x" }
+        _ = await console.post("/alerts/receivers/new", fields)
+        let receivers = try await console.client.list(AlertReceiver.self, namespace: "default")
+        #expect(receivers.isEmpty)
+    }
+
     @Test("A receiver keeps its credentials in a Secret, and can be tested")
     func managesReceivers() async throws {
         let (console, path) = (try await TestConsole(), "/alerts/receivers")

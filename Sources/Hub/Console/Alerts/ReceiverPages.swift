@@ -108,7 +108,9 @@ enum ReceiverPages {
             form.text("path", "Secret path", kind: .password, hint: "Appended to the URL of a webhook."),
             receiver.secretName == nil ? HTML() : form.checkbox("anonymous", "Connect without credentials"),
         ])
-        let stored = receiver.secretName.map { "Leave them empty to keep those in the Secret `\($0)`." }
+        let stored = receiver.secretName.map {
+            "Leave them empty to keep those in the Secret `\($0)`. To change one, enter all of them again."
+        }
         return HTML([
             HTML.card("Receiver") { HTML([identity, destination(of: receiver, form)]) },
             HTML.card("What it gets") { selection },
@@ -161,6 +163,16 @@ enum ReceiverPages {
         guard !entries.isEmpty else { return nil }
         guard !form.isChecked("anonymous") else {
             throw FormError("Leave the credentials empty, or clear this.", field: "anonymous")
+        }
+        // The entries replace the stored ones, so a new password alone would remove the user's name.
+        if entries["password"] != nil, entries["username"] == nil {
+            throw FormError("Enter the user name that the password belongs to.", field: "username")
+        }
+        if entries["token"] != nil, entries["username"] != nil || receiver.channel == .email {
+            throw FormError("A token cannot be used for e-mail, or together with a user name.", field: "token")
+        }
+        if entries["path"] != nil, receiver.channel != .webhook {
+            throw FormError("Only a webhook has a secret path.", field: "path")
         }
         let name = receiver.secretName ?? "receiver-\(receiver.name)"
         receiver.secretName = name
