@@ -19,6 +19,19 @@ struct AlertTests {
         #expect(page.contains("etcd has no quorum") && !page.contains("only pending"))
     }
 
+    @Test("One alert can have a delay of its own")
+    func setsDelayOfAlert() async throws {
+        let console = try await TestConsole()
+        try await console.put(Samples.cluster("site", ["owner": "Site"]))
+        let fields = ["alertAfter": "5m", "resolveAfter": "1m", "after-PodStatus": "20m"]
+        _ = await console.post("/clusters/default/site/alerts/edit", fields)
+        let cluster = EdgeCluster(try await console.client.get(EdgeCluster.key(namespace: "default", name: "site")))
+        let overrides: [HealthPolicy.Override] = cluster.healthPolicy.overrides
+        let delay: Duration? = overrides.first?.alertAfter
+        #expect(overrides.map { $0.name } == ["PodStatus"])
+        #expect(delay == Duration.seconds(1200))
+    }
+
     @Test("Credentials that would not be used are refused", arguments: ["password", "username token", "path"])
     func refusesUnusedCredentials(keys: String) async throws {
         let console = try await TestConsole()

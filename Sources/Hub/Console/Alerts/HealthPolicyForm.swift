@@ -26,10 +26,15 @@ enum HealthPolicyForm {
         let disabled = form.checkboxes(
             "disabled", "Disabled alerts", ClusterAlert.names.map { Choice($0) },
             values: policy.overrides.filter { $0.isDisabled }.map { $0.name })
+        let exceptions = ClusterAlert.names.map { name -> HTML in
+            let delay: Duration? = policy.overrides.first(where: { $0.name == name })?.alertAfter
+            return form.text("after-\(name)", name, value: delay?.goNotation ?? "")
+        }
         return BasicPage("Edit thresholds", section: .fleet, breadcrumbs: [PageLink(to: cluster)]) {
             form.render(submit: "Save", cancel: ConsolePath.cluster(cluster, page: "alerts"), editing: cluster) {
                 HTML.card("Usage of each host") { HTML(usage) }
                 HTML.card("Alerts") { HTML(times + [disabled]) }
+                HTML.card("Delays of single alerts", subtitle: "If empty, the one above applies.") { HTML(exceptions) }
             }
         }
     }
@@ -42,21 +47,31 @@ enum HealthPolicyForm {
             if value != field.value(in: policy.json) { field.set(value, in: &policy.json) }
         }
         for (field, _) in delays {
-            guard let value = Duration(goNotation: form[field.key]) else {
-                throw FormError("Enter a duration such as `90s` or `5m`.", field: field.key)
-            }
+            let value = try duration(field.key, in: form)
             if value != field.value(in: policy.json) { field.set(value, in: &policy.json) }
         }
-        policy.overrides = overrides(policy.overrides, disabling: form.all("disabled"))
+        policy.overrides = try overrides(policy.overrides, from: form)
         let write = try form.edit(cluster) { $0.healthPolicy = policy }
         let tab = ConsolePath.cluster(cluster, page: "alerts")
         return Submission([write], then: .redirect(tab, notice: "The thresholds are saved."))
     }
 
-    private static func overrides(_ old: [HealthPolicy.Override], disabling: [String]) -> [HealthPolicy.Override] {
-        ClusterAlert.names.compactMap { name in
+    private static func duration(_ field: String, in form: FormState) throws -> Duration {
+        guard let value = Duration(goNotation: form[field]) else {
+            throw FormError("Enter a duration such as `90s` or `5m`.", field: field)
+        }
+        return value
+    }
+
+    private static func overrides(
+        _ old: [HealthPolicy.Override], from form: FormState
+    ) throws -> [HealthPolicy.Override] {
+        try ClusterAlert.names.compactMap { name -> HealthPolicy.Override? in
             var settings = old.first { $0.name == name } ?? HealthPolicy.Override { $0.name = name }
-            settings.isDisabled = disabling.contains(name)
+            settings.isDisabled = form.all("disabled").contains(name)
+            let field = "after-\(name)"
+            let delay: Duration? = try form[field].isEmpty ? nil : duration(field, in: form)
+            if delay != settings.alertAfter { settings.alertAfter = delay }
             return settings.isDisabled || settings.alertAfter != nil ? settings : nil
         }
     }
