@@ -16,6 +16,7 @@ struct SiteWorkloadsTests {
         var findings: [String]
     }
 
+    private static let machine = ["kubevirt.io/v1", "VirtualMachineInstance"]
     private static let cases = [
         Case(testDescription: "room", cores: ["1", "1"], minAvailable: 1, findings: []),
         Case(testDescription: "no room", cores: ["1", "1100m"], findings: ["Risks PodDoesNotFit"]),
@@ -29,6 +30,10 @@ struct SiteWorkloadsTests {
         Case(
             testDescription: "operator", cores: ["3"], owner: ["example.com/v1", "Database"], minAvailable: 1,
             findings: ["Warns DrainBlocked"]),
+        Case(testDescription: "virtual machine", cores: ["1"], owner: machine, minAvailable: 1, findings: []),
+        Case(
+            testDescription: "virtual machine without room", cores: ["3"], owner: machine,
+            findings: ["Risks VirtualMachineNotMigrated"]),
         Case(testDescription: "local volume", cores: ["1"], hasLocalVolume: true, findings: []),
         Case(
             testDescription: "local volume of a host that leaves", cores: ["1"], hasLocalVolume: true, isLeaving: true,
@@ -50,6 +55,7 @@ struct SiteWorkloadsTests {
             pod.nodeName = hosts[0]
             pod.status = ["phase": "Running", "conditions": [["type": "Ready", "status": "True"]]]
             guard let owner = sample.owner else { return pod }
+            if owner == Self.machine { pod.labels["kubevirt.io"] = "virt-launcher" }
             var controller = Unstructured(json: ["apiVersion": .string(owner[0]), "kind": .string(owner[1])])
             (controller.name, controller.uid) = ("till-1f", suffix)
             pod.setController(controller)

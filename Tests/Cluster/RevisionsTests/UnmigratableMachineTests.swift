@@ -5,7 +5,7 @@ import Testing
 @Suite("Virtual machines in a plan")
 struct UnmigratableMachineTests {
     private func findings(
-        own: String?, ofCluster: String?, isMigratable: Bool, kubernetes: String = "1.33.7"
+        own: String?, ofCluster: String?, isMigratable: Bool, kubernetes: String = "1.33.7", leaving: [String] = []
     ) -> [PreflightFinding] {
         let condition: JSONValue = ["type": "LiveMigratable", "status": isMigratable ? "True" : "False"]
         var instance = Unstructured(json: ["status": ["phase": "Running", "nodeName": "b", "conditions": [condition]]])
@@ -18,7 +18,7 @@ struct UnmigratableMachineTests {
         let plan = UpdatePlan(
             from: fixture.revision, to: fixture.with { $0["k8s"].packVersion = kubernetes }.revision,
             hosts: ["a", "b", "c"].map { PlannedHost(name: $0, pool: "all", role: .controlPlane) }, pools: ["all"])
-        return workloads.findings(for: plan).filter { $0.reason == .virtualMachineNotMigrated }
+        return workloads.findings(for: plan, leaving: leaving).filter { $0.reason == .virtualMachineNotMigrated }
     }
 
     @Test(
@@ -30,6 +30,12 @@ struct UnmigratableMachineTests {
         ] as [(String?, String?, Bool, PreflightFinding.Severity?)])
     func findsMachine(own: String?, ofCluster: String?, isMigratable: Bool, expected: PreflightFinding.Severity?) {
         #expect(findings(own: own, ofCluster: ofCluster, isMigratable: isMigratable).first?.severity == expected)
+    }
+
+    @Test("The removal of the machine's host has the finding too", arguments: [("b", 1), ("c", 0)])
+    func findsMachineOnLeavingHost(host: String, count: Int) {
+        let found = findings(own: nil, ofCluster: nil, isMigratable: false, kubernetes: "1.33.6", leaving: [host])
+        #expect(found.count == count)
     }
 
     @Test("An update that drains no host has no finding")

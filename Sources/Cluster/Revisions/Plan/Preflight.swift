@@ -117,7 +117,9 @@ public struct Preflight: Sendable, Hashable {
     /// The findings as human-readable lines; empty if there are none.
     public var text: String {
         guard !findings.isEmpty else { return "" }
-        let drains: [PreflightFinding.Reason?] = [.podDoesNotFit, .drainBlocked, .podNotReplaced, .workloadsUnknown]
+        let drains: [PreflightFinding.Reason?] = [
+            .podDoesNotFit, .drainBlocked, .podNotReplaced, .workloadsUnknown, .virtualMachineNotMigrated,
+        ]
         let change = findings.contains { drains.contains($0.reason) } ? "leave" : "join"
         let title = awaitsApproval ? "Before you approve:" : "Before its hosts can \(change):"
         let lines = findings.flatMap { ["    \($0.line)", "        \($0.remedy)"] }

@@ -9,11 +9,16 @@ struct DrainCheck {
     private var nodes: [Node]
     private var pods: [Pod]
     private let budgets: [PodDisruptionBudget]
+    /// The virtual machines that need no room on another host, as `namespace/name`. They have findings of their own.
+    private let unmigratable: Set<String>
     /// The objects that have a finding. Each gets only one.
     private var reported: Set<ObjectKey> = []
     private(set) var findings: [PreflightFinding] = []
 
-    init(of site: SiteWorkloads) { (nodes, pods, budgets) = (site.nodes, site.pods, site.budgets) }
+    init(of site: SiteWorkloads) {
+        (nodes, pods, budgets) = (site.nodes, site.pods, site.budgets)
+        unmigratable = Set(site.unmigratableMachines.map { $0.name })
+    }
 
     /// Moves the pods of a host to others. Those that fit nowhere return to it afterwards, unless it leaves.
     mutating func drain(_ host: String, isLeaving: Bool) {
@@ -22,9 +27,14 @@ struct DrainCheck {
         var waiting: [Int] = []
         for index in pods.indices where pods[index].nodeName == host {
             let pod = pods[index]
-            guard !pod.isFromDaemonSet, !pod.isMirror, allowsEviction(of: pod, from: host) else { continue }
-            // An operator decides for itself whether its pod gets a successor, and where.
-            guard !pod.isFromOperator else { continue }
+            if let machine = pod.virtualMachine {
+                // KubeVirt migrates it to a new pod with the same requests, whatever its budget allows.
+                guard !unmigratable.contains(machine) else { continue }
+            } else {
+                guard !pod.isFromDaemonSet, !pod.isMirror, allowsEviction(of: pod, from: host) else { continue }
+                // An operator decides for itself whether its pod gets a successor, and where.
+                guard !pod.isFromOperator else { continue }
+            }
             pods[index].nodeName = destination(of: pod, from: host, isLeaving: isLeaving)
             if pods[index].nodeName == nil, pod.controllerReference != nil { waiting.append(index) }
         }
@@ -97,13 +107,21 @@ struct DrainCheck {
             }
             reasons.insert(reason)
         }
+        let causes = reasons.sorted().joined(separator: "; ")
+        if let machine = pod.virtualMachine {
+            report(
+                .risks, .virtualMachineNotMigrated, about: pod.key, on: host,
+                "the drain of \(host) waits for the virtual machine \(machine), which fits on no other host: \(causes)",
+                remedy: "see that another host can run it, or stop it for the drain")
+            return nil
+        }
         // Selectors, taints and anti-affinity are what the user has chosen. A lack of room is not.
         let lacksRoom = reasons.contains { $0.hasPrefix(PodPlacement.insufficient) }
         report(
             lacksRoom || isLeaving ? .risks : .warns, .podDoesNotFit,
             about: ObjectKey(owner.groupKind, namespace: pod.namespace, name: owner.name), on: host,
             "\(isLeaving ? "without \(host)" : "while \(host) is drained"), \(pod.subject) fits on no other host: "
-                + reasons.sorted().joined(separator: "; "),
+                + causes,
             remedy: lacksRoom
                 ? "add a host, or lower the requests of some pods"
                 : "let another host run it, unless it may be down for that long")
@@ -123,6 +141,12 @@ struct DrainCheck {
 }
 
 extension Pod {
+    /// The VirtualMachineInstance that the pod runs, as `namespace/name`.
+    fileprivate var virtualMachine: String? {
+        guard runsVirtualMachine, let owner = controllerReference else { return nil }
+        return "\(namespace)/\(owner.name)"
+    }
+
     /// The pod in a sentence, such as `a pod of the Deployment till/till`.
     fileprivate var subject: String {
         controllerReference.map { "a pod of the \($0.kind) \(namespace)/\($0.name)" } ?? "the pod \(namespace)/\(name)"
@@ -163,7 +187,7 @@ extension SiteWorkloads {
 
 extension UpdatePlan {
     /// The hosts that the update drains, in order.
-    fileprivate var drainedHosts: [String] {
+    var drainedHosts: [String] {
         fromRevision == nil ? [] : hosts.filter { $0.impact >= .rollingUpgrade }.map { $0.name }
     }
 }

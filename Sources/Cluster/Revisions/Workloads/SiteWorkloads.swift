@@ -21,9 +21,8 @@ public struct SiteWorkloads: NestedObject {
     ///
     /// - Parameter leaving: The hosts that leave the cluster.
     public func findings(for plan: UpdatePlan, leaving: [String] = []) -> [PreflightFinding] {
-        var findings: [PreflightFinding] = []
-        findings += drainFindings(for: plan, leaving: leaving)
-        findings += self.unmigratableMachines.prefix(UnmigratableMachine.limit).compactMap { $0.finding(for: plan) }
-        return findings
+        let machines = self.unmigratableMachines.prefix(UnmigratableMachine.limit)
+        let ofMachines: [PreflightFinding] = machines.compactMap { $0.finding(for: plan, leaving: leaving) }
+        return drainFindings(for: plan, leaving: leaving) + ofMachines
     }
 }

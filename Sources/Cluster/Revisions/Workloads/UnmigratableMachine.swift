@@ -38,24 +38,24 @@ public struct UnmigratableMachine: NestedObject {
         self.cause = String(cause.prefix(300))
     }
 
-    /// Returns what an update does to the machine; `nil` if it does not drain the machine's host.
-    func finding(for plan: UpdatePlan) -> PreflightFinding? {
+    /// Returns what a change does to the machine; `nil` if it does not drain the machine's host.
+    func finding(for plan: UpdatePlan, leaving: [String]) -> PreflightFinding? {
         // A single host is not drained, and its plan announces downtime.
-        guard plan.hosts.count > 1, plan.hosts.contains(where: { $0.name == self.host && $0.impact >= .rollingUpgrade })
-        else { return nil }
-        let cause = self.cause ?? "its evictionStrategy is None"
-        let message = "the virtual machine \(self.name) cannot migrate, and"
+        let drained = leaving + (plan.hosts.count > 1 ? plan.drainedHosts : [])
+        guard drained.contains(self.host) else { return nil }
+        let cause = DryRunVerdict.excerpt(of: self.cause ?? "its evictionStrategy is None")
+        let message = "the virtual machine \(DryRunVerdict.excerpt(of: self.name)) cannot migrate, and"
         guard self.evictionStrategy != "LiveMigrate" else {
             return PreflightFinding(
                 .blocks, .virtualMachineNotMigrated, host: self.host,
                 message: "\(message) blocks the drain of \(self.host): \(cause)",
-                remedy: "Stop it for the update, or restart it with evictionStrategy: LiveMigrateIfPossible.")
+                remedy: "stop it for the drain, or restart it with evictionStrategy: LiveMigrateIfPossible")
         }
         return PreflightFinding(
             .risks, .virtualMachineNotMigrated, host: self.host,
             message: "\(message) is shut down when \(self.host) is drained: \(cause)",
             remedy: self.cause == nil
-                ? "Restart it with evictionStrategy: LiveMigrate, or accept its downtime."
-                : "Remove the cause and restart it, or accept its downtime.")
+                ? "restart it with evictionStrategy: LiveMigrate, or accept its downtime"
+                : "remove the cause and restart it, or accept its downtime")
     }
 }
