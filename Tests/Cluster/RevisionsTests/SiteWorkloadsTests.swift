@@ -13,6 +13,7 @@ struct SiteWorkloadsTests {
         var minAvailable: Int?
         var hasLocalVolume = false
         var isLeaving = false
+        var successor: String?
         var findings: [String]
     }
 
@@ -20,6 +21,7 @@ struct SiteWorkloadsTests {
     private static let cases = [
         Case(testDescription: "room", cores: ["1", "1"], minAvailable: 1, findings: []),
         Case(testDescription: "no room", cores: ["1", "1100m"], findings: ["Risks PodDoesNotFit"]),
+        Case(testDescription: "room on a successor", cores: ["2", "2"], isLeaving: true, successor: "c", findings: []),
         Case(testDescription: "strict budget", cores: ["1", "1"], minAvailable: 2, findings: ["Blocks DrainBlocked"]),
         Case(
             testDescription: "a budget that the lack of room exhausts", cores: ["3", "3"], minAvailable: 1,
@@ -75,6 +77,7 @@ struct SiteWorkloadsTests {
     @Test("A drain finds the pods that have nowhere to go, and the budgets that stop it", arguments: cases)
     func findsProblems(_ sample: Case) {
         var check = DrainCheck(of: site(sample))
+        if let successor = sample.successor { check.add(successor, like: "a") }
         check.drain("a", isLeaving: sample.isLeaving)
         #expect(check.findings.map { "\($0.severity.rawValue) \($0.reason?.rawValue ?? "")" } == sample.findings)
         #expect(check.findings.allSatisfy { $0.host == "a" && $0.message.contains("shop/till") })

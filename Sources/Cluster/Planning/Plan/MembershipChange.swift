@@ -19,6 +19,17 @@ public struct MembershipChange: Sendable, Hashable {
         return joining + leaving
     }
 
+    /// Pairs each host that leaves with one that joins the same pool, as far as there are any.
+    static func successors(in changes: [MembershipChange]) -> [String: String] {
+        var joining = changes.filter(\.joins)
+        var pairs: [String: String] = [:]
+        for change in changes where !change.joins {
+            guard let index = joining.firstIndex(where: { $0.pool == change.pool }) else { continue }
+            pairs[change.host] = joining.remove(at: index).host
+        }
+        return pairs
+    }
+
     private struct Member: Hashable {
         var pool: String
         var host: String

@@ -107,7 +107,8 @@ public struct PlanDraft: Sendable {
         if input.before?.isAtSite == true, SiteWorkloads.affects(plan.plan) || !leaving.isEmpty {
             plan.site = try await input.planning.workloads(at: input.cluster.key)
         }
-        let checked = plan.site.adding(to: content, for: plan.plan, leaving: leaving)
+        let successors = MembershipChange.successors(in: plan.membership)
+        let checked = plan.site.adding(to: content, for: plan.plan, leaving: leaving, successors: successors)
         plan.preflight = input.preflight(of: plan, content: checked, now: now)
         if let failure = plan.objectFailure { report.failed.append(failure) }
         report.clusters.append(plan)

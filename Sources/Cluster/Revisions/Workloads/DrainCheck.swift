@@ -20,6 +20,20 @@ struct DrainCheck {
         unmigratable = Set(site.unmigratableMachines.map { $0.name })
     }
 
+    /// Adds a node for a host that replaces another. It has no node yet, so it is assumed to be like that one.
+    mutating func add(_ successor: String, like host: String) {
+        guard var node = nodes.first(where: { $0.name == host }), !nodes.contains(where: { $0.name == successor })
+        else { return }
+        node.name = successor
+        node.labels["kubernetes.io/hostname"] = successor
+        node.isUnschedulable = false
+        nodes.append(node)
+        for var pod in pods where pod.nodeName == host && (pod.isFromDaemonSet || pod.isMirror) {
+            pod.nodeName = successor
+            pods.append(pod)
+        }
+    }
+
     /// Moves the pods of a host to others. Those that fit nowhere return to it afterwards, unless it leaves.
     mutating func drain(_ host: String, isLeaving: Bool) {
         // The only node of a cluster is not drained.
@@ -160,8 +174,10 @@ extension SiteWorkloads {
     }
 
     /// Returns a check of a revision's content with the findings about the workloads, which are stored with it.
-    public func adding(to content: ContentCheck?, for plan: UpdatePlan, leaving: [String] = []) -> ContentCheck? {
-        let found = findings(for: plan, leaving: leaving)
+    public func adding(
+        to content: ContentCheck?, for plan: UpdatePlan, leaving: [String] = [], successors: [String: String] = [:]
+    ) -> ContentCheck? {
+        let found = findings(for: plan, leaving: leaving, successors: successors)
         guard !found.isEmpty else { return content }
         var check = content ?? ContentCheck()
         check.findings += found
@@ -169,7 +185,7 @@ extension SiteWorkloads {
     }
 
     /// Returns what would go wrong in the drains of the hosts that leave, and then in those of an update.
-    func drainFindings(for plan: UpdatePlan, leaving: [String]) -> [PreflightFinding] {
+    func drainFindings(for plan: UpdatePlan, leaving: [String], successors: [String: String]) -> [PreflightFinding] {
         guard !leaving.isEmpty || !plan.drainedHosts.isEmpty else { return [] }
         if let omission = self.omission {
             return [
@@ -179,6 +195,9 @@ extension SiteWorkloads {
             ]
         }
         var check = DrainCheck(of: self)
+        for host in leaving {
+            if let successor = successors[host] { check.add(successor, like: host) }
+        }
         for host in leaving { check.drain(host, isLeaving: true) }
         for host in plan.drainedHosts { check.drain(host, isLeaving: false) }
         return check.findings

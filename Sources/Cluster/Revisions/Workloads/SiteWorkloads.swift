@@ -19,10 +19,14 @@ public struct SiteWorkloads: NestedObject {
 
     /// Returns the problems that the workloads cause for an update.
     ///
-    /// - Parameter leaving: The hosts that leave the cluster.
-    public func findings(for plan: UpdatePlan, leaving: [String] = []) -> [PreflightFinding] {
+    /// - Parameters:
+    ///   - leaving: The hosts that leave the cluster.
+    ///   - successors: For each of them that is replaced, the host that joins in its place.
+    public func findings(
+        for plan: UpdatePlan, leaving: [String] = [], successors: [String: String] = [:]
+    ) -> [PreflightFinding] {
         let machines = self.unmigratableMachines.prefix(UnmigratableMachine.limit)
         let ofMachines: [PreflightFinding] = machines.compactMap { $0.finding(for: plan, leaving: leaving) }
-        return drainFindings(for: plan, leaving: leaving) + ofMachines
+        return drainFindings(for: plan, leaving: leaving, successors: successors) + ofMachines
     }
 }
