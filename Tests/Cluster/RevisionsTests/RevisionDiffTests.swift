@@ -132,6 +132,17 @@ struct RevisionDiffTests {
         #expect(changes.allSatisfy { $0.impact == .noOp })
     }
 
+    @Test("A changed snapshot policy shows the setting that differs")
+    func diffsSnapshotPolicies() {
+        var fixture = fixture
+        fixture["csi"].volumeSnapshots = [VolumeSnapshotPolicy(json: ["name": "data", "retain": 10])]
+        let changes = fixture.changes {
+            $0["csi"].volumeSnapshots = [VolumeSnapshotPolicy(json: ["name": "data", "retain": 1])]
+        }
+        #expect(changes.map(\.path) == ["volumeSnapshots[0].retain"])
+        #expect(changes.map(\.to) == [1])
+    }
+
     @Test("Sensitive values are masked, and another Secret changes every value that contains one")
     func masksSensitiveValues() {
         func variable(_ secret: String) -> RevisionVariable {

@@ -71,11 +71,11 @@ struct LayerComparison {
                     "readyToProceed", from: JSONValue(old.readyToProceed.map(\.name)),
                     to: JSONValue(new.readyToProceed.map(\.name)), FixedRule.readinessProbes))
         }
-        if old.volumeSnapshots != new.volumeSnapshots {
-            changes.append(
-                Change(
-                    "volumeSnapshots", from: JSONValue(old.volumeSnapshots.map(\.name)),
-                    to: JSONValue(new.volumeSnapshots.map(\.name)), FixedRule.volumeSnapshots))
+        let before: JSONValue = ["volumeSnapshots": .array(old.volumeSnapshots.map(\.json))]
+        let after: JSONValue = ["volumeSnapshots": .array(new.volumeSnapshots.map(\.json))]
+        for difference in values.differences(from: before, to: after) {
+            let path = difference.path.description
+            changes.append(Change(path, from: difference.from, to: difference.to, FixedRule.volumeSnapshots))
         }
         if old.installPriority != new.installPriority {
             changes.append(
