@@ -9,7 +9,7 @@ import Testing
 struct ClusterRestoreCommandTests {
     /// Creates the cluster `site`, its host, and a stored snapshot with its revision.
     private func prepare(_ hub: TestHub) async throws {
-        let applied = try await hub.corbel("apply", "--no-wait", "-f", "-", input: Samples.cluster)
+        let applied = try await hub.corbel("apply", "--yes", "--no-wait", "-f", "-", input: Samples.cluster)
         try #require(applied.code == 0, "\(applied)")
         var host = EdgeHost(namespace: "default", name: "host-1")
         host.isApproved = true
@@ -37,13 +37,15 @@ struct ClusterRestoreCommandTests {
             try await prepare(hub)
             let plan = try await hub.corbel("cluster", "restore", "site", "--dry-run", "-o", "json")
             #expect(try plan.json["firstHost"] == "host-1", "\(plan)")
-            let keyless = try await hub.corbel("cluster", "restore", "site", "--no-wait")
+            let unconfirmed = try await hub.corbel("cluster", "restore", "site", "--no-wait")
+            #expect(unconfirmed.code == 1 && unconfirmed.progress.contains("pass --yes"), "\(unconfirmed)")
+            let keyless = try await hub.corbel("cluster", "restore", "site", "--yes", "--no-wait")
             #expect(keyless.code == 1 && keyless.progress.contains("--key FILE"), "\(keyless)")
             #expect(try await hub.client.list(ClusterRestore.self).isEmpty)
 
             try await hub.write("age.key", "# public key: age1\nAGE-SECRET-KEY-1TEST\n")
             for _ in 0..<2 {
-                let run = try await hub.corbel("cluster", "restore", "site", "--key", "age.key", "--no-wait")
+                let run = try await hub.corbel("cluster", "restore", "site", "--key", "age.key", "--yes", "--no-wait")
                 #expect(run.code == 0 && !(run.progress + run.results).contains("KEY-1TEST"), "\(run)")
             }
             let restores = try await hub.client.list(ClusterRestore.self)

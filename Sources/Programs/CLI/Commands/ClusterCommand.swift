@@ -17,7 +17,7 @@ struct ClusterCommand: ParsableCommand {
             commandName: "restore",
             abstract: "Bring a cluster back from a snapshot of its etcd, on the same hosts or on others.",
             discussion: """
-                The command shows a plan and, on a terminal, asks for confirmation. One host then tests the \
+                The command shows a plan and asks for confirmation. One host then tests the \
                 snapshot; until that has succeeded, `corbel delete clusterrestore NAME` cancels the restore. After \
                 that, all hosts are reset, and the cluster starts again with the objects, the CA and the revision of \
                 the snapshot. Volumes keep their current data.
@@ -57,7 +57,7 @@ struct ClusterCommand: ParsableCommand {
         @Flag(help: "Only show the plan.")
         var dryRun = false
 
-        @Flag(help: "Restore without asking for confirmation.")
+        @Flag(help: "Restore without asking for confirmation. Required without a terminal.")
         var yes = false
 
         func validate() throws { _ = try choices() }
@@ -109,7 +109,13 @@ struct ClusterCommand: ParsableCommand {
 
         private func confirm(_ plan: RestorePlan, _ context: CommandContext) async throws {
             for line in plan.text.split(separator: "\n") { context.progress.event(String(line)) }
-            guard !yes, context.terminal.isInteractive else { return }
+            guard !yes else { return }
+            // Somebody who sends the plan to a file or a pager does not expect the cluster to be reset.
+            guard context.terminal.isInteractive else {
+                throw UserFacingError(
+                    "\(name) was not restored: there is no terminal on which to ask for confirmation",
+                    hint: "pass --yes to restore it, or --dry-run for the plan alone")
+            }
             guard try await context.confirm("Restore \(name)?") else {
                 throw UserFacingError("\(name) was not restored; nothing was changed")
             }
