@@ -15,6 +15,9 @@ extension AlertReceiver {
         where isSet != isMail {
             errors.append(isMail ? .required(field, "e-mail needs it") : .forbidden(field, "only e-mail has it"))
         }
+        if self.caBundle != nil, self.url.hasPrefix("http://") {
+            errors.append(.forbidden("spec.caBundle", "a URL with http:// has no certificate to verify"))
+        }
         if (try? LabelSelector(parsing: self.clusterSelector)) == nil {
             let detail = "must be a label selector, such as region=north,tier!=test"
             errors.append(.invalid("spec.clusterSelector", .string(self.clusterSelector), detail))

@@ -82,6 +82,19 @@ import Testing
         #expect(throws: DeliveryError.self) { try request.configuration(address: address, bodyFile: "/b", caFile: nil) }
     }
 
+    @Test("Settings that a delivery would not use are refused")
+    func refusesUnusedSettings() {
+        var secret = Secret(namespace: "north", name: "hook")
+        secret.encodedData = ["token": "eA==", "username": "eA=="]
+        let test = OutgoingNotification(testing: receiver, now: now)
+        #expect(throws: DeliveryError.self) { try CurlRequest([test], to: receiver, secret: secret, now: now) }
+
+        var plain = receiver
+        plain.url = "http://hooks.example.com"
+        plain.caBundle = "-----BEGIN CERTIFICATE-----"
+        #expect(plain.validationErrors.map(\.field) == ["spec.caBundle"])
+    }
+
     @Test("curl is limited to the protocols of receivers")
     func limitsProtocols() throws {
         let test = OutgoingNotification(testing: receiver, now: now)

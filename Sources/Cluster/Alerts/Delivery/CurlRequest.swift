@@ -95,6 +95,9 @@ public struct CurlRequest: Sendable {
         guard keys.contains(where: { entries[$0] != nil }) else {
             throw DeliveryError("the Secret \(secret.name) has none of the entries \(keys.joined(separator: ", "))")
         }
+        guard entries["token"] == nil || entries["username"] == nil else {
+            throw DeliveryError("the Secret \(secret.name) has both a token and a username; remove one of them")
+        }
         return entries
     }
 }
