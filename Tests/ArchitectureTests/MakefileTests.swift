@@ -34,7 +34,7 @@ struct MakefileTests {
 
     @Test("Installing a missing package leaves a running etcd service alone")
     func ownEtcd() throws {
-        let rest = ["systemctl", "etcdctl", "openssl", "curl", "grub-emu"]
+        let rest = ["systemctl", "etcdctl", "openssl", "curl", "grub-emu", "prometheus-alertmanager"]
         let own = try requests(with: rest + ["etcd"])
         #expect(own.contains("mtools") && !own.contains("disable"), "\(own)")
         let installed = try requests(with: rest)

@@ -28,7 +28,7 @@ def run(test: Scenario):
 
     test.say("an argument that passes its trial")
     control.path("/run/audit").mkdir()
-    control.path(POLICY).write_text("{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: None}]}\n")
+    control.path(POLICY).write_text("apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{level: None}]\n")
     test.roll_out(test.propose(change(test, "1.0.1", BAD)), "--downtime")
     control.run("sync")
     control.cut_power()

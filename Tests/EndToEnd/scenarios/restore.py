@@ -28,6 +28,7 @@ def run(test: Scenario):
     worker.run("install", "-D", "/etc/hostname", VOLUME)
     layers = layer_identities(test)
     snapshot = recovery.take_snapshot(test)
+    test.roll_out(test.propose(lab.change("1.0.1", web={"values": "greeting: Open late"})))
 
     test.say(f"the archive on {control.name} is damaged, so the restore has to use the hub's copy")
     control.run("truncate", "--size=-1", snapshot["status"]["path"])
@@ -42,6 +43,10 @@ def run(test: Scenario):
     restore = recovery.start(test, snapshot)
     kill_at_each_step(test, restore, control)
     recovery.expect_completed(test, restore, uid)
+    pending = lab.updates()[-1]
+    test.require("the update that followed the snapshot awaits approval again",
+                 not field(pending, "spec", "approval", "approved"), name(pending))
+    test.roll_out(pending)
     test.expect_green()
 
     maps = [name(item) for item in lab.site.items("/api/v1/namespaces/default/configmaps")]

@@ -94,6 +94,8 @@ struct RepairTests {
     func outlastsSiteTasks(id: String, sequence: Int, phase: HostTaskStatus.Phase) {
         var world = Self.broken()
         _ = Self.repair(&world)
+        // The host cleans up after its report.
+        world.run(rounds: 1) { _ in false }
         let before = world.performed
         var task = Self.breaking
         (task.id, task.target) = (id, Self.state(sequence))
@@ -101,6 +103,7 @@ struct RepairTests {
         world.feed(.specChanged(HostSpec(task: task)))
         world.run(rounds: 10) { _ in false }
         #expect(world.status?.id == id && world.status?.phase == phase)
-        #expect(world.performed == before && world.configured == Self.state(3).revision)
+        #expect(world.performed == before)
+        #expect(world.configured == Self.state(3).revision)
     }
 }

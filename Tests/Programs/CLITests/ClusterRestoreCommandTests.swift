@@ -9,7 +9,7 @@ import Testing
 struct ClusterRestoreCommandTests {
     /// Creates the cluster `site`, its host, and a stored snapshot with its revision.
     private func prepare(_ hub: TestHub) async throws {
-        let applied = try await hub.corbel("apply", "--yes", "--no-wait", "-f", "-", input: Samples.cluster)
+        let applied = try await hub.corbel("apply", "--no-wait", "-f", "-", input: Samples.cluster)
         try #require(applied.code == 0, "\(applied)")
         var host = EdgeHost(namespace: "default", name: "host-1")
         host.isApproved = true

@@ -73,15 +73,16 @@ public struct TopologyReconciler: Reconciler {
     }
 
     /// Adopts the newest revision if it has the same content, or if the cluster has no machines yet: then there is
-    /// nothing that an update could disrupt.
+    /// nothing that an update could disrupt. A cluster that starts from a snapshot keeps the snapshot's revision.
     private func adoptEqualRevision(_ cluster: Cluster, _ scope: ClusterScope, _ decision: inout Decision) {
-        guard let latestName = scope.edgeCluster?.latestRevision, let latest: ClusterRevision = scope.find(latestName),
-            cluster.annotation(Annotation.revision) != latestName, scope.activeUpdate == nil
+        guard let name = scope.edgeCluster?.pendingRestore?.firstRevision ?? scope.edgeCluster?.latestRevision,
+            let desired: ClusterRevision = scope.find(name),
+            cluster.annotation(Annotation.revision) != name, scope.activeUpdate == nil
         else { return }
-        let hasSameContent = scope.revision?.digest == latest.digest
+        let hasSameContent = scope.revision?.digest == desired.digest
         guard hasSameContent || scope.machines.isEmpty else { return }
         var adopted = cluster
-        adopted.annotations[Annotation.revision] = latestName
+        adopted.annotations[Annotation.revision] = name
         decision.update(adopted, from: cluster)
     }
 
