@@ -95,13 +95,17 @@ PROMTOOL := $(CONFORMANCE)/prometheus/usr/bin/promtool
 DOCKER_REGISTRY := $(CONFORMANCE)/docker-registry/usr/bin/docker-registry
 NAMED := $(CONFORMANCE)/bind9/usr/sbin/named
 WEED := $(CONFORMANCE)/seaweedfs/bin/weed
+ARGOCD := $(CONFORMANCE)/argocd/bin/argocd
+TOFU := $(CONFORMANCE)/opentofu/bin/tofu
+TOFU_PROVIDERS := $(CONFORMANCE)/providers/plugins
+WITH_TOFU := TOFU=$(TOFU) TOFU_PROVIDERS=$(TOFU_PROVIDERS)
 # `make conformance ONLY=apply` runs the tests whose names contain the word.
 ONLY ?=
 
 .PHONY: conformance
-conformance: tools $(PYTHONS)/Conformance/installed $(OLD_KUBECTL) $(PROMTOOL) $(WEED)
+conformance: tools $(PYTHONS)/Conformance/installed $(OLD_KUBECTL) $(PROMTOOL) $(WEED) $(ARGOCD) $(TOFU) $(TOFU_PROVIDERS)
 	swift build --product corbel
-	KUBECTL_1_20=$(OLD_KUBECTL) PROMTOOL=$(PROMTOOL) WEED=$(WEED) \
+	KUBECTL_1_20=$(OLD_KUBECTL) PROMTOOL=$(PROMTOOL) WEED=$(WEED) ARGOCD=$(ARGOCD) $(WITH_TOFU) \
 	    $(PYTHONS)/Conformance/bin/python -B -m pytest Tests/Conformance -k '$(ONLY)'
 
 # The packs of other projects: docs/development/conformance.md. CORBEL=PATH names a program other than the debug build.
@@ -124,6 +128,21 @@ cloud-configs: $(PYTHONS)/Corpus/installed
 $(WEED):
 	@command -v micromamba > /dev/null || { echo 'Install micromamba, or name a SeaweedFS binary with WEED=PATH' >&2; exit 1; }
 	micromamba create --yes --quiet --prefix $(CONFORMANCE)/seaweedfs --override-channels --channel conda-forge seaweedfs==4.18
+
+$(CONFORMANCE)/argocd/bin/argocd:
+	@command -v micromamba > /dev/null || { echo 'Install micromamba, or name a release of argocd with ARGOCD=PATH' >&2; exit 1; }
+	micromamba create --yes --quiet --prefix $(CONFORMANCE)/argocd --override-channels --channel conda-forge argocd-cli==3.4.3
+
+$(CONFORMANCE)/opentofu/bin/tofu:
+	@command -v micromamba > /dev/null || { echo 'Install micromamba, or name a release of OpenTofu with TOFU=PATH' >&2; exit 1; }
+	micromamba create --yes --quiet --prefix $(CONFORMANCE)/opentofu --override-channels --channel conda-forge opentofu==1.11.5
+
+# OpenTofu looks for providers under the name of its own registry.
+$(CONFORMANCE)/providers/plugins:
+	@command -v micromamba > /dev/null || { echo 'Install micromamba, or name a provider mirror with TOFU_PROVIDERS=DIR' >&2; exit 1; }
+	micromamba create --yes --quiet --prefix $(@D) --override-channels --channel conda-forge \
+	    terraform-provider-kubernetes==3.1.0 terraform-provider-random==3.9.0
+	mv $@/registry.terraform.io $@/registry.opentofu.org
 
 # Each Python suite has its own virtual environment, with its requirements.
 $(PYTHONS)/%/installed: Tests/%/requirements.txt
@@ -281,8 +300,8 @@ ifeq ($(SCENARIO),--list)
 e2e:
 	@$(LAB_PYTHON) python3 Tests/EndToEnd/run.py --list
 else
-e2e: lab packages
-	@$(AS_ROOT) python3 Tests/EndToEnd/run.py $(SCENARIO)
+e2e: lab packages $(if $(filter terraform,$(SCENARIO)),$(TOFU) $(TOFU_PROVIDERS))
+	@$(AS_ROOT) $(WITH_TOFU) python3 Tests/EndToEnd/run.py $(SCENARIO)
 endif
 
 # The lab's own tests, and those of the scripts that need root and containerd.

@@ -78,7 +78,7 @@ def test_the_examples(kubectl):
     # A dry run, because the hub would contact the registries.
     files = ["-f", examples / "packs", "-f", examples / "profiles"]
     output = kubectl("apply", "--server-side", "--dry-run=server", *files)
-    objects = sum(path.read_text().count("\nkind: ") for path in examples.glob("*/*.yaml"))
+    objects = sum(path.read_text().count("\nkind: ") for folder in files[1::2] for path in folder.glob("*.yaml"))
     assert output.count("(server dry run)") == objects
 
 

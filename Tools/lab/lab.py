@@ -55,15 +55,15 @@ class Lab:
         self.hub.publish(systems.kubernetes())
         self.hub.corbel("apply", "-f", PACKS)
 
-    def add_host(self, system: systems.System | None = None) -> Host:
-        """Switches on a new host, by default with the first system. It registers by itself."""
+    def add_host(self, system: systems.System | None = None, token: str | None = None) -> Host:
+        """Switches on a new host, by default with the first system and a new token. It registers by itself."""
         host = Host(len(self.hosts) + 1, self.directory, self._groups)
         self.hosts[host.name] = host
-        host.disk.create(system or systems.system(FIRST_VERSION), self._files(host))
+        host.disk.create(system or systems.system(FIRST_VERSION), self._files(host, token))
         host.power_on()
         return host
 
-    def _files(self, host: Host) -> dict[str, str]:
+    def _files(self, host: Host, token: str | None) -> dict[str, str]:
         configuration = {
             "name": host.name, "address": host.address, "dataDirectory": "/var/lib/corbel", "logLevel": "info",
             "tokenFile": "/var/lib/corbel/token",
@@ -71,7 +71,7 @@ class Lab:
         }
         return {
             "agent.json": json.dumps(configuration),
-            "token": self.hub.corbel("token", "create"),
+            "token": token or self.hub.corbel("token", "create"),
             "hub-ca.pem": self.hub.ca.read_text(),
             "machine/etc/hostname": f"{host.name}\n",
             "machine/etc/systemd/network/10-static.network": network.networkd_configuration(host.address),

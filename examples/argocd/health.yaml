@@ -1,0 +1,16 @@
+# The health of an EdgeCluster. Add it to Argo CD's settings:
+#   kubectl -n argocd patch configmap argocd-cm --patch-file health.yaml
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: argocd-cm
+data:
+  resource.customizations.health.corbel.dev_EdgeCluster: |
+    local status = obj.status or {}
+    if status.observedGeneration ~= obj.metadata.generation then return {status = "Progressing"} end
+    local found = {}
+    for _, condition in ipairs(status.conditions or {}) do found[condition.type] = condition end
+    if found.Reconciling then return {status = "Progressing", message = found.Reconciling.message} end
+    if found.Stalled then return {status = "Degraded", message = found.Stalled.message} end
+    if found.Ready and found.Ready.status == "True" then return {status = "Healthy"} end
+    return {status = "Progressing", message = found.Ready and found.Ready.message}

@@ -1,0 +1,11 @@
+# The cluster of site.yaml with its profiles and packs, for `kubectl apply -k`, Argo CD and Flux.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - packs/edge-k8s.yaml
+  - packs/edge-native-byoi.yaml
+  - packs/registries.yaml
+  - profiles/infrastructure.yaml
+  - profiles/core-add-ons.yaml
+  - profiles/vm-migration.yaml
+  - site.yaml

@@ -1,0 +1,84 @@
+# A cluster. Destroying or replacing it resets its hosts.
+terraform {
+  required_version = ">= 1.7"
+  required_providers {
+    kubernetes = { source = "hashicorp/kubernetes", version = "~> 3.1" }
+  }
+}
+
+variable "namespace" {
+  description = "The project."
+  type        = string
+  default     = "default"
+}
+
+variable "name" {
+  description = "The name of the EdgeCluster."
+  type        = string
+}
+
+variable "labels" {
+  description = "The labels of the EdgeCluster."
+  type        = map(string)
+  default     = {}
+}
+
+# An object type would drop misspelt attributes.
+variable "spec" {
+  description = "The spec of the EdgeCluster, as in docs/reference/api.md."
+  type        = any
+
+  validation {
+    condition     = !can(var.spec.update.timeZoneRule)
+    error_message = "Remove spec.update.timeZoneRule: the hub derives it from timeZone."
+  }
+}
+
+locals {
+  # The provider needs one type for all values of a map. The hub reads numbers and booleans from text.
+  variables = {
+    for key, values in var.spec : key => { for name, value in values : name => tostring(value) }
+    if key == "variables" && values != null
+  }
+
+  # The provider fails if a change makes the hub fill in a field that was absent, and spec.update is often added later.
+  # So this repeats the hub's defaults, and gives timeZoneRule a placeholder, which the hub replaces.
+  update = {
+    for key, policy in var.spec : key => merge(
+      { drainTimeout = "15m", validateTimeout = "10m", validateLimit = "1h" },
+      policy,
+      { for name, zone in policy : "timeZoneRule" => zone if name == "timeZone" },
+    ) if key == "update" && policy != null
+  }
+}
+
+resource "kubernetes_manifest" "this" {
+  manifest = {
+    apiVersion = "corbel.dev/v1alpha1"
+    kind       = "EdgeCluster"
+    metadata   = { name = var.name, namespace = var.namespace, labels = var.labels }
+    spec       = merge(var.spec, local.variables, local.update)
+  }
+  computed_fields = ["metadata.annotations", "metadata.labels", "metadata.finalizers", "spec.update.timeZoneRule"]
+
+  # Otherwise, fields of an imported object could not change.
+  field_manager {
+    force_conflicts = true
+  }
+
+  timeouts {
+    delete = "1h"
+  }
+}
+
+module "known_fields" {
+  source = "../known-fields"
+  given  = var.spec
+  kept   = kubernetes_manifest.this.object.spec
+}
+
+output "id" {
+  description = "NAMESPACE/NAME, once the hub has the cluster."
+  value       = "${var.namespace}/${var.name}"
+  depends_on  = [kubernetes_manifest.this]
+}
