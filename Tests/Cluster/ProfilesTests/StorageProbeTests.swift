@@ -30,11 +30,33 @@ struct StorageProbeTests {
     }
 
     @Test(
+        "A probe that does not fit its CustomResourceDefinition gets a warning",
+        arguments: [
+            ("a.io/v1", "Disk", "status.state", 0), ("a.io/v1", "Disk", "status.stat", 1),
+            ("a.io/v1", "Disks", "status.state", 1), ("a.io/v2", "Disk", "status.state", 1),
+            ("b.io/v1", "Disk", "status.stat", 0),
+        ])
+    func warnsAboutMismatch(apiVersion: String, kind: String, path: String, warnings: Int) throws {
+        let fixture = StackFixture().with {
+            $0.manifest = """
+                {apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: disks.a.io}, \
+                spec: {group: a.io, names: {kind: Disk}, versions: [{name: v1, schema: {openAPIV3Schema: \
+                {properties: {status: {properties: {state: {type: string} } } } } } }]} }
+                """
+            let object = "{apiVersion: \(apiVersion), kind: \(kind)}"
+            $0.addOn += "\n    readyToProceed: [{name: p, object: \(object), path: \(path), notIn: [bad]}]"
+        }
+        let resolved = try #require(fixture.resolved, "\(fixture.problems)")
+        #expect(resolved.warnings.filter { $0.reason == "ProbeMismatch" }.count == warnings)
+    }
+
+    @Test(
         "Settings without effect are refused",
         arguments: [
             ("readyToProceed: [{name: p, object: {apiVersion: v1, kind: Pod}}]", "must have object.name"),
             ("readyToProceed: [{name: p, object: {apiVersion: v1, kind: Pod, name: x}, notIn: [a]}]", "a path"),
             ("readyToProceed: [{name: p, object: {apiVersion: v1, kind: Pod, name: x, selector: a}}]", "with a name"),
+            ("readyToProceed: [{name: p, object: {apiVersion: v1, kind: Pod}, path: '{.status}'}]", "not JSONPath"),
             ("volumeSnapshots: [{name: s, namespace: shop, selector: 'a in'}]", "must be a label selector"),
             ("volumeSnapshots: [{name: s, namespace: shop, interval: 5s}]", "must be at least 1m"),
             ("volumeSnapshots: [{name: s, namespace: shop, beforeUpdate: false}]", "would take no snapshots"),

@@ -192,6 +192,10 @@ struct ProfileValidation {
                 .invalidProbe, layer: layer, value: .string(probe.apiVersion), field: "\(field).object.apiVersion",
                 message)
         }
+        if let path = probe.path, path.contains(where: { "{}[]$*".contains($0) }) {
+            let message = "must be names and indexes between dots, such as status.pools.0.state, and not JSONPath"
+            report(.invalidProbe, layer: layer, value: .string(path), field: "\(field).path", message)
+        }
         if probe.equals != nil, probe.path == nil {
             report(
                 .invalidProbe, layer: layer, field: "\(field).equals",

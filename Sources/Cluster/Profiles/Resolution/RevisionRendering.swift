@@ -50,9 +50,7 @@ struct RevisionRendering {
         for own in values { objects.addLayer(values: hasValidValues ? own : nil, macros: &macros) }
         guard requests.isEmpty, objects.problems.isEmpty else { return ResolvedRevision(spec: [:]) }
         objects.complete(&rendered, readers: macros.evaluator.readers)
-        for index in layers.indices where !layers[index].layer.has(\.readyToProceed) {
-            rendered[index].readyToProceed = StorageProbes.probes(forLayerWith: rendered[index].manifests)
-        }
+        completeProbes(of: &rendered)
         content.layers = rendered
         let unread = zip(layers, macros.evaluator.referenced).flatMap { layer, paths in
             UnreadValues(of: layer, referenced: paths.sorted { $0.lexicographicallyPrecedes($1) }).warnings
@@ -60,6 +58,19 @@ struct RevisionRendering {
         var resolved = ResolvedRevision(spec: content.spec, warnings: warnings + objects.warnings + unread)
         resolved.layerSecrets = objects.layerSecrets
         return resolved
+    }
+
+    /// Gives storage systems their default probes, and warns about users' probes that do not fit the layers' CRDs.
+    private mutating func completeProbes(of rendered: inout [RevisionLayer]) {
+        for (index, source) in layers.enumerated() {
+            if !source.layer.has(\.readyToProceed) {
+                rendered[index].readyToProceed = StorageProbes.probes(forLayerWith: rendered[index].manifests)
+            }
+            for probe in source.layer.readyToProceed {
+                guard let mismatch = probe.mismatch(withDefinitionsIn: rendered.flatMap(\.manifests)) else { continue }
+                warnings.append(source.warning("ProbeMismatch", "check the probe \(probe.name): \(mismatch)"))
+            }
+        }
     }
 
     private mutating func layer(_ index: Int, values: JSONValue) -> RevisionLayer {
