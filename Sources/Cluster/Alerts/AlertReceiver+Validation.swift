@@ -15,6 +15,12 @@ extension AlertReceiver {
         where isSet != isMail {
             errors.append(isMail ? .required(field, "e-mail needs it") : .forbidden(field, "only e-mail has it"))
         }
+        if self.channel == .alertmanager, self.url.hasSuffix("/api/v2/alerts") {
+            errors.append(.invalid("spec.url", .string(self.url), "must not end in /api/v2/alerts, which the hub adds"))
+        }
+        if spec["topics"]?.arrayValue?.isEmpty == true {
+            errors.append(.required("spec.topics", "name at least one, or remove the field to get all"))
+        }
         if self.caBundle != nil, self.url.hasPrefix("http://") {
             errors.append(.forbidden("spec.caBundle", "a URL with http:// has no certificate to verify"))
         }

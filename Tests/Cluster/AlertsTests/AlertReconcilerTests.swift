@@ -85,6 +85,19 @@ import Testing
         #expect(world.log == nil)
     }
 
+    @Test("A restart of the hub raises no alert before the heartbeats are overdue")
+    func awaitsHeartbeats() {
+        var world = World()
+        world.cluster.members = ["a"]
+        var host = EdgeHost(namespace: "north", name: "a")
+        for (status, count) in [(Condition.Status.unknown, 0), (.isFalse, 1)] {
+            host.set(Condition(.reachable, status, reason: .noHeartbeatSinceStart, message: ""), now: world.now)
+            world.others = [Unstructured(host)]
+            world.report(.siteUnreachable, .unknown, for: 300)
+            #expect(world.sent.count == count)
+        }
+    }
+
     @Test("A site that has lost its quorum raises an alert without a report")
     func noticesLostControlPlane() {
         var world = World()

@@ -90,9 +90,11 @@ import Testing
         #expect(throws: DeliveryError.self) { try CurlRequest([test], to: receiver, secret: secret, now: now) }
 
         var plain = receiver
-        plain.url = "http://hooks.example.com"
+        plain.channel = .alertmanager
+        plain.url = "http://alerts.example.com/api/v2/alerts"
+        plain.json["spec", "topics"] = []
         plain.caBundle = "-----BEGIN CERTIFICATE-----"
-        #expect(plain.validationErrors.map(\.field) == ["spec.caBundle"])
+        #expect(plain.validationErrors.map(\.field) == ["spec.url", "spec.topics", "spec.caBundle"])
     }
 
     @Test("curl is limited to the protocols of receivers")

@@ -14,7 +14,9 @@ public struct AlertReconciler: Reconciler {
         let updates = WatchedKind(ClusterUpdate.groupKind, predicate: phase) { update, _ in
             [EdgeCluster.key(namespace: update.namespace, name: ClusterUpdate(update).clusterName)]
         }
-        let reachability = ChangePredicate.spec { [JSONValue($0.isTrue(.reachable))] }
+        let reachability = ChangePredicate.spec {
+            [$0.condition(.reachable).map { JSONValue.string($0.status.rawValue) }]
+        }
         let hosts = WatchedKind(EdgeHost.groupKind, predicate: reachability) { host, _ in
             EdgeHost(host).consumerCluster.map { [EdgeCluster.key(namespace: host.namespace, name: $0)] } ?? []
         }

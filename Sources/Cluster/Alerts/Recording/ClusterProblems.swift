@@ -18,12 +18,15 @@ struct ClusterProblems {
         let isRunning = [.running, .updating].contains(cluster.phase)
         isComplete = isRunning && cluster.reportedHealth == nil
         guard isRunning else { return }
-        for finding in cluster.health?.findings ?? [] {
+        let hosts = cluster.members.compactMap { snapshot.get(EdgeHost.self, namespace: cluster.namespace, name: $0) }
+        // A hub that has just started knows nothing about a host until its heartbeat is overdue.
+        let awaitsHeartbeats = hosts.contains { $0.condition(.reachable)?.status == .unknown }
+        for finding in cluster.health?.findings ?? [] where finding.reason != .siteUnreachable || !awaitsHeartbeats {
             guard let name = finding.reason?.alertName else { continue }
             add(name, finding.message, isCritical: finding.level == .red || finding.reason == .siteUnreachable)
         }
         guard isComplete else { return }
-        addUnreportedHosts(of: cluster, in: snapshot)
+        addUnreportedHosts(hosts, of: cluster)
         // The status has room for only some of the findings.
         guard cluster.health?.findings.last?.reason == .more else { return }
         for check in cluster.healthChecks where check.level == .yellow || check.level == .red {
@@ -33,8 +36,7 @@ struct ClusterProblems {
     }
 
     /// A site that has lost its quorum cannot report that, so the hub's own view of the hosts counts too.
-    private mutating func addUnreportedHosts(of cluster: EdgeCluster, in snapshot: Snapshot) {
-        let hosts = cluster.members.compactMap { snapshot.get(EdgeHost.self, namespace: cluster.namespace, name: $0) }
+    private mutating func addUnreportedHosts(_ hosts: [EdgeHost], of cluster: EdgeCluster) {
         let site = SiteConnectivity(cluster, hosts: hosts)
         guard case .staleReport(let lost) = site, let warning = site.staleReportWarning else { return }
         let lostVoters = cluster.controlPlaneMembers.count { lost.contains($0) }
