@@ -40,14 +40,26 @@ enum AlertPages {
         let alerts = ClusterAlert.all(in: log.map { [$0] } ?? []).map { cells(of: $0.alert, now: context.now) }
         let history = (log?.notifications ?? []).reversed().map { cells(of: $0, now: context.now) }
         let edit = HTML.button("Edit thresholds", link: ConsolePath.cluster(cluster.object, page: "alerts", "edit"))
-        let delay = "By default, an alert fires after \(cluster.object.healthPolicy.alertAfter.goNotation)."
         return cluster.page {
-            HTML.card("Alerts", subtitle: delay, actions: cluster.mayEdit ? edit : HTML()) {
-                alerts.isEmpty ? noAlerts : HTML.table(headings, alerts)
-            }
+            HTML.card("Alerts") { alerts.isEmpty ? noAlerts : HTML.table(headings, alerts) }
+            HTML.card("Thresholds", actions: cluster.mayEdit ? edit : HTML()) { facts(of: cluster.object.healthPolicy) }
             if !history.isEmpty {
                 HTML.card("Latest notifications") { HTML.table(["Notification", "State", "Time"], history) }
             }
+        }
+    }
+
+    private static func facts(of policy: HealthPolicy) -> HTML {
+        let exceptions = policy.overrides.map { alert -> String in
+            let delay = alert.alertAfter ?? policy.alertAfter
+            return alert.isDisabled ? "\(alert.name) is disabled" : "\(alert.name) fires after \(delay.goNotation)"
+        }
+        return HTML.facts {
+            HTML.fact("Warning from", "CPU \(policy.cpu) %, memory \(policy.memory) %, disk \(policy.disk) %")
+            HTML.fact("Critical from", "Disk \(policy.diskCritical) %")
+            HTML.fact("Fire after", policy.alertAfter.goNotation)
+            HTML.fact("Resolve after", policy.resolveAfter.goNotation)
+            HTML.fact("Exceptions", exceptions.joined(separator: "; "))
         }
     }
 

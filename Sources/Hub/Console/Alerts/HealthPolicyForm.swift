@@ -33,7 +33,7 @@ enum HealthPolicyForm {
         return BasicPage("Edit thresholds", section: .fleet, breadcrumbs: [PageLink(to: cluster)]) {
             form.render(submit: "Save", cancel: ConsolePath.cluster(cluster, page: "alerts"), editing: cluster) {
                 HTML.card("Usage of each host") { HTML(usage) }
-                HTML.card("Alerts") { HTML(times + [disabled]) }
+                HTML.card("Alerts", subtitle: "Durations such as 90s, 5m or 2h.") { HTML(times + [disabled]) }
                 HTML.card("Delays of single alerts", subtitle: "If empty, the one above applies.") { HTML(exceptions) }
             }
         }

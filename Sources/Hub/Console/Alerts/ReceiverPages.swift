@@ -45,7 +45,8 @@ enum ReceiverPages {
         }
         return [
             HTML([HTML(text: receiver.name), .detail("\(receiver.channel.rawValue): \(receiver.url)")]),
-            HTML(text: TenantName.shortName(receiver.namespace)), status(of: receiver),
+            HTML([HTML(text: TenantName.shortName(receiver.namespace)), .detail(receiver.clusterSelector)]),
+            status(of: receiver),
             .moment(receiver.lastDeliveryTime, now: now), isWritable ? buttons : HTML(),
         ]
     }
@@ -123,7 +124,8 @@ enum ReceiverPages {
         return HTML([
             form.select("type", "Type", channels, value: receiver.channel.rawValue, path: "spec.type"),
             form.text(
-                "url", "URL", value: receiver.url, hint: "For e-mail, such as `smtp://mail.example.com:587`.",
+                "url", "URL", value: receiver.url,
+                hint: "Such as `https://hooks.example.com/corbel`, or `smtp://mail.example.com:587` for e-mail.",
                 path: "spec.url", isRequired: true),
             form.text("from", "Sender", value: receiver.sender ?? "", hint: "Only for e-mail.", path: "spec.from"),
             form.text(

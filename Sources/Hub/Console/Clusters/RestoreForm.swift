@@ -1,3 +1,4 @@
+import APIMachinery
 import CorbelAPI
 import HTML
 import Planning
@@ -69,12 +70,13 @@ enum RestoreForm {
         among snapshots: [EtcdSnapshot], _ hosts: [EdgeHost], for cluster: EdgeCluster, _ context: PageContext
     ) -> HTML {
         let taken = snapshots.filter { $0.phase != .pending && !$0.isDeleting }
-            .map { Choice($0.name, "\($0.name) (\($0.time.rfc3339))") }
+            .map { Choice($0.name, "\($0.name), taken \(HumanDuration.text(max(context.now - $0.time, .zero))) ago") }
         let free = hosts.filter { $0.state == .ready && $0.isTrue(.reachable) }
             .map { Choice($0.name, "Replace it with \($0.name)") }
         let remedies = [Choice("", "Restore without it")] + free
         let named = Set(cluster.pools.flatMap { $0.hosts + $0.spares })
-        return HTML.card {
+        let note = "The cluster starts again with its objects from that time. Nothing changes before you confirm."
+        return HTML.card("What to restore", subtitle: note) {
             context.form.select("snapshot", "Snapshot", taken, value: context.query["snapshot"] ?? "")
             for host in lost(among: hosts, of: cluster).filter(named.contains) {
                 context.form.select("replace-\(host)", "\(host) is unreachable", remedies)

@@ -16,7 +16,7 @@ enum RestorePage {
             WaitList(waits: restore.waits + (restore.isUnderWay ? cluster.waits : []), now: context.now).section
         }
         if mayDelete, restore.phase == .preparing {
-            page.actions = HTML.button("Cancel the Restore", post: ConsolePath.restore(restore) + "/cancel")
+            page.actions = HTML.button("Cancel the restore", post: ConsolePath.restore(restore) + "/cancel")
         }
         page.isLive = true
         return page

@@ -6,7 +6,7 @@ enum BackupPolicyForm {
     static func page(_ context: PageContext) async throws -> any Page {
         let (form, cluster) = (context.form, try await context.read(EdgeCluster.self))
         let back = ConsolePath.cluster(cluster, page: "backups")
-        return BasicPage("Backup Policy", section: .fleet, breadcrumbs: [PageLink(to: cluster)]) {
+        return BasicPage("Backup policy", section: .fleet, breadcrumbs: [PageLink(to: cluster)]) {
             form.render(submit: "Save", cancel: back, editing: cluster) {
                 schedule(of: cluster.backup, form)
                 storage(of: cluster.backup, form)

@@ -20,7 +20,7 @@ struct BackupsTab {
             cluster: cluster, mayDelete: await context.may("delete", EtcdSnapshot.self, in: project),
             mayRestore: await context.may("create", ClusterRestore.self, in: project), now: context.now)
         let mayCreate = await context.may("create", EtcdSnapshot.self, in: project)
-        let take = HTML.button("Take a Snapshot", post: ConsolePath.cluster(cluster, page: "backups"), style: .primary)
+        let take = HTML.button("Take a snapshot", post: ConsolePath.cluster(cluster, page: "backups"), style: .primary)
         let edit = HTML.button("Edit", link: ConsolePath.cluster(cluster, page: "backups", "policy"), icon: .edit)
         let text = "The site takes snapshots on its schedule, before risky updates, and when you ask for one."
         let table = HTML.table(
@@ -34,7 +34,7 @@ struct BackupsTab {
 
     private var policy: HTML {
         let policy = cluster.backup
-        let schedule = policy.interval.map { "Every \(HumanDuration.text($0)); the newest \(policy.keep) are kept" }
+        let schedule = policy.interval.map { "Every \(HumanDuration.text($0)), keeping the newest \(policy.keep)" }
         let key = policy.recipient ?? "The hub's, in the Secret \(ObjectName.snapshotKey(cluster.name))"
         let drill = policy.drillInterval.map { "Every \(HumanDuration.text($0))" } ?? "Off"
         return HTML.facts {
