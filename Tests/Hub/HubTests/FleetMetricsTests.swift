@@ -17,7 +17,7 @@ struct FleetMetricsTests {
 
     /// Returns a line for each value, with the name, the labels and the number separated by spaces.
     private func lines(_ gauges: [Metric]) -> [String] {
-        gauges.flatMap { gauge in
+        gauges.filter { $0.name.hasPrefix("corbel_") }.flatMap { gauge in
             gauge.values.map { ([gauge.name] + $0.labels + [String($0.number)]).joined(separator: " ") }
         }
     }

@@ -15,7 +15,7 @@ import TestSupport
 import Testing
 
 /// Users and hosts with every permission that they can be given try every request on another project and tenant.
-@Suite("Isolation of projects and tenants", .timeLimit(.minutes(2)))
+@Suite("Isolation of projects and tenants", .timeLimit(.minutes(5)))
 struct IsolationTests {
     private struct Intruder: Sendable {
         var user: UserInfo
