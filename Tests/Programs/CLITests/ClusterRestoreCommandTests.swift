@@ -35,7 +35,7 @@ struct ClusterRestoreCommandTests {
     func startsRestore() async throws {
         try await TestHub.run { hub in
             try await prepare(hub)
-            let plan = try await hub.corbel("cluster", "restore", "site", "--dry-run", "-o", "json")
+            let plan = try await hub.corbel("cluster", "restore", "site", "--snapshot=one", "--dry-run", "-o", "json")
             #expect(try plan.json["firstHost"] == "host-1", "\(plan)")
             let unconfirmed = try await hub.corbel("cluster", "restore", "site", "--no-wait")
             #expect(unconfirmed.code == 1 && unconfirmed.progress.contains("pass --yes"), "\(unconfirmed)")
@@ -52,6 +52,8 @@ struct ClusterRestoreCommandTests {
             var restore = try #require(restores.first)
             #expect(restores.count == 1 && restore.ownerReferences.map(\.name) == ["site"])
             #expect(try await hub.corbel("explain", "site").results.contains("from site.one is Preparing"))
+            let removal = try await hub.corbel("snapshot", "delete", "site.one", "--no-wait")
+            #expect(removal.code == 1 && removal.progress.contains("uses it"), "\(removal)")
 
             var other = ClusterRestore(namespace: "default", name: "other")
             other.spec = ["clusterName": "site", "snapshotName": "site.two", "hostName": "host-2"]

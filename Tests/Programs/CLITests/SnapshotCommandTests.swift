@@ -5,6 +5,24 @@ import Testing
 
 @Suite("corbel snapshot against a hub", .timeLimit(.minutes(5)))
 struct SnapshotCommandTests {
+    @Test("A missing cluster and a missing key of the bucket are errors")
+    func reportsMissingObjects() async throws {
+        try await TestHub.run { hub in
+            #expect(try await hub.corbel("snapshot", "list", "site").code == 1)
+            let backup = "  backup: {s3: {url: 'https://s3.example.com/backups', credentialsFrom: {name: key}}}\n"
+            let site = Samples.profile() + "---\n" + Samples.cluster + backup
+            let refused = try await hub.corbel("plan", "-f", "-", input: site)
+            #expect(refused.code == 1 && refused.progress.contains("the Secret key does not exist"), "\(refused)")
+            let key = """
+                ---
+                {apiVersion: v1, kind: Secret, metadata: {name: key},
+                 stringData: {AWS_ACCESS_KEY_ID: a, AWS_SECRET_ACCESS_KEY: b}}
+                """
+            let accepted = try await hub.corbel("plan", "-f", "-", input: site + key)
+            #expect(accepted.code == 2, "\(accepted)")
+        }
+    }
+
     @Test("A snapshot is requested, listed, downloaded once it is stored, and deleted")
     func managesSnapshot() async throws {
         try await TestHub.run { hub in

@@ -78,8 +78,7 @@ public struct PlanDraft: Sendable {
         let updates = try await snapshot.updates(of: candidates)
         for cluster in candidates {
             let input = try await snapshot.input(for: cluster, updates: updates[cluster.key] ?? [])
-            let secrets = [cluster.userDataSecretName, cluster.dnsKeySecretName].compactMap(\.self)
-                .map { Secret.key(namespace: cluster.namespace, name: $0) }
+            let secrets = cluster.referencedSecretNames.map { Secret.key(namespace: cluster.namespace, name: $0) }
             if !requested.isDisjoint(with: [cluster.key] + secrets) { report.failed += input.secretFailures }
             let plan: ClusterPlan
             do {

@@ -16,8 +16,20 @@ extension PlanInput {
             || cluster.variableSecretNames.contains { projectSecrets[$0] == nil }
     }
 
-    /// The errors that the cluster's status would show about its user data and its DNS key.
-    var secretFailures: [FailedPlan] { [userDataFailure, dnsKeyFailure].compactMap(\.self) }
+    /// The errors in the Secrets with the cluster's user data, its DNS key and the key of its bucket.
+    var secretFailures: [FailedPlan] { [userDataFailure, dnsKeyFailure, bucketKeyFailure].compactMap(\.self) }
+
+    private var bucketKeyFailure: FailedPlan? {
+        guard let name = cluster.backup.bucket?.credentialsFrom?.name else { return nil }
+        let secret = projectSecrets[name]
+        let missing = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"].filter { secret?.encodedData[$0] == nil }
+        if missing.isEmpty { return nil }
+        let problem = secret == nil ? "does not exist" : "lacks \(missing.joined(separator: " and "))"
+        let failure = UserFacingError(
+            "\(cluster.name) cannot store snapshots: spec.backup.s3.credentialsFrom: the Secret \(name) \(problem)",
+            hint: "nothing was changed")
+        return FailedPlan(cluster: cluster.key, failure: failure, lacksObjects: secret == nil)
+    }
 
     private var dnsKeyFailure: FailedPlan? {
         guard let name = cluster.dnsKeySecretName else { return nil }

@@ -35,7 +35,8 @@ public struct RestorePlan: Sendable {
         let sorted = try RestoreHosts(options, of: cluster, among: hosts, known: unfinished?.lostHosts ?? [])
         let candidates = try sorted.candidates(preferring: unfinished?.hostName)
         let name = options.snapshot ?? unfinished?.snapshotName
-        let named = snapshots.newestFirst(of: cluster.name).filter { name == nil || $0.name == name }
+        let spellings = name.map { [$0, ObjectName.snapshot($0, of: cluster.name)] }
+        let named = snapshots.newestFirst(of: cluster.name).filter { spellings?.contains($0.name) ?? true }
         let choices = named.lazy.compactMap { snapshot in
             candidates.first { snapshot.isRestorable(on: $0) }.map { (snapshot, $0) }
         }

@@ -1,8 +1,9 @@
+import APIMachinery
 import APIServer
 import CorbelAPI
 import ResourceClient
 
-/// Admits an EtcdSnapshot only if its cluster can take it, and keeps a snapshot's request as it was made.
+/// Admits an EtcdSnapshot only if its cluster can take it, and rejects its deletion while a restore uses it.
 struct SnapshotAdmission: AdmissionPlugin {
     let kinds: Set<GroupKind>? = [EtcdSnapshot.groupKind]
     let client: any ResourceClient
@@ -28,5 +29,13 @@ struct SnapshotAdmission: AdmissionPlugin {
         }
         if !snapshot.finalizers.contains(EtcdSnapshot.finalizer) { snapshot.finalizers.append(EtcdSnapshot.finalizer) }
         return Unstructured(snapshot)
+    }
+
+    func admitDeletion(of object: Unstructured, by user: UserInfo) async throws {
+        let restores = try await client.list(ClusterRestore.self, namespace: object.namespace)
+        guard let restore = restores.first(where: { $0.snapshotName == object.name && !$0.isFinal }) else { return }
+        throw StatusError.conflict(
+            EtcdSnapshot.definition.groupResource, object.name,
+            "the restore \(restore.name) uses it; wait until that has ended, or cancel it")
     }
 }

@@ -98,6 +98,10 @@ struct SnapshotCommand: ParsableCommand {
                 if let cluster { selection.fieldSelector = "spec.clusterName=\(cluster)" }
                 let snapshots = try await connection.client.list(EtcdSnapshot.groupKind, selection).items
                     .map { EtcdSnapshot($0) }.sorted { $0.time > $1.time }
+                // A misspelt name must not look like a cluster without snapshots.
+                if let cluster, snapshots.isEmpty {
+                    _ = try await connection.client.get(EdgeCluster.key(namespace: connection.namespace, name: cluster))
+                }
                 let header = ["Name", "Trigger", "Phase", "Age", "Size", "Kubernetes", "Location"]
                 context.show(snapshots, options.output, header) { row(of: $0, now: context.time.now) }
                 return 0
