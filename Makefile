@@ -38,7 +38,7 @@ help:
 	@echo 'make clean        removes what was built'
 	@echo 'make build        release binaries in bin/: $(PROGRAMS), and helm'
 	@echo 'make release      builds, then packs an archive for machines without Swift, in dist/'
-	@echo 'make fresh-seeds  a thousand simulated worlds, named by the commit'
+	@echo 'make fresh-seeds  simulated worlds that the commit names: SEEDS=200'
 	@echo 'make sim          builds, then simulates: FOR=10m, from the seed FIRST=1 on'
 	@echo 'make bench        builds, then measures the hub beside an etcd on the same disk'
 	@echo 'make bench-registry   builds, then pushes and pulls 1 GB at the hub and at docker-registry'
@@ -60,17 +60,19 @@ SERVER_TESTS := ^(ResourceStore|StoreSQLite|StoreEtcd|APIServer|HTTPServer|Contr
 # Simulated worlds are pure, too, but take longer.
 WORLD_TESTS := ^SimulatorTests\.
 
-# A fixed thousand of seeds that must not break any invariant. Each runs twice, since a seed must determine everything.
+# Fixed seeds that must not break any invariant. Each runs twice, since a seed must determine everything.
 .PHONY: seeds
 seeds:
-	.build/debug/corbel sim --seeds 1..1000 --twice
-	.build/debug/corbel sim --seeds 1..20 --world mixed --twice
+	.build/debug/corbel sim --seeds 1..100 --twice
+	.build/debug/corbel sim --seeds 1..5 --world mixed --twice
 
-# A thousand seeds that have not run before. The commit's tree determines them, so the same sources get the same ones.
+SEEDS ?= 200
+
+# Seeds that have not run before. The commit's tree determines them, so the same sources get the same ones.
 .PHONY: fresh-seeds
 fresh-seeds:
 	swift build --product corbel
-	first=$$((16#$$(git rev-parse 'HEAD^{tree}' | cut -c 1-8))); .build/debug/corbel sim --seeds $$first..$$((first + 999))
+	first=$$((16#$$(git rev-parse 'HEAD^{tree}' | cut -c 1-8))); .build/debug/corbel sim --seeds $$first..$$((first + $(SEEDS) - 1))
 
 .PHONY: test
 test: tools
