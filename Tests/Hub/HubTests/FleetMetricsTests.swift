@@ -147,6 +147,14 @@ struct FleetMetricsTests {
         }
     }
 
+    @Test("A cluster has its version of Kubernetes as a label, without the prefix that its site reports")
+    func reportsVersion() {
+        var cluster = EdgeCluster(namespace: "shops", name: "a")
+        cluster.kubernetesVersion = "v1.33.4"
+        let info = lines(Unstructured(cluster)).first { $0.hasPrefix("corbel_cluster_info") }
+        #expect(info?.hasSuffix(" 1.33.4 1") == true)
+    }
+
     @Test("The expiry of the hub's certificates, its last backup and its free space are read from its disk")
     func reportsHubFiles() async throws {
         let ca = try CertificateAuthority.selfSigned(

@@ -52,7 +52,7 @@ extension MetricSample {
         } else if health.level == .red {
             samples.append(MetricSample(.unhealthyClusters, [namespace, name, health.level.rawValue]))
         }
-        if let version = cluster.kubernetesVersion.flatMap({ SemanticVersion($0) }) {
+        if let version = cluster.kubernetesVersion.flatMap({ SemanticVersion($0, allowingV: true) }) {
             let kubernetes = "\(version.major).\(version.minor).\(version.patch)"
             samples += [
                 MetricSample(
