@@ -68,6 +68,16 @@ struct SiteHandoverTests {
         }
     }
 
+    @Test("A leader ends its term when its certificate is renewed, since its client has the former one")
+    func followsRenewal() async throws {
+        let host = try makeHost("host-1")
+        try await whileLeading(host) { _ in
+            let renewed = TestHost.kubeconfig.replacing(Base64.encode([2]), with: Base64.encode([4]))
+            try await host.files.writeDurably(TestHost.adminKubeconfigPath, Array(renewed.utf8), mode: 0o600)
+            try await host.passTime { host.addressChanges.starts(with: [taken, deleted, taken]) }
+        }
+    }
+
     @Test("Without a successor, a leader goes down after four seconds, and stays out of the election meanwhile")
     func timesOutWithoutSuccessor() async throws {
         let host = try makeHost("host-1")

@@ -72,8 +72,12 @@ struct SiteAccess: Sendable {
 
     /// Returns the name of the user as whom ``administrator()`` acts.
     func administratorName() async throws -> String {
-        let kubeconfig = try await kubeconfigs.kubeconfig(at: effects.files.nodeLayout().adminKubeconfig)
-        return try CertificateInfo(pem: PEM(bytes: kubeconfig.certificate)).subject.commonName
+        try await CertificateInfo(pem: PEM(bytes: administratorCertificate())).subject.commonName
+    }
+
+    /// Returns the certificate that a new ``administrator()`` would present, as PEM.
+    func administratorCertificate() async throws -> [UInt8] {
+        try await kubeconfigs.kubeconfig(at: effects.files.nodeLayout().adminKubeconfig).certificate
     }
 
     /// Whether this host has the administrator's kubeconfig.

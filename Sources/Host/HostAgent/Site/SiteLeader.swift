@@ -27,20 +27,25 @@ struct SiteLeader: Sendable {
     /// Takes part in the leader election whenever the host is a control-plane host and has not withdrawn.
     private func campaign() async throws {
         while true {
-            if let site = try? await access.administrator(),
+            if let certificate = await currentCertificate(), let site = try? await access.administrator(),
                 let withdrawal = leadership.enterElection(at: effects.time.uptime)
             {
                 defer { leadership.leaveElection() }
-                try await runTogether([{ try await elect(site, until: withdrawal) }, untilHostLeaves])
+                try await runTogether([
+                    { try await elect(site, until: withdrawal) }, { try await untilReplaced(certificate) },
+                ])
             }
             try await effects.time.sleep(for: .seconds(5))
         }
     }
 
-    /// Returns when the host has lost its kubeconfig through a reset, and with it the right to lead.
-    private func untilHostLeaves() async throws {
-        while try await access.isControlPlaneHost() { try await effects.time.sleep(for: .seconds(5)) }
+    /// Returns when a renewal has replaced the certificate, or a reset has removed it. A client keeps its certificate,
+    /// so it would lose the lease for good once that expires.
+    private func untilReplaced(_ certificate: [UInt8]) async throws {
+        while await currentCertificate() == certificate { try await effects.time.sleep(for: .seconds(5)) }
     }
+
+    private func currentCertificate() async -> [UInt8]? { try? await access.administratorCertificate() }
 
     private func elect(_ site: any ResourceClient, until withdrawal: Signal) async throws {
         let election = LeaderElector(
