@@ -357,6 +357,7 @@ struct KubeadmTests {
         #expect(!reset.contains { $0.hasPrefix("remove /etc/cni") })
         #expect(reset.contains("find /etc/cni/net.d -mindepth 1 -delete"))
         let optional = steps.filter { $0.mayFail }.flatMap { commands([$0]) }
+        #expect(optional.contains("ip -4 route flush root 100.64.0.0/18 scope global"))
         for link in ["cni0", "flannel.1", "kube-ipvs0"] { #expect(optional.contains("ip link delete \(link)")) }
         for program in ["iptables", "ip6tables"] {
             #expect(optional.contains("\(program)-save | grep -v KUBE- | \(program)-restore"))

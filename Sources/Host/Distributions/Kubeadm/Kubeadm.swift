@@ -91,7 +91,18 @@ public struct Kubeadm: KubernetesDistribution {
         return [
             HostStep("stop kubelet", .stopService(Self.kubeletService), mayFail: true),
             HostStep("reset", .run(["kubeadm", "reset", "--force"], timeout: Self.stepTimeout), mayFail: true),
-        ] + directories.map { HostStep("remove \($0)", .remove(path: $0)) } + resetNetwork
+        ] + directories.map { HostStep("remove \($0)", .remove(path: $0)) } + removePodRoutes(node) + resetNetwork
+    }
+
+    /// A host may get another host's range of pod addresses when it joins again. The former route to that range would
+    /// hide its own pods.
+    private func removePodRoutes(_ node: NodeSpecification) -> [HostStep] {
+        node.podCIDR.split(separator: ",").map { range in
+            let family = range.contains(":") ? "-6" : "-4"
+            let flush = ["ip", family, "route", "flush", "root", String(range), "scope", "global"]
+            return HostStep(
+                "remove the routes to \(range)", .run(flush, timeout: HostStep.commandTimeout), mayFail: true)
+        }
     }
 
     /// The next cluster has its own network, and other addresses for the bridge of its pods.
