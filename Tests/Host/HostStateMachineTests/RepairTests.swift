@@ -56,6 +56,18 @@ struct RepairTests {
         }
     }
 
+    @Test("The host completes the configuration before it ends a repair that has brought an API server back")
+    func completesConfiguration() {
+        var world = Self.broken()
+        world.boot()
+        world.run { $0.reports.last?.repair?.phase == .validating }
+        world.run(rounds: 3) { _ in false }
+        let before = world.occasions.count
+        world.changeHealth = { _, _ in }
+        world.run { $0.reports.last?.repair?.phase == .done }
+        #expect(Array(world.occasions.dropFirst(before)) == [.repair])
+    }
+
     @Test("The host takes no repair while an API server responds, or before the threshold", arguments: [false, true])
     func requiresOutage(isDown: Bool) {
         var world = Self.broken()

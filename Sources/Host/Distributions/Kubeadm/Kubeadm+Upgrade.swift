@@ -44,8 +44,11 @@ extension Kubeadm {
         let wait = HostStep(
             "wait for this host's API server", .waitFor(.localAPIServerReady, timeout: Defaults.outageThreshold),
             mayFail: true)
+        // A kubelet that has reached no API server since its start does not replace a static pod that has changed.
+        var restart = restartKubelet
+        restart.unless = [.localAPIServerReady]
         let isApplied = HostCondition.fileIs(try applied(node))
-        let steps = try [clearApplied] + startControlPlane(node) + repairControlPlane(node) + [sync, wait]
+        let steps = try [clearApplied] + startControlPlane(node) + repairControlPlane(node) + [sync, restart, wait]
         return try files(node)
             + steps.map { step in
                 var step = step

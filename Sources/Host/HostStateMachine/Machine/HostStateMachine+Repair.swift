@@ -14,6 +14,8 @@ extension HostStateMachine {
 
     mutating func observeAPIServers(_ report: HealthReport) {
         guard case .failing = report.apiServer, world?.hasDatastoreMember == true else {
+            // The repair applies the rest before it ends, since the next hosts read it from the cluster.
+            if outage != nil, isRepairing { isConfigured = false }
             outage = nil
             return
         }
