@@ -155,6 +155,19 @@ struct JoiningTests {
         }
     }
 
+    @Test("An interrupted reset continues without starting Kubernetes again")
+    func continuesInterruptedReset() {
+        var world = CrashWorld(.good, task: CrashWorld.task(.reset))
+        world.failing["resetHost"] = .init(failure: HostFailure(.cancelled, "the agent has stopped"))
+        world.boot()
+        world.run(rounds: 2)
+        let before = world.occasions.count
+        world.failing = [:]
+        world.boot()
+        world.run()
+        #expect(world.status?.phase == .done && world.occasions.count == before, "\(world.performed)")
+    }
+
     @Test("A joining host resets on request, even if its cluster is unreachable")
     func resetsWithUnreachableCluster() {
         var world = joining(parameters: TaskParameters { $0.mode = .join })

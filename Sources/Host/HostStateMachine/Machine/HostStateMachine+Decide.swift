@@ -234,6 +234,8 @@ extension HostStateMachine {
     private var configurationAtStart: HostState? {
         guard let progress = record.current else { return running(record.running) }
         switch progress.step {
+        // An interrupted reset may have removed what Kubernetes needs to start.
+        case .applying where progress.task.type == .reset: return nil
         // A new system starts with the target's settings, which the step applies.
         case .applying where progress.newSlot == world?.booted: return nil
         // The previous configuration would undo an upgrade that has started.
