@@ -187,6 +187,7 @@ class Measurement:
         api, clusters, spec = self.servers.hubs[0].api, self.size // 3, profile(max_pods=120)[-1]["spec"]
         if api.call("GET", f"{API}/clusterupdates?limit=1")["items"]:
             raise SystemExit("the fleet has updates before its profile changes; use a new --directory for this program")
+        opened = self.generators.counts()["sessions opened"]
         with Watch(api, "clusterupdates") as updates:
             began = time.monotonic()
             for project in PROJECTS:
@@ -196,6 +197,9 @@ class Measurement:
                     "change (aim for 5,000: 60 s)")
         follow("sites with their update", clusters, lambda: self.generators.counts()["sites with an update"])
         self.report(f"all sites have read their update after {time.monotonic() - began:.1f} s")
+        counts = self.generators.counts()
+        if lost := counts["sessions opened"] - opened + self.size - counts["sessions"]:
+            raise SystemExit(f"{lost:,} sessions have ended while the hub was busy")
 
 
 def start(servers: Servers, hosts: int) -> int:

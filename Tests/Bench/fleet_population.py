@@ -43,6 +43,10 @@ def copy(source: pathlib.Path, target: pathlib.Path) -> None:
     staging.rename(target)
 
 
+def create_project(api: Administrator, name: str) -> None:
+    api.create("/api/v1/namespaces", {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}})
+
+
 def for_each(what: str, step, sites: list[Site]) -> None:
     pool = concurrent.futures.ThreadPoolExecutor(32)
     pending = [pool.submit(step, site) for site in sites][::-1]
@@ -66,7 +70,11 @@ class Population:
 
     def hosts(self, size: int) -> list[dict]:
         sites = (Site(None, number) for number in range(size // 3 + 1))
-        return [host for site in sites for host in site.identities(self.options.sites)][:size]
+        hosts = [host for site in sites for host in site.identities(self.options.sites)][:size]
+        if self.options.sites:
+            return hosts
+        # The approval of a key reads all hosts of its project.
+        return [host | {"project": f"stock-{index // 100}"} for index, host in enumerate(hosts)]
 
     def servers(self, size: int) -> Servers:
         """Returns servers on a copy of a fleet, since measuring changes it."""
@@ -97,20 +105,22 @@ class Population:
 
     def add_projects(self, api: Administrator) -> None:
         for project in PROJECTS:
-            api.create("/api/v1/namespaces", {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": project}})
+            create_project(api, project)
             for item in profile(max_pods=110) if self.options.sites else []:
                 api.create(f"{API}/namespaces/{project}/{item['kind'].lower()}s", item)
 
     def add_hosts(self, servers: Servers, keys: pathlib.Path, hosts: list[dict]) -> None:
+        for project in {host["project"] for host in hosts}:
+            create_project(servers.hubs[0].api, project)
         with Generators(self.options.generator, keys) as generators:
             generators.start("register", servers.hubs, hosts)
             follow("registered hosts", len(hosts), lambda: generators.counts()["registered"])
             if self.options.sites:
                 self.add_sites(servers.hubs[0].api, len(hosts) // 3)
-            # The other hubs start only now, since each follows every write.
-            servers.start_hubs(servers.count)
-            # The saved fleet includes what hosts report in their first session.
-            generators.play(servers, hosts)
+                # The other hubs start only now, since each follows every write.
+                servers.start_hubs(servers.count)
+                # The saved clusters include what their hosts report in their first session.
+                generators.play(servers, hosts)
 
     def add_sites(self, api: Administrator, count: int) -> None:
         statuses = {cluster["metadata"]["name"]: cluster.get("status", {}) for project in PROJECTS
