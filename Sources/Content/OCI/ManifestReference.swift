@@ -7,11 +7,17 @@ public enum ManifestReference: Sendable, Hashable, LosslessStringConvertible {
     public init?(_ text: String) {
         if let digest = Digest(text) {
             self = .digest(digest)
-        } else if text.wholeMatch(of: /[a-zA-Z0-9_][a-zA-Z0-9._-]{0,127}/) != nil {
+        } else if Self.isTag(text) {
             self = .tag(text)
         } else {
             return nil
         }
+    }
+
+    /// A regular expression would be compiled for each image, which takes a third of the time to resolve a cluster.
+    private static func isTag(_ text: String) -> Bool {
+        guard let first = text.first, first != ".", first != "-", text.utf8.count <= 128 else { return false }
+        return text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }
     }
 
     public var description: String {

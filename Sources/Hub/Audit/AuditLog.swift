@@ -2,6 +2,7 @@ import CorbelAPI
 public import Effects
 public import Logging
 import PKI
+import Synchronization
 
 /// Writes the audit log: lines in files of bounded size and number, each with the digest of the previous line.
 ///
@@ -61,7 +62,9 @@ public actor AuditLog {
     /// Whether a sync became due during a write. The writer then runs it.
     private var isOverdue = false
     private var waiting: [CheckedContinuation<Bool, Never>] = []
-    private var failure: StatusError?
+    private var failure: StatusError? { didSet { isFailing.store(failure != nil, ordering: .releasing) } }
+    /// Lets the requests of hosts, most of which are not recorded, pass without queueing for this actor.
+    private nonisolated let isFailing = Atomic(false)
     private var rotationHasFailed = false
 
     private init(
@@ -110,10 +113,10 @@ public actor AuditLog {
     }
 
     /// Throws while lines cannot be written, so that no change goes unrecorded.
-    public func requireWritable() async throws {
-        guard failure != nil else { return }
+    public nonisolated func requireWritable() async throws {
+        guard isFailing.load(ordering: .acquiring) else { return }
         await flush()
-        if let failure { throw failure }
+        if let failure = await failure { throw failure }
     }
 
     /// Writes a line. It is only counted if too many lines wait or, for a denied request, if no lines can be written.
@@ -224,7 +227,7 @@ public actor AuditLog {
 
     /// Returns the number of files to keep besides a new one. Retention is by size: a failing disk leaves small files
     /// behind, which must not displace the contents of full ones. Each counts for at least a thousandth of a full
-    /// one, so that their number is bounded; with one file a minute, the bound is newHead after three weeks.
+    /// one, so that their number is bounded; with one file a minute, the bound is reached after three weeks.
     private func keptCount() async throws -> Int {
         var sizes: [Int: Int] = [:]
         for entry in try await files.list(directory.path) {

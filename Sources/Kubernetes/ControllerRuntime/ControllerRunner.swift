@@ -103,6 +103,8 @@ public struct ControllerRunner: Sendable {
                         inbox.add(.tick)
                     }
                 }
+                // While events keep arriving, the loop would never leave its thread to requests.
+                await Task.yield()
             }
             group.cancelAll()
         }

@@ -183,7 +183,7 @@ struct HubLinkTests {
 
     /// Whether the last attempt has opened a session. The hub's time passes between two attempts.
     private func isReachable() async -> Bool {
-        await hub.monitor.age(of: HostIdentity(namespace: "other", name: "h1")) == .zero
+        hub.monitor.age(of: HostIdentity(namespace: "other", name: "h1")) == .zero
     }
 
     /// Runs `body` with a registered host that tries to open a session with each call of `connect`.

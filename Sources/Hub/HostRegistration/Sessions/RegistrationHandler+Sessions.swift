@@ -17,7 +17,7 @@ extension RegistrationHandler {
         await monitor.receiveHeartbeat(from: identity)
         // The session misses no change after this read.
         sessions.update(try await authorizedHost(of: user).1)
-        let hello = await HubMessage.hello(
+        let hello = HubMessage.hello(
             heartbeatInterval: monitor.interval, reconnectWindow: ReconnectBackoff.window(forHosts: monitor.hostCount))
         return .stream(contentType: "application/jsonl") { writer in
             defer { session.end() }
