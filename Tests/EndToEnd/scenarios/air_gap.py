@@ -36,7 +36,8 @@ def run(test: Scenario):
     test.expect(f"{control.name} keeps the system image for new hosts",
                 lambda: (control.path(system).exists(), ""), PROVISIONING)
     stored = sum(blob.stat().st_size for blob in (hub.data / "registry/blobs").rglob("[0-9a-f]*") if blob.is_file())
-    check_sent_once(test, network.bytes_from_hub(), stored)
+    # The host has all chunks of the system image in its slot.
+    check_sent_once(test, network.bytes_from_hub(), stored - control.path(system).stat().st_size)
 
     size = push(hub, source, NEXT_VERSION)
     test.check("the second bundle has only what is new", size < 1.1 * LAYER_BYTES, f"{size >> 20} MiB")
