@@ -7,12 +7,12 @@ import checks
 import etcd
 import processes
 from lab import programs, systems
-from lab.api import field
 from lab.host import Host
-from lab.lab import CORBEL_API, FIRST_VERSION, control_plane, pool
+from lab.lab import FIRST_VERSION, control_plane, pool
 from lab.network import API_PORT
 from lab.shell import LabError
 from scenario import Scenario
+from scenarios import snapshots
 from scenarios.provision import check_cluster
 
 OLD, NEW = programs.KUBERNETES, programs.NEXT_KUBERNETES
@@ -61,13 +61,11 @@ def check_no_pulls(test: Scenario):
 
 
 def check_snapshot(test: Scenario):
-    snapshots = test.lab.site.items(f"{CORBEL_API}/etcdsnapshots")
-    completed = [snapshot for snapshot in snapshots if field(snapshot, "status", "completedAt")]
-    test.check("etcd was saved before the upgrade", len(completed) == 1, len(completed) if completed else snapshots)
-    for snapshot in completed:
-        host = test.lab.hosts[snapshot["spec"]["hostName"]]
-        status = host.run("etcdutl", "snapshot", "status", snapshot["status"]["path"])
-        test.check(f"etcdutl reads the snapshot on {host.name}", bool(status), status.strip())
+    found = snapshots.states(test.lab.hub.api)
+    saved = [name for name, state in found.items() if ".before-" in name and state == "Stored"]
+    test.check("etcd was saved before the upgrade", len(saved) == 1, found)
+    for name in saved:
+        snapshots.check_archive(test, name, snapshots.hub_key(test))
 
 
 @dataclass(frozen=True)

@@ -33,10 +33,7 @@ def run(test: Scenario):
 
     test.expect("by default, a scheduled snapshot reaches the hub", scheduled)
     lab.hub.corbel("snapshot", "create", CLUSTER, "--name", "first", "--timeout", "2m")
-    secret = lab.hub.api.get(f"/api/v1/namespaces/default/secrets/{CLUSTER}.snapshot-key")
-    hub_key = lab.directory / "hub.agekey"
-    hub_key.write_bytes(base64.b64decode(secret["data"]["identity"]))
-    check_archive(test, f"{CLUSTER}.first", hub_key)
+    check_archive(test, f"{CLUSTER}.first", hub_key(test))
 
     lab.hub.kill()
     offline = f"{CLUSTER}.offline"
@@ -89,6 +86,14 @@ def expect_state(test: Scenario, what: str, api, snapshot: str, phase: str):
         return found.get(snapshot, "").startswith(phase), found
 
     test.expect(what, is_in_phase)
+
+
+def hub_key(test: Scenario):
+    """Returns a file with the key that the hub has generated for the cluster's snapshots."""
+    secret = test.lab.hub.api.get(f"/api/v1/namespaces/default/secrets/{CLUSTER}.snapshot-key")
+    key = test.lab.directory / "hub.agekey"
+    key.write_bytes(base64.b64decode(secret["data"]["identity"]))
+    return key
 
 
 def check_archive(test: Scenario, snapshot: str, key):
