@@ -66,7 +66,9 @@ class Population:
     """A directory with SIZE/servers and SIZE/keys for each size, and SIZE.partial for one that is still growing."""
 
     def __init__(self, options: argparse.Namespace, directory: pathlib.Path, hub_options: list[str]):
-        self.options, self.directory, self.hub_options = options, directory, hub_options
+        self.options, self.directory = options, directory
+        # Starting a large fleet takes longer than the default, and hubs would be busy marking the rest unreachable.
+        self.hub_options = [*hub_options, "--heartbeat-timeout", "24h"]
 
     def hosts(self, size: int) -> list[dict]:
         sites = (Site(None, number) for number in range(size // 3 + 1))
@@ -93,9 +95,7 @@ class Population:
             copy(self.directory / str(max(each for each in saved if each < size)), partial)
         (partial / "keys").mkdir(parents=True, exist_ok=True)
         note(f"growing the fleet to {size:,} hosts")
-        # No host sends heartbeats until all have registered.
-        options = [*self.hub_options, "--heartbeat-timeout", "24h"]
-        with Servers(self.options.corbel, partial / "servers", self.options.hubs, options) as servers:
+        with Servers(self.options.corbel, partial / "servers", self.options.hubs, self.hub_options) as servers:
             leader = servers.start_leader()
             if size:
                 self.add_hosts(servers, partial / "keys", self.hosts(size))
