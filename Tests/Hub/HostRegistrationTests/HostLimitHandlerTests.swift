@@ -1,8 +1,10 @@
 import APIServer
 import Effects
-import HostRegistration
 import HubSync
+import TestSupport
 import Testing
+
+@testable import HostRegistration
 
 @Suite("Priority of users over hosts", .timeLimit(.minutes(1)))
 struct HostLimitHandlerTests {
@@ -20,12 +22,29 @@ struct HostLimitHandlerTests {
         }
     }
 
+    @Test("A request that its host may have given up is not handled", arguments: [(9, 200), (10, 429)])
+    func shedsAfterLongWait(seconds: Int, status: Int) async {
+        let (next, clock) = (HoldingHandler(), ManualClock())
+        let handler = HostLimitHandler(next, time: clock, width: 1)
+        let host = HostIdentity(namespace: "default", name: "h1").user(uid: "u")
+        let request = APIRequest(method: "GET", path: "/api/v1/secrets", user: host)
+        async let held = handler.handle(request)
+        await next.arrival.wait()
+        async let queued = handler.handle(request)
+        while handler.waitingCount == 0 { await Task.yield() }
+        await clock.advance(by: .seconds(seconds), withSleepers: 0)
+        next.release.send()
+        _ = await held
+        let found = if case .document(let document) = await queued { document.status } else { 0 }
+        #expect(found == status)
+    }
+
     @Test(
         "Hosts at their limit delay neither users nor their own transfers and registrations",
         arguments: [("GET", "/api/v1/secrets"), ("PUT", "/apis/a/v1/b/c"), ("GET", HubMessage.sessionPath)])
     func limitsOnlyBriefRequestsOfHosts(method: String, path: String) async {
         let next = HoldingHandler()
-        let handler = HostLimitHandler(next, width: 1, capacity: 1)
+        let handler = HostLimitHandler(next, time: ManualClock(), width: 1, capacity: 1)
         @Sendable func status(_ path: String, _ user: UserInfo) async -> Int {
             let response = await handler.handle(APIRequest(method: method, path: path, user: user))
             guard case .document(let document) = response else { return 0 }

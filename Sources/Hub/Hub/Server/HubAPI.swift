@@ -45,7 +45,7 @@ struct HubAPI: Sendable {
         // A request passes these from the last to the first.
         let impersonation = ImpersonationHandler(router, authorizer: hub.access.authorizer)
         let sessions = hub.access.identities.endingStreams(of: impersonation)
-        let hosts = HostLimitHandler(RevocationHandler(sessions, client: hub.client))
+        let hosts = HostLimitHandler(RevocationHandler(sessions, client: hub.client), time: hub.environment.time)
         let audit = AuditHandler(
             hosts, log: hub.audit, time: hub.environment.time,
             readOnlyPaths: [

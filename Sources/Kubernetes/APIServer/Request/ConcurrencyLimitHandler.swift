@@ -12,21 +12,17 @@ public struct ConcurrencyLimitHandler: RequestHandler {
     /// - Parameters:
     ///   - userWidth: How many requests of one user are handled at a time. The default equals the limit of one HTTP/2
     ///     connection, so it only affects users with several connections.
-    ///   - capacity: How many requests may wait or be handled. Further ones get 429.
-    public init(_ next: any RequestHandler, width: Int = 200, userWidth: Int = 50, capacity: Int = .max) {
+    public init(_ next: any RequestHandler, width: Int = 200, userWidth: Int = 50) {
         self.next = next
-        semaphore = FairSemaphore(width: width, clientWidth: userWidth, capacity: capacity)
+        semaphore = FairSemaphore(width: width, clientWidth: userWidth, capacity: .max)
     }
 
     /// The number of waiting requests.
     var waitingCount: Int { semaphore.waitingCount }
 
     public func handle(_ request: APIRequest) async -> APIResponse {
-        guard await semaphore.enter(request.user.name) else {
-            return .failure(
-                StatusError(.tooManyRequests, "too many requests are waiting; try again later", retryAfter: .seconds(5))
-            )
-        }
+        // The capacity is unlimited, because the limits on connections and their streams bound the queue.
+        _ = await semaphore.enter(request.user.name)
         defer { semaphore.leave(request.user.name) }
         return await next.handle(request)
     }
