@@ -135,7 +135,9 @@ let package = Package(
                 "CorbelAPI", "Effects", "EffectsLinux", "Networking", "YAML", "ContentStore", "Helm", "OCI",
                 "RegistryClient",
             ]),
-        module("Content/Registry", ["CorbelAPI", "Digests", "Effects", "APIServer", "ContentStore", "OCI"]),
+        module(
+            "Content/Registry",
+            ["CorbelAPI", "Digests", "Effects", "APIServer", "ResourceStore", "ContentStore", "OCI"]),
         module("Content/RegistryClient", ["CorbelAPI", "Effects", "ContentStore", "OCI"]),
         module("Content/Snapshots", ["CorbelAPI", "Effects", "PKI", "ContentStore", "OCI", "Registry"]),
 
@@ -192,6 +194,7 @@ let package = Package(
             resources: [
                 .embedInCode("Assets/container-scope.conf"), .embedInCode("Assets/containerd-config.toml"),
                 .embedInCode("Assets/containerd-hosts.toml"), .embedInCode("Assets/corbel-agent.service"),
+                .embedInCode("Assets/corbel-hub.service"), .embedInCode("Assets/corbel-hub-store.service"),
                 .embedInCode("Assets/corbel-images.service"), .embedInCode("Assets/corbel-stage-boot.service"),
                 .embedInCode("Assets/corbel-stage-fs.service"), .embedInCode("Assets/corbel-stage-network.service"),
                 .embedInCode("Assets/dhcp.network"), .embedInCode("Assets/emergency.conf"),
@@ -363,7 +366,10 @@ let package = Package(
             ["CorbelAPI", "Effects", "ContentStore", "OCI", "RegistryClient", "TestSupport"]),
         tests(
             "Content/RegistryTests",
-            ["CorbelAPI", "Effects", "EffectsLinux", "APIServer", "ContentStore", "OCI", "Registry", "TestSupport"]),
+            [
+                "CorbelAPI", "Effects", "EffectsLinux", "APIServer", "ResourceStore", "ContentStore", "OCI", "Registry",
+                "TestSupport",
+            ]),
         tests("Content/SnapshotsTests", ["CorbelAPI", "Effects", "EffectsLinux", "PKI", "Snapshots", "TestSupport"]),
         tests("Cluster/AlertsTests", ["CorbelAPI", "ControlLoop", "Alerts"]),
         tests(
@@ -405,10 +411,10 @@ let package = Package(
             "Host/HostAgentTests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "APIMachinery", "APIServer", "ControlLoop",
-                "ControllerRuntime", "HTTPServer", "KubeClient", "ResourceClient", "ResourceStore", "ContentStore",
-                "ImageFormat", "OCI", "Registry", "RegistryClient", "ClusterControllers", "HubSync", "Revisions",
-                "CloudConfig", "Datastores", "Distributions", "HostAgent", "HostDisk", "HostLinux", "HostStateMachine",
-                "HostRegistration", "Simulator", "TestKubernetes", "TestSupport", logging,
+                "ControllerRuntime", "HTTPServer", "KubeClient", "ResourceClient", "ResourceStore", "Bundles",
+                "ContentStore", "ImageFormat", "OCI", "Registry", "RegistryClient", "ClusterControllers", "HubSync",
+                "Revisions", "CloudConfig", "Datastores", "Distributions", "HostAgent", "HostDisk", "HostLinux",
+                "HostStateMachine", "HostRegistration", "Simulator", "TestKubernetes", "TestSupport", logging,
             ]),
         tests("Host/HostDiskTests", ["CorbelAPI", "Digests", "Effects", "EffectsLinux", "HostDisk", "TestSupport"]),
         tests(

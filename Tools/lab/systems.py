@@ -47,12 +47,12 @@ class Kubernetes(Image):
     """Kubernetes, with all container images of the lab's cluster. Its pack is `edge-k8s`."""
 
 
-def system(version: str, broken: bool = False, recipe: str = "lab") -> System:
+def system(version: str, broken: bool = False, recipe: str = "lab", hub: bool = False) -> System:
     """Returns a system with the current agent, and builds it if any of its inputs has changed.
 
     In a `broken` system, kubelet does not start. Any other recipe than `lab` also boots on a virtual machine. A new
-    build deletes the previous one of the same version."""
-    return _system(version, broken, recipe)
+    build deletes the previous one of the same version. With `hub`, it has the programs for local management."""
+    return _system(version, broken, recipe, hub)
 
 
 def kubernetes(version: str = KUBERNETES) -> Kubernetes:
@@ -62,9 +62,10 @@ def kubernetes(version: str = KUBERNETES) -> Kubernetes:
 
 # A lab keeps the images that it started with, even if the programs are rebuilt meanwhile.
 @functools.cache
-def _system(version: str, broken: bool, recipe: str) -> System:
+def _system(version: str, broken: bool, recipe: str, hub: bool) -> System:
     agent, root = _agent(), roots.root(recipe)
     boot = ["--for-containers"] if recipe == "lab" else ["--kernel-arguments", EMULATOR_ARGUMENTS]
+    hub_programs = [CORBEL, programs.helm() / "helm", programs.etcd() / "etcd"] if hub else []
 
     def prepare(scratch: Path) -> list:
         run("strip", "-o", scratch / "corbel-agent", agent)
@@ -77,9 +78,14 @@ def _system(version: str, broken: bool, recipe: str) -> System:
         _replace(tree / "etc/containerd/config.toml", _containerd_configuration())
         if broken:
             _replace(tree / "usr/lib/systemd/system/kubelet.service.d/20-broken.conf", BROKEN_KUBELET)
-        return ["build", "--from", tree, "--name", "system", "--agent", scratch / "corbel-agent", *boot]
+        if hub:
+            run("strip", "-o", scratch / "corbel", CORBEL)
+            run("cp", *hub_programs[1:], scratch)
+        options = [*boot, "--hub", scratch] if hub else boot
+        return ["build", "--from", tree, "--name", "system", "--agent", scratch / "corbel-agent", *options]
 
-    return System(*_build("systems", version, prepare, [LAB_FILES, agent, root.name, f"broken={broken}"]))
+    inputs = [LAB_FILES, agent, root.name, f"broken={broken}", *hub_programs]
+    return System(*_build("hub-systems" if hub else "systems", version, prepare, inputs))
 
 
 @functools.cache

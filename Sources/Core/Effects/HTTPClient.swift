@@ -91,6 +91,8 @@ public struct ClientIdentity: Sendable, Hashable {
     public var retriesConnections = true
     /// Whether the client may use the connections of other clients with the same identity.
     public var sharesConnections = true
+    /// Whether the server's certificate is checked. Without that, send no secret, and verify the response otherwise.
+    public var verifiesServer = true
 
     public init(
         caBundle: [UInt8] = [], certificate: [UInt8] = [], privateKey: [UInt8] = [], proxy: SocketEndpoint? = nil,

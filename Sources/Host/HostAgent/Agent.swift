@@ -12,6 +12,8 @@ import ResourceClient
 ///
 /// Only the agent has side effects on a host.
 public struct Agent: Sendable {
+    /// What the local UI offers with `managementMode: local`; otherwise `nil`. It works while the agent runs.
+    public let localManagement: LocalManagement?
     private let configuration: AgentConfiguration
     private let effects: HostEffects
     private let logger: Logger
@@ -20,6 +22,8 @@ public struct Agent: Sendable {
         self.configuration = configuration
         self.effects = effects
         self.logger = logger
+        localManagement =
+            configuration.isLocallyManaged ? LocalManagement(configuration, effects: effects, logger: logger) : nil
     }
 
     /// Runs until it is cancelled, the machine goes down, or `shutdown` is sent. In the last case, a host that leads
@@ -27,6 +31,10 @@ public struct Agent: Sendable {
     public func run(until shutdown: Signal = Signal()) async throws {
         let isStarted = Signal()
         try await runTogether([
+            {
+                guard let localManagement else { return await Signal().wait() }
+                try await localManagement.run()
+            },
             {
                 let (services, facts) = try await start()
                 isStarted.send()
@@ -46,6 +54,8 @@ public struct Agent: Sendable {
         try await record.prepare()
         let facts = try await HostFactsReader(effects: effects, record: record, address: configuration.address).facts()
         logger.notice("booted", metadata: ["slot": "\(facts.booted.rawValue)"])
+        await localManagement?.follower.registered.wait()
+        try Task.checkCancellation()
         let hub = HubLink(configuration, effects: effects, logger: logger)
         let site = SiteStore(directory: configuration.dataDirectory, files: effects.files, logger: logger)
         try await hub.use(site.record().confirmed.laidForHub(over: site.ownProperties()))
@@ -56,9 +66,10 @@ public struct Agent: Sendable {
         logger.notice(
             "registered with the hub",
             metadata: ["namespace": "\(registration.namespace)", "host": "\(registration.name)"])
-        let services = AgentServices(
+        var services = AgentServices(
             configuration: configuration, effects: effects, record: record, hub: hub, registration: registration,
             logger: logger)
+        services.localManagement = localManagement
         return (services, facts)
     }
 
@@ -85,6 +96,7 @@ private struct AgentServices: Sendable {
     let system: SystemLink
     let handover: SiteHandover
     let cache: ContentCache
+    var localManagement: LocalManagement?
 
     init(
         configuration: AgentConfiguration, effects: HostEffects, record: HostRecordFiles, hub: HubLink,
@@ -370,6 +382,9 @@ private struct AgentServices: Sendable {
             observation.health.hub = hub.session.value.reachability
             if case .failing = observation.health.hub, await !isCommitted() {
                 observation.health.neighbourReachesHub = await HubProbe(access: access).neighbourReachesHub()
+            }
+            if await !isCommitted(), let failure = await localManagement?.failureOfSystem() {
+                observation.health.agent = .failing(failure)
             }
             await link.record(observation)
             send(.health(observation.health))

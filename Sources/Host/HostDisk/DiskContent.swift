@@ -5,7 +5,7 @@ public import Effects
 /// What a new host gets. `corbel image disk` writes it to a disk, and an installer carries it in a directory.
 public struct DiskContent: Sendable {
     /// The names of the files in an installer's directory that are not in ``mediumFiles``.
-    public static let systemFile = "system.img", bundleFile = "bundle.tar"
+    public static let systemFile = "system.img", bundleFile = "bundle.tar", clusterFile = "cluster.json"
     /// The file on the data partition with ``userData``, over which a site's user data is merged.
     public static let installerUserDataFile = "installer-user-data.json"
     /// The file on the data partition with the user data that is in effect.

@@ -31,6 +31,12 @@ enum SystemFiles {
         SystemFile("/usr/lib/systemd/system/corbel-stage-boot.service", PackageResources.corbel_stage_boot_service),
     ]
 
+    /// The units of a system that has the programs of a local hub.
+    static let hubUnits = [
+        SystemFile("/usr/lib/systemd/system/corbel-hub.service", PackageResources.corbel_hub_service),
+        SystemFile("/usr/lib/systemd/system/corbel-hub-store.service", PackageResources.corbel_hub_store_service),
+    ]
+
     /// The settings of other programs.
     static let settings = [
         SystemFile("/etc/containerd/certs.d/_default/hosts.toml", PackageResources.containerd_hosts_toml),

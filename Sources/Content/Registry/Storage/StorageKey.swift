@@ -18,6 +18,15 @@ enum StorageKey {
         "\(blobs)/\(repository.project)/\(digest.hexadecimal)"
     }
 
+    /// Returns the blob that has a key; `nil` for the key of any other file.
+    static func blob(at key: String) -> (Digest, Repository)? {
+        let parts = key.split(separator: "/")
+        guard parts.count == 3, parts[0] == blobs, let digest = Digest("sha256:\(parts[2])"),
+            let repository = Repository("\(parts[1])/content")
+        else { return nil }
+        return (digest, repository)
+    }
+
     static func use(of digest: Digest, in repository: Repository) -> String {
         "\(blobs)/\(repository.project)/.\(digest.hexadecimal).used"
     }

@@ -34,6 +34,8 @@ public struct HostUserData: Sendable {
         public var labels: [String: String] = [:]
         /// The files that may contain the machine's ID, in order of preference.
         public var idPaths: [String] = []
+        /// Whether the hub runs on the site's own hosts, so that a technician links the host to it.
+        public var isLocal = false
     }
 
     /// - Throws: ``StatusError`` (`Invalid`) that names each invalid key of `corbel`, `stylus` and `install` as it is
@@ -64,14 +66,17 @@ public struct HostUserData: Sendable {
             hubURL: corbel["hub", "url"]?.stringValue, ca: corbel["hub", "ca"]?.stringValue ?? siteCAs,
             token: corbel["hub", "token"]?.stringValue, project: corbel["project"]?.stringValue,
             name: corbel["name"]?.stringValue, prefix: corbel["prefix"]?.stringValue,
-            labels: corbel["labels"]?.stringMap ?? [:], idPaths: corbel["idPaths"]?.stringList ?? [])
+            labels: corbel["labels"]?.stringMap ?? [:], idPaths: corbel["idPaths"]?.stringList ?? [],
+            isLocal: corbel["managementMode"] == "local")
         install = InstallOptions(document["install"] ?? [:], &found)
         problems += found.map(Self.withoutSecret)
         var rest = document
         for key in ["corbel", "stylus", "install"] { rest[key] = nil }
         if !palette.users.isEmpty { rest["users"] = .array((rest["users"]?.arrayValue ?? []) + palette.users) }
         cloudConfig = rest
-        warnings = palette.warnings + install.warnings
+        let unused = registration.isLocal ? ["hub", "project"].filter { corbel[$0] != nil } : []
+        let local = unused.map { "corbel.\($0): has no effect: with local management, a code links the host" }
+        warnings = palette.warnings + install.warnings + local
     }
 
     /// Returns the document of a site laid over that of the installer. Objects are merged key by key. The steps of a
@@ -118,6 +123,7 @@ public struct HostUserData: Sendable {
             "project": .name(""), "name": .name(""), "prefix": Schema.name("").length(1...20), "labels": .strings(""),
             "idPaths": Schema.array("", of: Schema(.string).matching("^/.+$", "an absolute path")).items(0...8),
             "site": SiteProperties.fieldSchema,
+            "managementMode": .string("", oneOf: ["central", "local"]),
         ])
 
     /// Omits a value that may be, or contain, a token or a password: one of the wrong type, or a URL with a user.

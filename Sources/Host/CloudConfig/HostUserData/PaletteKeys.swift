@@ -15,9 +15,11 @@ struct PaletteKeys {
     private var origins: [String: String] = [:]
     /// Corbel's own keys in the same document, which take precedence.
     private let own: JSONValue
+    private let managementMode: JSONValue?
 
     init(_ document: JSONValue) {
         own = document["corbel"] ?? [:]
+        managementMode = document["stylus", "managementMode"]
         if let stylus = document["stylus"] { readFields(of: stylus, at: "stylus") }
     }
 
@@ -83,14 +85,24 @@ struct PaletteKeys {
         case "users", "site.users": readUsers(value, at: path)
         case "site.insecureSkipVerify":
             require(value == false, at: path, "must be false: give the hub's CA in corbel.hub.ca")
-        case "managementMode": require(value == "central", at: path, "must be central: every host registers at a hub")
-        case "installationMode": require(value == "connected", at: path, "must be connected: hosts register at a hub")
+        case "managementMode": set(["managementMode"], value, from: path)
+        case "installationMode": readInstallationMode(value, at: path)
         case let key:
             guard let entry = Self.withoutEffect.first(where: { $0.keys.contains(String(key)) }) else {
                 return problems.append(FieldError(.notSupported, path, "unknown key"))
             }
             warnings.append("\(path): has no effect: \(entry.reason)")
         }
+    }
+
+    /// Reads the former name of `managementMode`, which takes precedence.
+    private mutating func readInstallationMode(_ value: JSONValue, at path: String) {
+        require(value == "connected" || value == "airgap", at: path, "must be connected or airgap")
+        let mode: JSONValue = value == "airgap" ? "local" : "central"
+        if let managementMode, managementMode != mode {
+            return warnings.append("\(path): has no effect: stylus.managementMode replaces it")
+        }
+        set(["managementMode"], mode, from: path)
     }
 
     private mutating func readIDPaths(_ value: JSONValue, at path: String) {

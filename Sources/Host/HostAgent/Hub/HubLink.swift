@@ -118,6 +118,14 @@ actor HubLink {
         }
     }
 
+    /// Saves a registration with a token that approves the host, or throws the hub's refusal.
+    func registerOnce(token: String, labels: [String: String]) async throws {
+        guard let fresh = try await requestCertificate(in: configuration.namespace, token: token, labels: labels) else {
+            throw StatusError(.forbidden, "\(configuration.name) is not approved: approve it at the hub, and try again")
+        }
+        try await store.save(fresh)
+    }
+
     private func pairingCode() async throws -> PairingCode {
         PairingCode(ofKey: try await store.key(logger: logger).publicKeyDigest)
     }
@@ -186,7 +194,7 @@ actor HubLink {
         // An empty certificate would get a parse error instead of the hub's instructions.
         if let certificate, !certificate.text.isEmpty { body["certificate"] = .string(certificate.text) }
         if waits { body["wait"] = true }
-        let anonymous = try routedClient(ClientIdentity(caBundle: try await caBundle()).routed(to: server, by: site))
+        let anonymous = try routedClient(routed(ClientIdentity(caBundle: try await caBundle()), by: site))
         let response = try await post("hosts", body, through: anonymous, timeout: .seconds(waits ? 90 : 30))
         if response["state"]?.stringValue == "Unapproved" {
             let project = response["namespace"]?.stringValue ?? namespace
@@ -262,6 +270,11 @@ actor HubLink {
         try reconnect()
     }
 
+    /// A local hub is behind no proxy.
+    private func routed(_ identity: ClientIdentity, by properties: SiteProperties) -> ClientIdentity {
+        configuration.isLocallyManaged ? identity : identity.routed(to: server, by: properties)
+    }
+
     private func reconnect() throws {
         authenticatedClient = try ownIdentity.map(routedClient)
         exchange(&replacement, with: Signal()).send()
@@ -279,7 +292,7 @@ actor HubLink {
     }
 
     private func newIdentity(for properties: SiteProperties) async throws -> ClientIdentity {
-        var identity = try self.identity(trusting: try await caBundle()).routed(to: server, by: properties)
+        var identity = routed(try self.identity(trusting: try await caBundle()), by: properties)
         identity.sharesConnections = false
         identity.retriesConnections = false
         return identity
@@ -464,7 +477,7 @@ private struct SessionHTTPClient: HTTPClient {
 
 extension HTTPResponse {
     /// Returns the JSON of a successful response.
-    fileprivate func document(from url: String) throws -> JSONValue {
+    func document(from url: String) throws -> JSONValue {
         guard (200..<300).contains(status), let json = try? JSONValue(parsing: body) else { throw error(from: url) }
         return json
     }

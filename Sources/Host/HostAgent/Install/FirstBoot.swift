@@ -37,7 +37,8 @@ public struct FirstBoot: Sendable {
     /// and the network, at each boot until the host is configured.
     public func readSiteUserData() async throws {
         guard try await files.exists(installerPath) else { return }
-        let hasHub = try HostUserData(try await document(at: userDataPath)).registration.hubURL != nil
+        let registration = try HostUserData(try await document(at: userDataPath)).registration
+        let hasHub = registration.hubURL != nil || registration.isLocal
         for poll in 0..<(hasHub ? 1 : Self.polls) {
             if poll > 0 { try await time.sleep(for: Self.pollInterval) }
             guard let volume = try await CIDataVolume.find(files: files, commands: commands) else { continue }
@@ -59,31 +60,38 @@ public struct FirstBoot: Sendable {
         }
         let userData = try await document(at: userDataPath)
         let registration = try HostUserData(userData).registration
-        guard let url = registration.hubURL, let ca = registration.ca else {
-            logger.error("this machine does not know its hub: plug in the site's USB stick or CD (cidata), and restart")
-            try await time.sleep(for: .seconds(60))
-            throw EffectError(.invalid, "\(userDataPath) needs corbel.hub.url and corbel.hub.ca")
-        }
+        var configuration = try await configureHub(registration)
         let address = try await address()
         var ids: [String] = []
         for path in registration.idPaths { ids.append(await text(at: path)) }
         let serialNumber = await text(at: "/sys/class/dmi/id/product_serial")
         let name = NewHost.name(registration, ids: ids, serialNumber: serialNumber, mac: address.mac)
 
-        var configuration: JSONValue = [
-            "name": .string(name), "address": .string(address.ip), "dataDirectory": .string(directory),
-            "hub": ["url": .string(url), "caFile": .string("\(directory)/hub-ca.pem")],
-        ]
+        configuration["name"] = .string(name)
+        configuration["address"] = .string(address.ip)
+        configuration["dataDirectory"] = .string(directory)
+        try await setHostName(name)
+        try await files.writeDurably(path, Array((configuration.prettyText + "\n").utf8), mode: 0o600)
+        try await removeTokenFromUserData()
+        logger.notice("configured a new host", metadata: ["name": "\(name)", "address": "\(address.ip)"])
+    }
+
+    /// Writes the hub's CA and the token, and returns the fields of the configuration that lead to the hub.
+    private func configureHub(_ registration: HostUserData.Registration) async throws -> JSONValue {
+        if registration.isLocal { return ["managementMode": "local"] }
+        guard let url = registration.hubURL, let ca = registration.ca else {
+            logger.error("this machine does not know its hub: plug in the site's USB stick or CD (cidata), and restart")
+            try await time.sleep(for: .seconds(60))
+            throw EffectError(.invalid, "\(userDataPath) needs corbel.hub.url and corbel.hub.ca")
+        }
+        var configuration: JSONValue = ["hub": ["url": .string(url), "caFile": .string("\(directory)/hub-ca.pem")]]
         configuration["namespace"] = registration.project.map { .string($0) }
         try await files.writeDurably("\(directory)/hub-ca.pem", Array(ca.utf8), mode: 0o600)
         if let token = registration.token {
             configuration["tokenFile"] = .string("\(directory)/token")
             try await files.writeDurably("\(directory)/token", Array(token.utf8), mode: 0o600)
         }
-        try await setHostName(name)
-        try await files.writeDurably(path, Array((configuration.prettyText + "\n").utf8), mode: 0o600)
-        try await removeTokenFromUserData()
-        logger.notice("configured a new host", metadata: ["name": "\(name)", "address": "\(address.ip)"])
+        return configuration
     }
 
     /// The agent deletes the token when it has registered, so no other file may keep it.

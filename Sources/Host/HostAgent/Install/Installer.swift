@@ -72,7 +72,7 @@ public struct Installer: Sendable {
             announce("THE INSTALLATION HAS FAILED.", "\(error)", advice, Self.callForHelp)
             return nil
         }
-        if planned.host.registration.hubURL == nil {
+        if planned.host.registration.hubURL == nil, !planned.host.registration.isLocal {
             announce("Before this machine starts at its site, plug in the site's USB stick or CD (cidata).")
         }
         announce("CORBEL IS NOW INSTALLED.", Self.instruction(for: planned.host.install.ending))
@@ -146,6 +146,10 @@ public struct Installer: Sendable {
         if try await files.exists(bundle) {
             try await PreloadedContent(dataDirectory: FirstBoot.dataDirectory, files: files)
                 .load(bundle: bundle, time: time, random: random) { say("  copying \($0)") }
+        }
+        if plan.host.registration.isLocal {
+            try await BundleInbox(dataDirectory: FirstBoot.dataDirectory, files: files).load(
+                from: medium, commands: commands)
         }
         try await runStageInNewSystem(plan)
         try await stages.run(.afterInstall, userData: plan.userData)

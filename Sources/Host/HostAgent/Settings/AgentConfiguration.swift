@@ -14,6 +14,8 @@ public struct AgentConfiguration: Sendable, Hashable {
     public var address: String
     /// The directory of the host's identity, journal and downloads. It is shared by both slots.
     public var dataDirectory: String
+    /// Whether the hub runs on the site's own hosts: `managementMode` is `local`.
+    public var isLocallyManaged: Bool
     public var hubURL: String
     /// The PEM file with the hub's CA.
     public var caFile: String
@@ -35,10 +37,12 @@ public struct AgentConfiguration: Sendable, Hashable {
     /// The fields `logLevel` and `host` are read by the agent's executable.
     private static let fields = [
         "name", "address", "dataDirectory", "hub", "tokenFile", "namespace", "balancerPort",
-        "metricsPort", "healthSeconds", "logLevel", "host",
+        "metricsPort", "healthSeconds", "logLevel", "host", "managementMode",
     ]
 
     private static let defaultMetricsPort = 7446
+    /// The port on 127.0.0.1 at which the host reaches a local hub, whichever hosts run that.
+    static let localHubPort = 7448
     private static let hubFields = ["url", "caFile", "connections"]
 
     /// - Throws: `invalid`, naming every field that is wrong.
@@ -78,8 +82,9 @@ public struct AgentConfiguration: Sendable, Hashable {
             problems.append(.invalid("address", .string(address), "must be an IP address, such as 192.0.2.11"))
         }
         dataDirectory = text(["dataDirectory"])
-        hubURL = text(["hub", "url"])
-        caFile = text(["hub", "caFile"])
+        isLocallyManaged = Self.isLocal(json, &problems)
+        hubURL = isLocallyManaged ? "https://127.0.0.1:\(Self.localHubPort)" : text(["hub", "url"])
+        caFile = isLocallyManaged ? dataDirectory + "/hub-ca.pem" : text(["hub", "caFile"])
         acceptsConnections = json["hub", "connections"]?.boolValue ?? true
         if let given = json["hub", "connections"], given.boolValue == nil {
             problems.append(.invalid("hub.connections", given, "must be true or false"))
@@ -98,6 +103,18 @@ public struct AgentConfiguration: Sendable, Hashable {
         guard problems.isEmpty else {
             throw StatusError.invalid(GroupKind("", "AgentConfiguration"), self.name, problems)
         }
+    }
+
+    private static func isLocal(_ json: JSONValue, _ problems: inout [FieldError]) -> Bool {
+        guard let mode = json["managementMode"], mode != "central" else { return false }
+        guard mode == "local" else {
+            problems.append(.notSupported("managementMode", mode, supported: ["central", "local"]))
+            return false
+        }
+        for path in [["hub", "url"], ["hub", "caFile"], ["tokenFile"], ["namespace"]] where json[path: path] != nil {
+            problems.append(.forbidden(path.joined(separator: "."), "must not be set with managementMode local"))
+        }
+        return true
     }
 
     private static func port(_ field: String, in json: JSONValue, from low: Int, _ problems: inout [FieldError]) -> Int?

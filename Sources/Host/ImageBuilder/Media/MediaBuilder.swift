@@ -72,13 +72,18 @@ public struct MediaBuilder: Sendable {
 
     /// Writes an installer that boots with BIOS and UEFI, from a CD and from a USB stick.
     ///
-    /// - Parameter bundle: The path of a bundle, whose images the installer puts into the cache of each host.
-    public func writeInstaller(for host: Host, bundle: String?, to output: String) async throws {
+    /// - Parameters:
+    ///   - bundle: The path of a bundle, whose images the installer puts into the cache of each host.
+    ///   - cluster: The definition of a cluster, for hosts with local management.
+    public func writeInstaller(
+        for host: Host, bundle: String?, cluster: JSONValue? = nil, to output: String
+    ) async throws {
         try await tools.check(BootArea.programs + ["grub-mkrescue", "mformat", "xorriso"])
         let options = try HostUserData(host.userData).install
         try await produce(output) { scratch, file in
             let content = try await content(of: host, slotSize: options.slotSize, scratch: scratch)
             var own = content.mediumFiles
+            own[DiskContent.clusterFile] = cluster?.encoded
             own["start-installer"] = PackageResources.start_installer
             own["start.cpio"] = CpioArchive.containing(program: "start-installer", PackageResources.start_installer)
             try await write(own, to: "\(scratch)/iso/corbel")

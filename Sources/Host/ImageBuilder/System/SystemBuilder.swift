@@ -6,16 +6,21 @@ import ImageFormat
 public struct SystemBuilder: Sendable {
     private let writer: ImageWriter
     private let agent: String
+    private let hub: String?
     private let kernelArguments: String
     private let environment: [String: String]
 
     /// - Parameters:
     ///   - agent: The absolute path of the program `corbel-agent`.
+    ///   - hub: The absolute path of a directory with the programs of a local hub; `nil` to leave them out.
     ///   - kernelArguments: What to add to the kernel's command line.
     ///   - environment: The user's variables, in which skopeo finds credentials and proxies.
-    public init(writer: ImageWriter, agent: String, kernelArguments: String, environment: [String: String]) {
+    public init(
+        writer: ImageWriter, agent: String, hub: String?, kernelArguments: String, environment: [String: String]
+    ) {
         self.writer = writer
         self.agent = agent
+        self.hub = hub
         self.kernelArguments = kernelArguments
         self.environment = environment
     }
@@ -29,6 +34,7 @@ public struct SystemBuilder: Sendable {
     public func build(from name: String, at path: String) async throws -> BuiltImage {
         let source = try await SystemSource(name, path: path, files: writer.files, tools: writer.tools)
         try await writer.tools.check(["mksquashfs", "mount", "unshare"] + source.programs)
+        if let hub { try await checkHub(in: hub) }
         if case .tree(let directory) = source,
             try RootTree.resolve(writer.path, below: "").hasPrefix(directory == "/" ? "/" : "\(directory)/")
         {
@@ -44,10 +50,17 @@ public struct SystemBuilder: Sendable {
             writer.progress("adding the agent and its services")
             let setup = SystemSetup(tree: tree, contents: contents)
             let kubernetes = try await setup.apply(agent: agent, version: writer.header.version)
+            if let hub { try await setup.installHub(from: hub) }
             if let boot = contents.boot { try await makeBootable(tree, kernel: boot.kernel, with: boot.generator) }
             var image = try await writer.write(tree)
             image.ownKubernetes = kubernetes
             return image
+        }
+    }
+
+    private func checkHub(in directory: String) async throws {
+        for (name, _) in SystemSetup.hubPrograms where try await !writer.files.exists("\(directory)/\(name)") {
+            throw EffectError(.invalid, "--hub: \(directory) has no \(name); it needs corbel, helm and etcd")
         }
     }
 

@@ -5,6 +5,8 @@ struct SystemSetup {
     /// The line with which a file of the image takes precedence over one of ``SystemFiles/settings``.
     private static let keepMark: Substring = "# corbel: keep"
     private static let agentPath = "/usr/bin/corbel-agent"
+    /// The programs of a local hub, each with the arguments that show whether it runs.
+    static let hubPrograms = [("corbel", ["--help"]), ("helm", ["version"]), ("etcd", ["--version"])]
     private static let maskedUnits = [
         // They would change a tested system, or maintain a writable one.
         "apt-daily.timer", "apt-daily-upgrade.timer", "unattended-upgrades.service", "dpkg-db-backup.timer",
@@ -29,7 +31,7 @@ struct SystemSetup {
         }
         // The agent writes the status of a host that has not registered there, and agetty shows it.
         try await tree.link("/etc/issue.d/corbel.issue", to: "/run/corbel.issue")
-        try await install(agent: agent)
+        try await install(agent, as: Self.agentPath, testing: ["version"])
         try await moveNetworkPlugins()
         try await setUpUnits()
         try await removeIdentity()
@@ -39,17 +41,25 @@ struct SystemSetup {
         return nil
     }
 
-    private func install(agent: String) async throws {
-        try await tree.install(agent, as: Self.agentPath, mode: "755")
-        if (try? await tree.run([Self.agentPath, "version"])) != nil { return }
-        // A debug build needs the libraries of Swift's toolchain.
-        let listed = try await tree.tools.commands.run(Command("ldd", [agent])).output
+    /// Adds the programs and the units of a local hub, which only the agent starts.
+    func installHub(from directory: String) async throws {
+        for (name, test) in Self.hubPrograms {
+            try await install("\(directory)/\(name)", as: "/usr/lib/corbel/hub/\(name)", testing: test)
+        }
+        for file in SystemFiles.hubUnits { try await tree.write(file) }
+    }
+
+    private func install(_ program: String, as path: String, testing arguments: [String]) async throws {
+        try await tree.install(program, as: path, mode: "755")
+        if (try? await tree.run([path] + arguments)) != nil { return }
+        // A debug build needs the libraries of Swift's toolchain, and the hub needs SQLite.
+        let listed = try await tree.tools.commands.run(Command("ldd", [program])).output
         for word in String(decoding: listed, as: UTF8.self).split(whereSeparator: \.isWhitespace) {
             guard word.hasPrefix("/"), try await !tree.has(String(word)) else { continue }
             try await tree.install(String(word), as: String(word), mode: "755")
         }
         // Fails for an image of another architecture, or with an older C library.
-        try await tree.run([Self.agentPath, "version"])
+        try await tree.run([path] + arguments)
     }
 
     /// Moves the distribution's plugins to where the cluster's network installs its own, and where containerd looks.

@@ -1,5 +1,5 @@
 public import APIServer
-import CorbelAPI
+public import CorbelAPI
 import HubSync
 
 /// Serves the other hubs of the same store. It passes nothing on to a third hub.
@@ -24,10 +24,14 @@ public struct HubPeerHandler: RequestHandler {
         self.sessions = sessions
     }
 
+    /// Returns the error for a user who is not a hub; `nil` for a hub.
+    public static func refusal(of sender: UserInfo) -> StatusError? {
+        if sender.name == user.name, Set(user.groups).isSubset(of: sender.groups) { return nil }
+        return StatusError(.forbidden, "only the other hubs of the same store may use this path")
+    }
+
     public func handle(_ request: APIRequest) async -> APIResponse {
-        guard request.user.name == Self.user.name, Set(Self.user.groups).isSubset(of: request.user.groups) else {
-            return .failure(StatusError(.forbidden, "only the other hubs of the same store may use this path"))
-        }
+        if let refusal = Self.refusal(of: request.user) { return .failure(refusal) }
         switch request.path {
         case Self.messagesPath: return push(request)
         case Self.requestsPath: return await handleForwarded(request)

@@ -40,7 +40,7 @@ struct HubAPI: Sendable {
 
     /// Returns the handler of all paths. It holds the limits and the connections to sites, so a hub makes only one.
     func makeHandler() throws -> any RequestHandler {
-        let routes = try [userRoutes(), hostRoutes(), siteRoutes(), operatorRoutes()].joined()
+        let routes = try [userRoutes(), hostRoutes(), siteRoutes(), replicaRoutes(), operatorRoutes()].joined()
         let router = PathRouter(Routes(uniqueKeysWithValues: routes.map { ($0.key, $0.value) }))
         // A request passes these from the last to the first.
         let impersonation = ImpersonationHandler(router, authorizer: hub.access.authorizer)
@@ -50,7 +50,7 @@ struct HubAPI: Sendable {
             hosts, log: hub.audit, time: hub.environment.time,
             readOnlyPaths: [
                 HubMessage.heartbeatPath, SiteConnectionHandler.bytesPath, DryRunVerdict.path,
-                HubPeerHandler.messagesPath, HubPeerHandler.requestsPath,
+                HubPeerHandler.messagesPath, HubPeerHandler.requestsPath, HubPlacement.path, BlobCopyHandler.path,
             ], isRoutine: Self.isRoutine, hostGroup: HostIdentity.group)
         return HeartbeatHandler(audit, sessions: hub.sessions, monitor: hub.heartbeats)
     }
@@ -101,6 +101,16 @@ struct HubAPI: Sendable {
             SiteConnectionHandler.pathPrefix: OpenRequestLimitHandler(relay, limit: Self.connectionLimit),
             SiteConnectionHandler.bytesPath: OpenRequestLimitHandler(relay, limit: Self.connectionLimit),
             DryRunVerdict.path: OpenRequestLimitHandler(relay, limit: { _ in 8 }),
+        ]
+    }
+
+    /// What only a hub on its own hosts serves.
+    private func replicaRoutes() -> Routes {
+        guard let replica = hub.replica else { return [:] }
+        let placement = PlacementHandler(replica: replica, client: hub.client, ca: hub.keys.ca.certificate.bytes)
+        return [
+            HubPlacement.path: placement, HubPlacement.caPath: placement,
+            BlobCopyHandler.path: BlobCopyHandler(storage: replica.storage),
         ]
     }
 

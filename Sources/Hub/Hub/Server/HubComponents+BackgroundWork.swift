@@ -17,6 +17,7 @@ extension HubComponents {
             time: environment.time, logger: environment.logger)
         return [
             .cancelling("host sessions", feed.run),
+            replica.map { NamedService.cancelling("blob replication", $0.run) },
             .cancelling("heartbeat monitor") { try await heartbeats.run() },
             isShared ? nil : .cancelling("housekeeping", housekeeping.run),
             .signalling("controllers") { try await controllers.run(until: $0) },

@@ -19,6 +19,7 @@ struct HubComponents: Sendable {
     let keys: ServingKeys
     let access: AccessControl
     let handshakes: HandshakeQueue
+    let replica: HubReplica?
     let registry: Registry
     let hostBudget: HostWriteBudget
     let server: APIServer
@@ -40,7 +41,9 @@ struct HubComponents: Sendable {
         keys = try await ServingKeys(in: environment.directory)
         access = try environment.accessControl(for: store, keys)
         handshakes = HandshakeQueue(time: time, logger: environment.logger)
-        registry = try await environment.openRegistry()
+        let peerClients = PeerClients(ca: keys.ca, time: time, random: environment.random)
+        replica = HubReplica(store, clients: peerClients, in: environment)
+        registry = try await environment.openRegistry(of: replica)
         hostBudget = HostWriteBudget(time: time)
         let plugins = HubAdmission.plugins(access, store, registry, keys.revisionSigner, hostBudget, in: environment)
         server = environment.apiServer(for: store, access, plugins)
@@ -50,7 +53,6 @@ struct HubComponents: Sendable {
         audit = try await environment.openAudit()
         heartbeats = HeartbeatMonitor(environment.heartbeats, client: client, time: time, logger: environment.logger)
         sessions = HostSessions(time: time)
-        let peerClients = PeerClients(ca: keys.ca, time: time, random: environment.random)
         peers = HubPeers(
             client: client, time: time, random: environment.random, logger: environment.logger,
             clients: { try peerClients.client(of: $0, pool: $1) })
@@ -81,7 +83,8 @@ extension HubEnvironment {
             passwordCost: configuration.passwordCost, time: time, random: random, logger: logger)
     }
 
-    fileprivate func openRegistry() async throws -> Registry {
+    fileprivate func openRegistry(of replica: HubReplica?) async throws -> Registry {
+        if let replica { return Registry(storage: replica.storage, time: time, random: random) }
         if let bucket = configuration.bucket {
             return Registry(storage: try await bucket.open(files: files, time: time), time: time, random: random)
         }

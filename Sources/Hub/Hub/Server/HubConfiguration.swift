@@ -19,6 +19,10 @@ public struct HubConfiguration: Sendable {
     /// Where the other hubs of the store reach this one; `nil` for the listen address, with the machine's host name in
     /// place of a wildcard.
     public var advertisedAddress: SocketEndpoint?
+    /// The EdgeHost on which this hub runs, with local management; `nil` if it runs on none of its hosts.
+    public var ownHost: String?
+    /// The PEM file with the key of etcd's CA, which such a hub passes to the hosts that join it.
+    public var storeCAKeyFile: String?
     /// Where the hub lists and creates backups on request; `nil` if it does not.
     public var backupDirectory: String?
     /// The bucket of the registry; `nil` for the data directory.

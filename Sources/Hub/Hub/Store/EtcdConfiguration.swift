@@ -5,7 +5,7 @@ import StoreEtcd
 /// How a hub connects to etcd.
 public struct EtcdConfiguration: Sendable {
     let address: EtcdAddress
-    private let caFile: String?
+    let caFile: String?
     private let certificateFile: String?
     private let keyFile: String?
 

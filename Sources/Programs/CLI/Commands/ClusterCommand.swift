@@ -9,7 +9,8 @@ import ResourceClient
 /// `corbel cluster`.
 struct ClusterCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "cluster", abstract: "Restore a cluster from a snapshot.", subcommands: [RestoreCluster.self])
+        commandName: "cluster", abstract: "Restore a cluster from a snapshot.",
+        subcommands: [RestoreCluster.self, Definition.self])
 
     /// `corbel cluster restore`.
     struct RestoreCluster: TerminalCommand {

@@ -39,6 +39,13 @@ extension ImageCommand {
             completion: .file())
         var agent: String?
 
+        @Option(
+            help: ArgumentHelp(
+                "A directory with corbel, helm and etcd, which hosts with local management need.",
+                valueName: "directory"),
+            completion: .directory)
+        var hub: String?
+
         @Option(help: ArgumentHelp("What to add to the kernel's command line.", valueName: "text"))
         var kernelArguments: String?
 
@@ -64,7 +71,8 @@ extension ImageCommand {
             let header = ImageHeader(kind: .system, name: name, version: version)
             return try await context.buildImage(header, as: build, for: options) { writer in
                 let builder = SystemBuilder(
-                    writer: writer, agent: agent, kernelArguments: kernelArguments ?? "",
+                    writer: writer, agent: agent, hub: hub.map { context.absolute($0) },
+                    kernelArguments: kernelArguments ?? "",
                     environment: context.environment)
                 return try await builder.build(from: from, at: context.absolute(from))
             }

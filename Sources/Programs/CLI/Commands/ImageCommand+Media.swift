@@ -59,7 +59,7 @@ extension ImageCommand {
             let registration = try HostUserData(document).registration
             let required = ["url": registration.hubURL, "ca": registration.ca, "token": registration.token]
             let missing = required.filter { $0.value == nil }.keys.sorted().map { "corbel.hub.\($0)" }
-            if let userData, !missing.isEmpty {
+            if let userData, !missing.isEmpty, !registration.isLocal {
                 context.progress.event(
                     "warning: \(userData) lacks \(missing.joined(separator: ", ")): hosts need that from their site's "
                         + "user data (`corbel image user-data`) to register unattended")
@@ -98,6 +98,12 @@ extension ImageCommand {
             completion: .file())
         var bundle: String?
 
+        @Option(
+            help: ArgumentHelp(
+                "An EdgeCluster and its Secrets, for hosts with local management.", valueName: "file"),
+            completion: .file())
+        var cluster: String?
+
         @Option(help: ArgumentHelp("The file to write, which must not exist.", valueName: "file"), completion: .file())
         var out: String
 
@@ -107,6 +113,7 @@ extension ImageCommand {
         func run(in context: CommandContext) async throws -> Int32 {
             let (host, document) = try await new.host(in: context)
             let name = push ? try await nameToPush(with: document, context) : nil
+            let definition = try await self.definition(for: document, context)
             let bundlePath = bundle.map { context.absolute($0) }
             if let bundlePath {
                 let bundle = try await AirGapBundle(path: bundlePath, files: context.files, verifier: nil)
@@ -116,7 +123,7 @@ extension ImageCommand {
                 try await bundle.verify(progress: context.steps)
             }
             let path = context.absolute(out)
-            try await context.mediaBuilder.writeInstaller(for: host, bundle: bundlePath, to: path)
+            try await context.mediaBuilder.writeInstaller(for: host, bundle: bundlePath, cluster: definition, to: path)
             var json: JSONValue = ["file": .string(out)]
             if let name {
                 let stored = try await context.connected(options) { connection in
@@ -130,6 +137,15 @@ extension ImageCommand {
             context.progress.end()
             context.terminal.writeResult(options.output.render(json, text: out + "\n"))
             return 0
+        }
+
+        private func definition(for userData: JSONValue, _ context: CommandContext) async throws -> JSONValue? {
+            guard let cluster else { return nil }
+            guard try HostUserData(userData).registration.isLocal else {
+                throw UserFacingError(
+                    "--cluster: needs local management", hint: "set corbel.managementMode to local in --user-data")
+            }
+            return try await context.clusterDefinition(cluster)
         }
 
         /// Returns the installer's name in the registry. Refuses now what would fail only after the build.

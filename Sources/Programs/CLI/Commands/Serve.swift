@@ -46,6 +46,13 @@ struct Serve: AsyncParsableCommand, Sendable {
                 + "place of 0.0.0.0 or ::)", valueName: "host:port"))
     var advertisedAddress: String?
 
+    // The agent passes these two; see docs/decisions/local-management.md.
+    @Option(name: .customLong("on-host"), help: .private)
+    var ownHost: String?
+
+    @Option(name: .customLong("store-ca-key"), help: .private)
+    var storeCAKey: String?
+
     @OptionGroup var etcd: EtcdOptions
 
     @OptionGroup var bucket: BucketOptions
@@ -147,6 +154,9 @@ struct Serve: AsyncParsableCommand, Sendable {
         guard store == nil || backupDirectory == nil else {
             throw ValidationError("--backup-dir: cannot be used with --store; back up etcd with its own tools")
         }
+        guard (storeCAKey != nil) == (ownHost != nil && store != nil) else {
+            throw ValidationError("--store-ca-key: is required with both --on-host and --store, and only then")
+        }
         if let store { try etcd.validate(store, option: "--store") }
     }
 
@@ -176,8 +186,13 @@ struct Serve: AsyncParsableCommand, Sendable {
         configuration.heartbeatTimeout = heartbeatTimeout.duration
         configuration.etcd = store.map { etcd.configuration(of: $0, in: context) }
         configuration.advertisedAddress = try advertisedEndpoint()
+        configuration.ownHost = ownHost
+        configuration.storeCAKeyFile = storeCAKey.map(context.absolute)
         configuration.backupDirectory = backupDirectory.map(context.absolute)
         configuration.bucket = bucket.configuration(in: context)
+        guard ownHost == nil || configuration.bucket == nil else {
+            throw ValidationError("--registry-bucket: cannot be used with --on-host, which replicates the registry")
+        }
         configuration.oidc = try oidc.configuration(in: context)
         configuration.receiverNetworks = receiverNetworks.compactMap { IPAddressRange($0) }
         configuration.imageRate = imageRate

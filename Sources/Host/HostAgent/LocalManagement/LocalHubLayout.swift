@@ -1,0 +1,68 @@
+import Effects
+import HubSync
+
+/// The files of a local hub on one host, and the arguments of its programs.
+///
+///     local/placement.json   the host's role; missing until it is linked
+///     local/hub/             the data directory of `corbel serve`
+///     local/store/           the certificates of the hub's etcd, and its data
+///     local/inbox/           see ``BundleInbox``
+struct LocalHubLayout: Sendable {
+    /// Where `corbel image build --hub` installs it.
+    static let program = "/usr/lib/corbel/hub/corbel"
+    static let storeURL = "https://127.0.0.1:\(HubPlacement.storePort)"
+    private static let storeAddress = "etcd://127.0.0.1:\(HubPlacement.storePort)"
+
+    let host: AgentConfiguration
+
+    var directory: String { host.dataDirectory + "/local" }
+    var placement: String { directory + "/placement.json" }
+    var hub: String { directory + "/hub" }
+    var store: String { directory + "/store" }
+    var storeData: String { store + "/data" }
+
+    static func url(ofHubAt address: String) -> String {
+        "https://\(SocketEndpoint(host: address, port: HubPlacement.hubPort))"
+    }
+
+    /// Returns the arguments of `corbel serve`; `nil` if the host runs no hub.
+    func hubArguments(_ placement: HubPlacement) -> [String]? {
+        guard placement.runsHub else { return nil }
+        let listener = SocketEndpoint(host: host.address.contains(":") ? "::" : "0.0.0.0", port: HubPlacement.hubPort)
+        // The administrator's kubeconfig gets the first name.
+        var words = [
+            "--data-dir=\(hub)", "--on-host=\(host.name)", "--listen=\(listener)", "--tls-san=\(host.address)",
+        ]
+        if let endpoint = placement.endpoint { words.append("--tls-san=\(endpoint)") }
+        guard placement.role == .voter else { return words }
+        let own = SocketEndpoint(host: host.address, port: HubPlacement.hubPort)
+        words += ["--store=\(Self.storeAddress)", "--store-ca-key=\(store)/ca.key", "--advertise-address=\(own)"]
+        return words + storeCredentials
+    }
+
+    /// Returns the arguments of etcd; `nil` if the host is no member.
+    func storeArguments(_ placement: HubPlacement) -> [String]? {
+        let roles: [HubPlacement.Role] = [.migrating, .learner, .voter, .recovering]
+        guard roles.contains(placement.role) else { return nil }
+        let peer = HubPlacement.peerURL(host.address)
+        let cluster = placement.initialCluster ?? "\(host.name)=\(peer)"
+        // A member that has lost its data must not start an empty store.
+        let state = placement.role == .migrating ? "new" : "existing"
+        var words = [
+            "--name=\(host.name)", "--data-dir=\(storeData)", "--initial-cluster=\(cluster)",
+            "--initial-cluster-state=\(state)", "--listen-peer-urls=\(peer)", "--initial-advertise-peer-urls=\(peer)",
+            "--listen-client-urls=\(Self.storeURL)", "--advertise-client-urls=\(Self.storeURL)",
+        ]
+        for side in ["--", "--peer-"] {
+            words += ["\(side)client-cert-auth", "\(side)trusted-ca-file=\(store)/ca.pem"]
+            words += ["\(side)cert-file=\(store)/member.pem", "\(side)key-file=\(store)/member.key"]
+        }
+        return placement.role == .recovering ? words + ["--force-new-cluster"] : words
+    }
+
+    var migration: [String] { ["migrate", "--from=sqlite:\(hub)", "--to=\(Self.storeAddress)"] + storeCredentials }
+
+    private var storeCredentials: [String] {
+        ["--store-ca=\(store)/ca.pem", "--store-cert=\(store)/member.pem", "--store-key=\(store)/member.key"]
+    }
+}

@@ -1,0 +1,72 @@
+import Bundles
+import CorbelAPI
+import Effects
+import EffectsLinux
+import HubSync
+import PKI
+import Registry
+import TestSupport
+import Testing
+
+@testable import HostAgent
+
+struct LocalManagementTests {
+    private func start(_ host: TestHost) -> LocalManagement {
+        LocalManagement(host.configuration, effects: host.effects, logger: host.logger)
+    }
+
+    @Test(arguments: [false, true]) func theHubUsesEtcdOnlyAfterTheMigration(succeeds: Bool) async throws {
+        let unit = "/run/corbel/corbel-hub.env"
+        let host = try TestHost(
+            files: ["/var/lib/corbel/local/placement.json": #"{"role": "migrating"}"#, unit: "OPTIONS="],
+            commands: RecordedCommands(.exited(succeeds ? 0 : 1)))
+        let local = start(host)
+        try? await local.follower.advance()
+        #expect(host.commands.lines.count == 1)
+        #expect(local.status.role == (succeeds ? HubPlacement.Role.voter : .migrating))
+        let usesEtcd: Bool? = succeeds ? true : nil
+        #expect(host.files.texts[unit]?.contains("--store=") == usesEtcd)
+        #expect(host.files.texts["/run/corbel/corbel-hub-store.env"]?.contains("state=existing") == succeeds)
+    }
+
+    @Test func anImpostorGetsNoTokenAndChangesNothing() async throws {
+        let host = try TestHost(responses: { _ in HTTPResponse(status: 200, body: [1, 2]) })
+        let code = LinkCode(address: "192.0.2.1", token: RegistrationSecret(from: SystemRandom()), ca: [1])
+        #expect(try LinkCode(" \(code.text.uppercased())\n").matches(ca: [1]))
+        await #expect(throws: StatusError.self) { try await start(host).link(code: code.text) }
+        #expect(host.httpClient.calls.map(\.method) == ["GET"])
+        #expect(host.files.texts.isEmpty)
+    }
+
+    @Test(arguments: [false, true]) func anUploadResumesAndNeedsATrustedKey(isTrusted: Bool) async throws {
+        let signer = Signer()
+        let files = MemoryFiles(["/data/trusted-keys/a.pem": try (isTrusted ? signer : Signer()).verifier.pem.text])
+        let registry = Registry(directory: "/registry", files: files, time: ManualClock(), random: SystemRandom())
+        let mirror = ImageMirror(store: registry, project: "default")
+        try await BundleWriter(mirror: mirror, files: files, signer: signer, time: ManualClock())
+            .write(BundleContents(packs: [], profiles: [], platforms: []), images: [], since: nil, to: "/data/1.tar")
+        let bytes = try await files.read("/data/1.tar", limit: 1 << 20)
+        let (inbox, size) = (BundleInbox(dataDirectory: "/data", files: files), Int64(bytes.count))
+        for _ in 1...2 { #expect(try await inbox.append(Array(bytes[..<700]), at: 0, of: "1", size: size) == 700) }
+        #expect(try await inbox.append([], at: 0, of: "other", size: size) == 0)
+        let end = try? await inbox.append(Array(bytes[700...]), at: 700, of: "1", size: size)
+        #expect((end == size) == isTrusted)
+        let kept = files.texts.keys.filter { $0.hasPrefix(inbox.directory + "/") }
+        #expect(kept == (isTrusted ? [inbox.bundle] : []))
+    }
+
+    @Test func sensitiveValuesStayOutOfTheCluster() throws {
+        var profile = ClusterProfile(namespace: "default", name: "shop")
+        profile.spec = ["version": "1.0.0", "variables": [["name": "pin", "sensitive": true], ["name": "city"]]]
+        var cluster = EdgeCluster(namespace: "default", name: "shop")
+        cluster.spec = ["profiles": [["name": "shop", "version": "1.0.0"]], "pools": [["name": "main"]]]
+        let definition = try ClusterDefinition(["cluster": cluster.json], profiles: [profile])
+        var choices = ClusterDefinition.Choices()
+        choices.hosts = ["main": ["a"]]
+        choices.variables = ["pin": "1234", "city": "Oslo"]
+        let objects = try definition.objects(with: choices, on: "a")
+        #expect(objects.first?["stringData"]?.stringMap == ["pin": "1234"])
+        #expect(objects.last?["spec", "variables"]?.stringMap == ["city": "Oslo"])
+        #expect(throws: StatusError.self) { try definition.objects(with: choices, on: "b") }
+    }
+}
