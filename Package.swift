@@ -121,6 +121,11 @@ let package = Package(
         module("Kubernetes/ResourceStore", ["CorbelAPI", dequeModule]),
         module("Kubernetes/StoreEtcd", ["CorbelAPI", "Effects", "ResourceStore", logging]),
         module("Kubernetes/StoreSQLite", ["CorbelAPI", "Effects", "EffectsLinux", "ResourceStore", grdb]),
+        module(
+            "Kubernetes/WebUI", ["CorbelAPI", "Digests", "Effects", "HTML", "APIMachinery", "APIServer"],
+            resources: [
+.embedInCode("Assets/components.css"), .embedInCode("Assets/console.css"), .embedInCode("Assets/console.js"), .embedInCode("Assets/forms.css"), .embedInCode("Assets/hosts.css"), .embedInCode("Assets/icon.svg"), .embedInCode("Assets/live.js"),
+]),
 
         module("Content/Bundles", ["CorbelAPI", "Digests", "Effects", "PKI", "ContentStore", "ImageFormat", "OCI"]),
         module("Content/ContentStore", ["CorbelAPI", "Digests", "Effects", "OCI"]),
@@ -218,18 +223,12 @@ let package = Package(
             "Hub/Console",
             [
                 "CorbelAPI", "Digests", "Effects", "HTML", "PKI", "YAML", "APIMachinery", "APIServer", "KubeClient",
-                "ResourceClient", "Bundles", "ContentStore", "OCI", "Packs", "RegistryClient", "Snapshots",
+                "ResourceClient", "WebUI", "Bundles", "ContentStore", "OCI", "Packs", "RegistryClient", "Snapshots",
                 "ClusterControllers", "Planning", "Profiles", "Reports", "Revisions", "CloudConfig", "Accounts",
                 "Administration", "Audit", "Diagnostics", "HostRegistration",
             ],
             resources: [
-                .embedInCode("Assets/audit.css"), .embedInCode("Assets/clusters.css"),
-                .embedInCode("Assets/clusters.js"), .embedInCode("Assets/components.css"),
-                .embedInCode("Assets/console.css"), .embedInCode("Assets/console.js"), .embedInCode("Assets/diff.css"),
-                .embedInCode("Assets/fleet.css"), .embedInCode("Assets/forms.css"), .embedInCode("Assets/hosts.css"),
-                .embedInCode("Assets/icon.svg"), .embedInCode("Assets/layers.css"), .embedInCode("Assets/live.js"),
-                .embedInCode("Assets/profiles.css"), .embedInCode("Assets/profiles.js"),
-                .embedInCode("Assets/updates.css"),
+                .embedInCode("Assets/audit.css"), .embedInCode("Assets/clusters.css"), .embedInCode("Assets/clusters.js"), .embedInCode("Assets/diff.css"), .embedInCode("Assets/fleet.css"), .embedInCode("Assets/layers.css"), .embedInCode("Assets/profiles.css"), .embedInCode("Assets/profiles.js"), .embedInCode("Assets/updates.css"),
             ]),
         module(
             "Hub/Diagnostics",
@@ -435,7 +434,7 @@ let package = Package(
             "Hub/ConsoleTests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "HTML", "PKI", "APIServer", "ResourceClient", "ResourceStore",
-                "Bundles", "ContentStore", "Helm", "OCI", "Registry", "Profiles", "Reports", "Revisions",
+                "WebUI", "Bundles", "ContentStore", "Helm", "OCI", "Registry", "Profiles", "Reports", "Revisions",
                 "ImageBuilder", "Accounts", "Console", "HostRegistration", "Identity", "TestSupport", logging,
             ]),
         tests(

@@ -1,6 +1,7 @@
 import CorbelAPI
 import ResourceClient
 import Testing
+import WebUI
 
 @testable import Console
 

@@ -1,6 +1,7 @@
 import APIServer
 import CorbelAPI
 import Testing
+import WebUI
 
 @testable import Console
 

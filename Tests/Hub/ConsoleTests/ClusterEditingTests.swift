@@ -5,6 +5,7 @@ import PKI
 import ResourceClient
 import TestSupport
 import Testing
+import WebUI
 
 @testable import Console
 

@@ -3,6 +3,7 @@ import CorbelAPI
 import HTML
 import ResourceClient
 import Testing
+import WebUI
 
 @testable import Console
 

@@ -4,6 +4,7 @@ import HTML
 import Synchronization
 import TestSupport
 import Testing
+import WebUI
 
 @testable import Console
 

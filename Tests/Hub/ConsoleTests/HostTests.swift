@@ -10,6 +10,7 @@ import Registry
 import ResourceClient
 import TestSupport
 import Testing
+import WebUI
 
 @testable import Console
 

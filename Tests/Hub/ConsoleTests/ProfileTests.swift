@@ -4,6 +4,7 @@ import Profiles
 import ResourceClient
 import Revisions
 import Testing
+import WebUI
 
 @testable import Console
 

@@ -1,6 +1,7 @@
 import CorbelAPI
 import HTML
 import Testing
+import WebUI
 
 @testable import Console
 

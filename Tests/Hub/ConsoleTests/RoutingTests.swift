@@ -5,6 +5,7 @@ import HTML
 import ResourceClient
 import Synchronization
 import Testing
+import WebUI
 
 @testable import Console
 

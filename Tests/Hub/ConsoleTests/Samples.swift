@@ -1,4 +1,5 @@
 import CorbelAPI
+import WebUI
 
 /// Objects with the status that reconcilers would give them.
 enum Samples {

@@ -3,6 +3,7 @@ import Accounts
 import CorbelAPI
 import ResourceClient
 import Testing
+import WebUI
 
 @testable import Console
 

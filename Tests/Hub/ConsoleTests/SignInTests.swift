@@ -9,6 +9,7 @@ import ResourceClient
 import ResourceStore
 import TestSupport
 import Testing
+import WebUI
 
 @testable import Console
 

@@ -4,6 +4,7 @@ import CorbelAPI
 import ResourceClient
 import TestSupport
 import Testing
+import WebUI
 
 @testable import Console
 

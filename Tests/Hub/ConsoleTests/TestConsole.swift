@@ -4,6 +4,7 @@ import Effects
 import ResourceClient
 import ResourceStore
 import TestSupport
+import WebUI
 
 @testable import Console
 

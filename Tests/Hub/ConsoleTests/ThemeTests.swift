@@ -1,5 +1,6 @@
 import Foundation
 import Testing
+import WebUI
 
 @testable import Console
 

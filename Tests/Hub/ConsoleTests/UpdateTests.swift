@@ -3,6 +3,7 @@ import HTML
 import Reports
 import ResourceClient
 import Testing
+import WebUI
 
 @testable import Console
 

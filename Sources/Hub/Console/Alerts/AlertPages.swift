@@ -1,6 +1,7 @@
 import CorbelAPI
 import HTML
 import Reports
+import WebUI
 
 /// The alerts of the fleet, and the cluster's tab with its alerts, notifications and thresholds.
 enum AlertPages {

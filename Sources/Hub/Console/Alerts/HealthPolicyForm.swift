@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// Edits `spec.health` of a cluster. This changes no host, so there is no plan.
 enum HealthPolicyForm {

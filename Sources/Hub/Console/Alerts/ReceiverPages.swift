@@ -1,6 +1,7 @@
 import Accounts
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The receivers of alerts and update events, with the state of their deliveries.
 enum ReceiverPages {

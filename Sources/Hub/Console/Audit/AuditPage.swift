@@ -1,6 +1,7 @@
 import Audit
 import CorbelAPI
 import HTML
+import WebUI
 
 /// A page of the audit log's records, below the conditions of the search.
 struct AuditPage: Page {

@@ -1,6 +1,7 @@
 import Administration
 import Audit
 import CorbelAPI
+import WebUI
 
 /// The search in the audit log.
 enum AuditRoutes {

@@ -1,6 +1,7 @@
 import CorbelAPI
 import HTML
 import Reports
+import WebUI
 
 /// Shows what deleting a cluster does, and deletes it once the user has typed its name.
 enum ClusterDeletionForm {

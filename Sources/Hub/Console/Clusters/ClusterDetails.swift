@@ -1,6 +1,7 @@
 import CorbelAPI
 import HTML
 import Reports
+import WebUI
 
 /// A cluster with its hosts and open updates, and the header that all its tabs share.
 struct ClusterDetails: Sendable {

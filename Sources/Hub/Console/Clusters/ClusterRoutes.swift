@@ -1,4 +1,5 @@
 import CorbelAPI
+import WebUI
 
 /// The pages of one cluster, and the creation of a new one.
 enum ClusterRoutes {

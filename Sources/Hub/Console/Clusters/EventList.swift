@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The newest of some events, as the pages of clusters and of hosts show them.
 struct EventList {

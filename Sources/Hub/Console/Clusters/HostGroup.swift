@@ -1,4 +1,5 @@
 import CorbelAPI
+import WebUI
 
 /// The hosts of a pool, or those that are still members although no pool names them.
 struct HostGroup: Sendable {

@@ -6,6 +6,7 @@ import KubeClient
 import Planning
 import Reports
 import ResourceClient
+import WebUI
 import YAML
 
 /// Downloads a kubeconfig, as `corbel kubeconfig` does. Its private key exists only in the response.

@@ -3,6 +3,7 @@ import CorbelAPI
 import HTML
 import Planning
 import ResourceClient
+import WebUI
 
 /// Lets the user choose a snapshot and what becomes of unreachable hosts, shows the plan, and starts the restore.
 enum RestoreForm {

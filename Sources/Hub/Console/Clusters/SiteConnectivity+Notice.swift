@@ -1,5 +1,6 @@
 import CorbelAPI
 import Reports
+import WebUI
 
 extension SiteConnectivity {
     /// Returns the notice that pages show while the site is unreachable; otherwise `nil`.

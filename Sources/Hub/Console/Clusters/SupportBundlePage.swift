@@ -1,6 +1,7 @@
 import CorbelAPI
 import Diagnostics
 import HTML
+import WebUI
 
 /// Collects and downloads a support bundle, as `corbel support-bundle` does.
 enum SupportBundlePage {

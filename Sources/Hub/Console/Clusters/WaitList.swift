@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// A list of waits: the reason, the age and the remedy of each.
 struct WaitList {

@@ -1,4 +1,5 @@
 import HTML
+import WebUI
 
 /// Two texts side by side, with the changed words marked. Long runs of unchanged lines are folded, and a narrow
 /// screen shows one column.

@@ -1,4 +1,5 @@
 import HTML
+import WebUI
 
 /// The layers of a profile or a cluster as a stack: the first layer, such as the operating system, is at the bottom.
 struct LayerStack {

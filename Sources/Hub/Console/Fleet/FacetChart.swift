@@ -1,4 +1,5 @@
 import HTML
+import WebUI
 
 /// A bar for each group of a facet. Each is a link that filters the list by its group, or removes that filter again.
 struct FacetChart {

@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The way to the first cluster: hosts, a profile, and then the cluster.
 struct FirstSteps: Sendable {

@@ -1,5 +1,6 @@
 import CorbelAPI
 import Reports
+import WebUI
 
 /// A way to divide the fleet, by which its page counts and filters. The raw value is the parameter of the address.
 enum FleetFacet: String, CaseIterable {

@@ -1,4 +1,5 @@
 import CorbelAPI
+import WebUI
 
 /// The clusters that the search and the filters of an address select, and their number in each group of each facet.
 struct FleetFilter: Sendable {

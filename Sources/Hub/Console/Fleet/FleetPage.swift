@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The clusters of the selected project, or of all that the user may see: their numbers, and their list.
 struct FleetPage: Page {

@@ -1,5 +1,6 @@
 import HTML
 import Reports
+import WebUI
 
 /// A square for each host that a cluster should have: ready, present but not ready, or unreachable. The page says the
 /// same in words.

@@ -1,4 +1,5 @@
 import CorbelAPI
+import WebUI
 
 extension Choice {
     /// Returns a choice for each namespace, with the name of its project as the label.

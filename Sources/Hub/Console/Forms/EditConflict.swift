@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 import YAML
 
 /// A change that somebody else has made to an object while a form for it was open.

@@ -1,5 +1,6 @@
 import CorbelAPI
 import Reports
+import WebUI
 
 /// Answers the submission of a ``Route/form(_:page:submit:)``.
 struct FormProcessor: Sendable {
@@ -20,7 +21,7 @@ struct FormProcessor: Sendable {
                 return outcome
             }
         } catch let conflict as EditConflict {
-            context.form.conflict = conflict
+            context.form.conflict = conflict.notice
             status = 409
         } catch let error where !(error is CancellationError) {
             context.form.problems = Self.problems(in: error)

@@ -1,4 +1,5 @@
 import CorbelAPI
+import WebUI
 import YAML
 
 extension FormState {

@@ -1,5 +1,6 @@
 import APIMachinery
 import CorbelAPI
+import WebUI
 
 /// Labels as users read and type them: `key=value`, one on each line.
 enum LabelLines {

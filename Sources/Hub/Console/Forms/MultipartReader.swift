@@ -1,5 +1,6 @@
 import APIServer
 import CorbelAPI
+import WebUI
 
 /// Reads a body of the type `multipart/form-data` (RFC 7578) while it arrives.
 actor MultipartReader {

@@ -1,6 +1,7 @@
 import APIMachinery
 import CorbelAPI
 import ResourceClient
+import WebUI
 import YAML
 
 /// A request to the API that a form makes, or shows as YAML.

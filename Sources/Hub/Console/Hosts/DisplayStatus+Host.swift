@@ -1,4 +1,5 @@
 import CorbelAPI
+import WebUI
 
 extension DisplayStatus {
     /// Creates the status of a host. An unreachable host is neither healthy nor failed.

@@ -1,4 +1,5 @@
 import CorbelAPI
+import WebUI
 
 /// What the list of hosts counts and filters by, most urgent first. The raw value is that of `?state=`.
 enum HostCategory: String, Sendable, CaseIterable {

@@ -1,5 +1,6 @@
 import CorbelAPI
 import Reports
+import WebUI
 
 /// What an operation on a host will cause, as sentences.
 struct HostConsequences {

@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The events of a host, and those of its cluster and its open updates that name it.
 enum HostEvents {

@@ -3,6 +3,7 @@ import CorbelAPI
 import HTML
 import HostRegistration
 import Reports
+import WebUI
 
 /// What all pages of a host share: the host, what the user may do with it, and the header.
 struct HostFrame: Sendable {

@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// Edits the labels of a host.
 enum HostLabelsForm {

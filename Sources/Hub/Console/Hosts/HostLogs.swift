@@ -4,6 +4,7 @@ import HTML
 import HostRegistration
 import Reports
 import ResourceClient
+import WebUI
 
 /// The logs of a host. They stay at the hub until their request has expired.
 enum HostLogs {

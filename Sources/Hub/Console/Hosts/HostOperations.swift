@@ -4,6 +4,7 @@ import HTML
 import HostRegistration
 import Reports
 import ResourceClient
+import WebUI
 
 /// Restart, maintenance, revocation and deletion. The page of each says what it will cause.
 enum HostOperations {

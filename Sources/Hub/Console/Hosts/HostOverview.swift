@@ -3,6 +3,7 @@ import CorbelAPI
 import HTML
 import Reports
 import Revisions
+import WebUI
 
 /// The first tab of a host: what it is, what it runs, and its conditions.
 struct HostOverview {

@@ -1,4 +1,5 @@
 import CorbelAPI
+import WebUI
 
 /// The list of hosts, the pages of each, and the ways to add one.
 enum HostRoutes {

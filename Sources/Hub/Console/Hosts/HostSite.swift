@@ -2,6 +2,7 @@ import APIMachinery
 import CorbelAPI
 import HTML
 import ResourceClient
+import WebUI
 import YAML
 
 /// The site properties of a host: their tab, and their editor.

@@ -2,6 +2,7 @@ import ClusterControllers
 import CorbelAPI
 import HTML
 import Reports
+import WebUI
 
 /// Sets `spec.system` of a host that is no member of a cluster.
 enum HostSystemForm {

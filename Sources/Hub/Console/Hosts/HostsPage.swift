@@ -1,6 +1,7 @@
 import APIMachinery
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The hosts that the user may see; those that need attention come first.
 struct HostsPage: Page {

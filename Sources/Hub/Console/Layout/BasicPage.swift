@@ -1,4 +1,5 @@
 import HTML
+import WebUI
 
 /// A page that needs no type of its own, such as a short form or a confirmation.
 struct BasicPage: Page {

@@ -1,6 +1,7 @@
 import CorbelAPI
 import HTML
 import Reports
+import WebUI
 
 /// Explains why a page or an action has failed.
 struct ErrorPage: Page {

@@ -1,5 +1,6 @@
 import APIServer
 import CorbelAPI
+import WebUI
 
 /// What the layout around a page needs to know about the user.
 struct Navigation: Sendable {

@@ -1,4 +1,5 @@
 import HTML
+import WebUI
 
 /// What a page shows. ``PageLayout`` adds the sidebar, and a header with everything but the content.
 ///

@@ -1,5 +1,6 @@
 import APIServer
 import HTML
+import WebUI
 
 /// A complete document around the content of a page.
 struct PageLayout {
@@ -10,18 +11,9 @@ struct PageLayout {
 
     /// - Parameter notice: The result of the action that has led here; empty if there is none.
     func document(notice: String) -> [UInt8] {
-        let html = HTML("html", Attribute("lang", "en"), Attribute("data-theme", navigation.theme.rawValue)) {
-            head
-            HTML("body", .class(isStandalone ? "standalone" : "with-sidebar")) {
-                if isStandalone { Sidebar.brand() } else { frame }
-                HTML("div", .class("sheet")) {
-                    if !notice.isEmpty { flash(notice) }
-                    main
-                }
-                HTML("div", Attribute("id", "connection"), Attribute("role", "status"))
-            }
-        }
-        return Array(("<!doctype html>\n" + html.markup + "\n").utf8)
+        let sidebar = isStandalone ? nil : Sidebar(current: page.section, navigation: navigation).html
+        return PageFrame(style: .style, script: .script).document(
+            page.title, theme: navigation.theme.rawValue, sidebar: sidebar, notice: notice, main: main)
     }
 
     /// The part that live updates replace. The answer to a POST is never live, since its address may show other things.
@@ -34,45 +26,11 @@ struct PageLayout {
         }
     }
 
-    private var head: HTML {
-        HTML("head") {
-            HTML("meta", Attribute("charset", "utf-8"))
-            HTML("meta", Attribute("name", "viewport"), Attribute("content", "width=device-width, initial-scale=1"))
-            HTML("title") { "\(page.title) · Corbel" }
-            HTML("link", Attribute("rel", "icon"), .href(Asset.icon.url))
-            HTML("link", Attribute("rel", "stylesheet"), .href(Asset.style.url))
-            HTML("script", Attribute("type", "module"), Attribute("src", Asset.script.url))
-        }
-    }
-
-    @HTMLBuilder private var frame: HTML {
-        HTML("a", .class("button skip-link"), .href("#main")) { "Skip to content" }
-        HTML("header", .class("top-bar")) {
-            HTML("button", .class("button quiet"), Attribute("popovertarget", Sidebar.id)) {
-                HTML([.icon(.menu), .spoken("Menu")])
-            }
-            Sidebar.brand()
-        }
-        Sidebar(current: page.section, navigation: navigation).html
-    }
-
-    private func flash(_ notice: String) -> HTML {
-        HTML("div", .class("flash"), Attribute("role", "status")) { HTML.notice(notice, .success) }
-    }
-
     private var header: HTML {
-        let (status, actions, tabs) = (page.status, page.actions, page.tabs)
-        let notes = [page.subtitle, status?.detail ?? ""].filter { !$0.isEmpty }
-        return HTML("header", .class("page-header")) {
-            breadcrumbs
-            HTML("div", .class("page-title")) {
-                HTML("h1") { page.title }
-                if let status { status.badge }
-                if !actions.isEmpty { HTML.row { actions } }
-            }
-            if !notes.isEmpty { HTML("p") { for note in notes { HTML("span") { HTML.prose(note) } } } }
-            if !tabs.isEmpty { HTML.tabs(tabs, current: currentTab(of: tabs), label: page.title) }
-        }
+        let tabs = page.tabs
+        return PageFrame.header(
+            page.title, subtitle: page.subtitle, status: page.status, actions: page.actions, breadcrumbs: breadcrumbs,
+            tabs: tabs.isEmpty ? HTML() : HTML.tabs(tabs, current: currentTab(of: tabs), label: page.title))
     }
 
     /// The section and the pages above this one. A section's own page has none.

@@ -1,3 +1,5 @@
+import WebUI
+
 /// An entry of the sidebar. The raw value is its label.
 enum Section: String, Sendable, CaseIterable {
     case fleet = "Fleet"

@@ -1,11 +1,10 @@
 import APIServer
 import CorbelAPI
 import HTML
+import WebUI
 
-/// The project switcher, the sections and the user's menu. On a phone it is a popover, which needs no script.
+/// The project switcher, the sections and the user's menu.
 struct Sidebar {
-    static let id = "sidebar"
-
     let current: Section?
     let navigation: Navigation
 
@@ -13,22 +12,13 @@ struct Sidebar {
     private var tenant: TenantName { TenantName(ofUser: navigation.request.user.name) }
 
     var html: HTML {
-        HTML("aside", Attribute("id", Self.id), .class("sidebar"), Attribute("popover")) {
-            Self.brand(suffix: isSystem ? "System" : tenant == .default ? "" : tenant.rawValue)
+        PageFrame.sidebar(suffix: isSystem ? "System" : tenant == .default ? "" : tenant.rawValue) {
             if !isSystem, !navigation.projects.isEmpty { projectSwitcher }
             HTML("nav", Attribute("aria-label", "Sections")) {
-                for section in sections { entry(section.rawValue, section.path, section.icon, section == current) }
+                for section in sections { PageFrame.entry(section.rawValue, section.path, section.icon, section == current) }
                 otherConsole
             }
             userMenu
-        }
-    }
-
-    static func brand(suffix: String = "") -> HTML {
-        HTML("a", .class("brand"), .href(ConsolePath.root)) {
-            HTML("img", Attribute("src", Asset.icon.url), Attribute("alt", ""))
-            "Corbel"
-            if !suffix.isEmpty { HTML("span", .class("tag")) { suffix } }
         }
     }
 
@@ -39,34 +29,30 @@ struct Sidebar {
     @HTMLBuilder private var otherConsole: HTML {
         if isSystem || navigation.isSystemAdministrator { HTML("hr") }
         if isSystem {
-            entry("Back to the fleet", ConsolePath.root, .back, false)
+            PageFrame.entry("Back to the fleet", ConsolePath.root, .back, false)
         } else if navigation.isSystemAdministrator {
-            entry("System", ConsolePath.system, .shield, false)
+            PageFrame.entry("System", ConsolePath.system, .shield, false)
         }
-    }
-
-    private func entry(_ label: String, _ url: String, _ icon: Icon?, _ isCurrent: Bool) -> HTML {
-        HTML("a", .href(url), isCurrent ? Attribute("aria-current", "true") : nil) { HTML.caption(label, icon) }
     }
 
     /// Leads to the list of the current section, since the object on the page belongs to one project.
     private var projectSwitcher: HTML {
         let list = (current ?? .fleet).path + "?project="
         let selected = navigation.project.map { TenantName.shortName($0) } ?? "All projects"
-        return menu(.folder, "Project", selected, "switcher") {
-            entry("All projects", list, nil, navigation.project == nil)
+        return PageFrame.menu(.folder, "Project", selected, "switcher") {
+            PageFrame.entry("All projects", list, nil, navigation.project == nil)
             HTML("hr")
             for name in navigation.projects {
-                entry(TenantName.shortName(name), list + name, nil, name == navigation.project)
+                PageFrame.entry(TenantName.shortName(name), list + name, nil, name == navigation.project)
             }
         }
     }
 
     private var userMenu: HTML {
-        menu(.user, "Signed in as", TenantName.shortName(ofUser: navigation.request.user.name), "user") {
+        PageFrame.menu(.user, "Signed in as", TenantName.shortName(ofUser: navigation.request.user.name), "user") {
             themes
             HTML("hr")
-            entry("My account", ConsolePath.account, .key, false)
+            PageFrame.entry("My account", ConsolePath.account, .key, false)
             HTML.button("Sign out", post: ConsolePath.signOut, icon: .signOut)
         }
     }
@@ -80,19 +66,6 @@ struct Sidebar {
                     Attribute("aria-pressed", "\(theme == navigation.theme)")
                 ) { HTML([HTML(text: theme.label), .spoken(" theme")]) }
             }
-        }
-    }
-
-    private func menu(
-        _ icon: Icon, _ label: String, _ value: String, _ style: String, @HTMLBuilder items: () -> HTML
-    ) -> HTML {
-        HTML("details", .class("menu \(style)")) {
-            HTML("summary") {
-                HTML.icon(icon)
-                HTML("span") { HTML([.detail(label), HTML("strong") { value }]) }
-                HTML.icon(.chevronDown)
-            }
-            HTML("div", .class("menu-items"), content: items)
         }
     }
 }

@@ -1,4 +1,5 @@
 import APIServer
+import WebUI
 
 /// The user's choice of colours.
 enum Theme: String, Sendable, CaseIterable {

@@ -7,6 +7,7 @@ import PKI
 import Planning
 import Reports
 import Revisions
+import WebUI
 
 /// The form that verifies a bundle and adds its content to a project, as `corbel bundle push` does.
 enum BundleUpload {

@@ -1,4 +1,5 @@
 import CorbelAPI
+import WebUI
 
 extension LayerType {
     /// The type on its own, as in a table's cell. `title` is for use within a sentence.

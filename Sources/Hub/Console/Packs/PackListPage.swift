@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The catalogue: the stored packs, or what the PackRegistry of `?registry=PROJECT/NAME` offers.
 struct PackListPage: Page {

@@ -1,4 +1,5 @@
 import CorbelAPI
+import WebUI
 
 /// A pack with all its versions, in a project or in one of its registries.
 struct PackListing: Sendable {

@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// One version of a pack, which `?version=` selects, with its other versions and the profiles that use it.
 struct PackPage: Page {

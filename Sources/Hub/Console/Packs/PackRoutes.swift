@@ -1,6 +1,7 @@
 import CorbelAPI
 import Effects
 import Planning
+import WebUI
 
 /// The pages below `/packs`.
 enum PackRoutes {

@@ -2,6 +2,7 @@ import CorbelAPI
 import Packs
 import RegistryClient
 import ResourceClient
+import WebUI
 
 /// The packs that match a search, by name.
 struct PackSearch: Sendable {

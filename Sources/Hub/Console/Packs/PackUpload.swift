@@ -3,6 +3,7 @@ import CorbelAPI
 import HTML
 import Packs
 import Planning
+import WebUI
 
 /// The form that makes a pack of an archive, as `corbel pack push` does.
 enum PackUpload {

@@ -3,6 +3,7 @@ public import Effects
 import Packs
 import Reports
 import Revisions
+import WebUI
 
 /// Where the hub keeps uploads while it reads them. A bundle has to be verified before any of it is stored, and may
 /// be larger than the memory, so it goes to a file first.

@@ -1,4 +1,5 @@
 import CorbelAPI
+import WebUI
 
 extension ClusterProfile {
     /// The name and the version, such as `shop 1.2.0`.

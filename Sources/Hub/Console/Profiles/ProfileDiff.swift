@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 import YAML
 
 /// The differences between two profiles. Values and manifests are compared as texts of their own, so that their lines

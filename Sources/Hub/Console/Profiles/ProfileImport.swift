@@ -4,6 +4,7 @@ import HTML
 import Packs
 import Planning
 import ResourceClient
+import WebUI
 
 /// Profiles and packs from a text: Corbel's manifests, or a profile that Palette has exported.
 ///

@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The stack of a profile beside the content of one layer, and the profile's variables.
 struct ProfileLayers {

@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The profiles by name, each with its versions and the number of clusters that use them.
 struct ProfileListPage: Page {

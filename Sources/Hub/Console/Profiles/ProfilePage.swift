@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// One version of a profile: its layers and variables, the clusters that use it, or its other versions.
 struct ProfilePage: Page {

@@ -1,6 +1,7 @@
 import CorbelAPI
 import HTML
 import Planning
+import WebUI
 import YAML
 
 /// The pages below `/profiles`.

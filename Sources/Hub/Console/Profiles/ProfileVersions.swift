@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The versions of a profile, and the differences between the two that `?from=` and `?to=` select.
 struct ProfileVersions {

@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The system images that are or were quarantined.
 enum QuarantinePage {

@@ -2,6 +2,7 @@ import CorbelAPI
 import Digests
 import HTML
 import Planning
+import WebUI
 
 /// Starts a FleetRollout in two steps: the first shows the pending updates, and the second approves exactly those.
 enum RolloutForm {

@@ -1,6 +1,7 @@
 import CorbelAPI
 import HTML
 import Reports
+import WebUI
 
 /// The FleetRollouts, each as a picture of its waves.
 enum RolloutPages {

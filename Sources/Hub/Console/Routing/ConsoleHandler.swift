@@ -2,6 +2,7 @@ public import APIServer
 import CorbelAPI
 import Effects
 import KubeClient
+import WebUI
 
 /// The console: the information and the actions of the `corbel` command, as web pages.
 ///

@@ -1,5 +1,6 @@
 import CorbelAPI
 import Effects
+import WebUI
 
 /// The paths by which sections link to each other. A section adds those of its own in an extension.
 enum ConsolePath {

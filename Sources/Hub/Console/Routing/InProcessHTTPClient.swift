@@ -1,6 +1,7 @@
 import APIServer
 import CorbelAPI
 import Effects
+import WebUI
 
 /// Passes HTTP requests to a handler in the same process, with the user and the address of a browser's request.
 struct InProcessHTTPClient: HTTPClient {

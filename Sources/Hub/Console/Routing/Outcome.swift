@@ -1,4 +1,5 @@
 import APIServer
+import WebUI
 
 /// The result of a route.
 struct Outcome: Sendable {

@@ -1,5 +1,6 @@
 import APIServer
 import CorbelAPI
+import WebUI
 
 // What ``ConsoleHandler`` fills in before a route runs.
 extension PageContext {

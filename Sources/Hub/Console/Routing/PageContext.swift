@@ -2,6 +2,7 @@ import APIServer
 import CorbelAPI
 import Effects
 import ResourceClient
+import WebUI
 
 /// What a route knows about its request, and its access to the hub with the permissions of the user.
 struct PageContext: Sendable {

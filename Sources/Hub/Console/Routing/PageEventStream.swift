@@ -2,6 +2,7 @@ import APIServer
 import CorbelAPI
 import Effects
 import HTML
+import WebUI
 
 /// Sends a live page again whenever it has changed (HTML Standard, "Server-sent events").
 ///

@@ -1,18 +1,9 @@
 import APIServer
 import Effects
+import WebUI
 
 /// The outcome of a route, and how it is sent to the browser.
 struct PageResponse: Sendable {
-    /// Restricts pages to the console's own assets, and forbids framing.
-    static let securityFields: [(name: String, value: String)] = [
-        (
-            "content-security-policy",
-            "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self'; "
-                + "form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
-        ),
-        ("referrer-policy", "same-origin"), ("x-content-type-options", "nosniff"),
-    ]
-
     /// The maximum length of a notice in bytes, so that it fits into a cookie even if each is percent-encoded.
     private static let maxNoticeLength = 1000
 
@@ -52,6 +43,6 @@ struct PageResponse: Sendable {
             cookies.append(HostCookie.project.field(holding: project, lifetime: HostCookie.preferenceLifetime))
         }
         // The Back button would restore cached pages after a sign-out.
-        return Self.securityFields + [("cache-control", "no-store")] + cookies.map { (name: "set-cookie", value: $0) }
+        return Asset.securityFields + [("cache-control", "no-store")] + cookies.map { (name: "set-cookie", value: $0) }
     }
 }

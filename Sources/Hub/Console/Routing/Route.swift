@@ -1,3 +1,5 @@
+import WebUI
+
 /// A path of the console, and what answers requests for it.
 ///
 ///     enum HostRoutes {

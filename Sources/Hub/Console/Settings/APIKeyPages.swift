@@ -1,6 +1,7 @@
 import Accounts
 import CorbelAPI
 import HTML
+import WebUI
 import YAML
 
 /// API keys: those of all users for administrators, and creating and revoking one for everybody.

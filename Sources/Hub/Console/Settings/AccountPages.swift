@@ -2,6 +2,7 @@ import APIServer
 import Accounts
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The user's own password, API keys and sessions.
 enum AccountPages {

@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The projects of the user's tenant.
 enum ProjectPages {

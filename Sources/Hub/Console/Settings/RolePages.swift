@@ -1,6 +1,7 @@
 import Accounts
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The built-in roles, and who has which role where.
 enum RolePages {

@@ -2,6 +2,7 @@ import APIServer
 import Accounts
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The sessions of the tenant's users.
 enum SessionPages {

@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// A part of the settings. The raw value is the last segment of its path.
 enum SettingsTab: String, CaseIterable {

@@ -2,6 +2,7 @@ import Accounts
 import CorbelAPI
 import HTML
 import ResourceClient
+import WebUI
 
 /// The OpenID Connect provider of the tenant.
 enum SingleSignOnPages {

@@ -1,6 +1,7 @@
 import Accounts
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The local users of the tenant.
 enum UserPages {

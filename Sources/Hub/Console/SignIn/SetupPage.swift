@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// Sets the password of the first administrator, with a one-time code.
 struct SetupPage: Page {

@@ -1,6 +1,7 @@
 import CorbelAPI
 import Effects
 import HTML
+import WebUI
 
 /// Asks for a password or a token, or links to the identity provider. It looks the same for every tenant but `default`,
 /// whether or not the tenant exists.

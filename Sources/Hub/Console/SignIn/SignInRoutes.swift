@@ -2,6 +2,7 @@ import APIServer
 import Accounts
 import CorbelAPI
 import Effects
+import WebUI
 
 /// Signing in and out, and the setup of the first administrator. The hub decides, and records each attempt in the
 /// audit log; these routes only move its tokens into cookies.

@@ -3,6 +3,7 @@ import Administration
 import CorbelAPI
 import HTML
 import Revisions
+import WebUI
 
 /// The backups of the hub, and the job that creates or verifies one.
 struct BackupsPage: Page {

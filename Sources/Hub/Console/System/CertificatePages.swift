@@ -2,6 +2,7 @@ import APIMachinery
 import Administration
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The hub's own certificate, and the custom one.
 enum CertificatePages {

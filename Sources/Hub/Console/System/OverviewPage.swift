@@ -1,6 +1,7 @@
 import Administration
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The health and the version of the hub.
 struct OverviewPage: Page {

@@ -2,6 +2,7 @@ import Accounts
 import ClusterControllers
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The external registries of packs: of all tenants in the system console, and of the user's own under Settings.
 struct RegistryPages: Sendable {

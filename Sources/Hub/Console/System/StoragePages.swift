@@ -2,6 +2,7 @@ import Administration
 import CorbelAPI
 import HTML
 import Revisions
+import WebUI
 
 /// The space that the hub uses, and the collection of unused blobs.
 enum StoragePages {

@@ -1,6 +1,7 @@
 import APIServer
 import Administration
 import CorbelAPI
+import WebUI
 
 /// The system console.
 enum SystemRoutes {

@@ -3,6 +3,7 @@ import APIServer
 import Accounts
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The tenants, with their limits and their usage.
 enum TenantPages {

@@ -2,6 +2,7 @@ import CorbelAPI
 import Digests
 import HTML
 import Reports
+import WebUI
 
 /// The form that approves an update, its downtime, or its start outside the maintenance windows. It identifies what
 /// was shown: if that has changed in the meantime, nothing is approved.

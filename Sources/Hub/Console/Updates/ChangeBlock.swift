@@ -1,4 +1,5 @@
 import CorbelAPI
+import WebUI
 import YAML
 
 /// Changes of a plan that have the same impact for the same reason, as two texts to compare.

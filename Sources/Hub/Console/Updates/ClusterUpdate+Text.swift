@@ -1,6 +1,7 @@
 import CorbelAPI
 import HTML
 import Reports
+import WebUI
 
 extension ClusterUpdate {
     /// The expected effect of the update, in one or two sentences.

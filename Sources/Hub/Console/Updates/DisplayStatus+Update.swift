@@ -1,4 +1,5 @@
 import CorbelAPI
+import WebUI
 
 extension DisplayStatus {
     init(_ update: ClusterUpdate) {

@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The fault scenarios that an update's rehearsal has tried, and their results.
 struct FaultScenarioList {

@@ -2,6 +2,7 @@ import CorbelAPI
 import HTML
 import Planning
 import Revisions
+import WebUI
 
 /// A plan for a user to review: its impact and its risks, and then what changes. For a cluster that does not exist
 /// yet, it lists the layers to install instead.

@@ -2,6 +2,7 @@ import CorbelAPI
 import HTML
 import Reports
 import Revisions
+import WebUI
 
 /// The result of an update's rehearsal: its verdict, its timeline, its effect on workloads, and the faults it tried.
 struct RehearsalView {

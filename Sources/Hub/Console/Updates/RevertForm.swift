@@ -3,6 +3,7 @@ import HTML
 import Planning
 import Reports
 import Revisions
+import WebUI
 
 /// Reverts an update: shows the plan of the way back, and then restores the cluster's profiles and variables.
 enum RevertForm {

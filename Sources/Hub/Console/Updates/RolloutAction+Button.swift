@@ -1,6 +1,7 @@
 import CorbelAPI
 import HTML
 import Reports
+import WebUI
 
 // The actions as buttons.
 extension RolloutAction {

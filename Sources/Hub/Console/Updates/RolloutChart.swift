@@ -2,6 +2,7 @@ import CorbelAPI
 import HTML
 import Reports
 import Revisions
+import WebUI
 
 /// A timeline with a lane for each host: a bar for each step that it has taken, above the time that was forecast.
 struct RolloutChart {

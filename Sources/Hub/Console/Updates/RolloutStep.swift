@@ -1,4 +1,5 @@
 import CorbelAPI
+import WebUI
 
 /// A step that a host has taken in a rollout, or is taking.
 struct RolloutStep: Sendable, Hashable {

@@ -2,6 +2,7 @@ import CorbelAPI
 import HTML
 import Reports
 import Revisions
+import WebUI
 
 /// The progress of an approved update: a lane for each host, what it waits for, and what the hosts report.
 struct RolloutView {

@@ -2,6 +2,7 @@ import CorbelAPI
 import HTML
 import Reports
 import Revisions
+import WebUI
 
 /// One update. Before its approval, the page leads from the impact through the changes and the rehearsal to the
 /// decision. Afterwards, the rollout comes first.

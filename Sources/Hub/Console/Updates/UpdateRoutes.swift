@@ -2,6 +2,7 @@ import APIServer
 import CorbelAPI
 import HTML
 import Reports
+import WebUI
 
 /// The page of an update, and the decisions about it.
 enum UpdateRoutes {

@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// Edits `spec.backup` of a cluster.
 enum BackupPolicyForm {

@@ -3,6 +3,7 @@ import CorbelAPI
 import HTML
 import Reports
 import Revisions
+import WebUI
 
 /// The backup policy of a cluster and its EtcdSnapshots, newest first.
 struct BackupsTab {

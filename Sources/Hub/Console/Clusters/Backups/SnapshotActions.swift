@@ -5,6 +5,7 @@ import RegistryClient
 import Reports
 import ResourceClient
 import Snapshots
+import WebUI
 
 /// Takes, downloads and deletes a snapshot, as `corbel snapshot` does.
 enum SnapshotActions {

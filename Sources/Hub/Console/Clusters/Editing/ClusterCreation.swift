@@ -2,6 +2,7 @@ import CorbelAPI
 import Effects
 import HTML
 import Planning
+import WebUI
 
 /// Creates a cluster: profiles, variables, hosts, network, and then the plan.
 enum ClusterCreation {

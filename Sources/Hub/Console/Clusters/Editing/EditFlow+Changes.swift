@@ -1,5 +1,6 @@
 import CorbelAPI
 import Planning
+import WebUI
 
 // The changes to an existing cluster.
 extension EditFlow {

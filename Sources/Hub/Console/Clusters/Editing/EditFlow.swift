@@ -1,6 +1,7 @@
 import CorbelAPI
 import HTML
 import Planning
+import WebUI
 
 /// Creates or changes a cluster in steps. The last one shows the plan, and only that one applies anything.
 ///

@@ -3,6 +3,7 @@ import HTML
 import Planning
 import Reports
 import Revisions
+import WebUI
 
 /// The plan of a change to a cluster, or why the change is refused.
 struct EditReview {

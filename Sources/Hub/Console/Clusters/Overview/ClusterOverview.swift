@@ -1,6 +1,7 @@
 import CorbelAPI
 import HTML
 import Reports
+import WebUI
 
 /// The first tab of a cluster: what needs attention, its hosts and their load, and its health.
 struct ClusterOverview {

@@ -1,6 +1,7 @@
 import CorbelAPI
 import HTML
 import Reports
+import WebUI
 
 /// The health of a cluster, and each check with its findings and its age.
 struct HealthCard {

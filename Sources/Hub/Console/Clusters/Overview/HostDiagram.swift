@@ -1,6 +1,7 @@
 import CorbelAPI
 import HTML
 import Reports
+import WebUI
 
 /// A picture of a cluster's hosts by pool: the role, both slots, the etcd member and the load of each.
 struct HostDiagram {

@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The events of a cluster and of its recent updates, and the cluster's conditions.
 enum EventsTab {

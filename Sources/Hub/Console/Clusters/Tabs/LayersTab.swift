@@ -1,6 +1,7 @@
 import CorbelAPI
 import HTML
 import Reports
+import WebUI
 
 /// The layers that a cluster runs, as a stack, and the profiles that it requests.
 struct LayersTab {

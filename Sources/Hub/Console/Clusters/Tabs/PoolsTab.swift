@@ -1,6 +1,7 @@
 import CorbelAPI
 import Effects
 import HTML
+import WebUI
 
 /// Machine Pools: the hosts of each pool, and the ways to change them.
 struct PoolsTab {

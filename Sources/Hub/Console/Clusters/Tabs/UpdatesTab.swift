@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The updates that the hub has kept of a cluster, newest first.
 enum UpdatesTab {

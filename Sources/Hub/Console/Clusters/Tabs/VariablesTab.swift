@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The variables of a cluster's profiles and their values. It reads no Secret.
 struct VariablesTab {

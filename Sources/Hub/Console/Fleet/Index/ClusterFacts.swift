@@ -1,5 +1,6 @@
 import CorbelAPI
 import Reports
+import WebUI
 
 /// The part of an EdgeCluster that decides its ``DisplayStatus``. ``FleetIndex`` keeps it instead of the object.
 struct ClusterFacts: Sendable {

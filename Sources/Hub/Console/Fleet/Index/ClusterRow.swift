@@ -1,5 +1,6 @@
 import CorbelAPI
 import Reports
+import WebUI
 
 /// What lists show of an EdgeCluster, together with what its hosts and updates say about it.
 struct ClusterRow: Sendable {

@@ -1,6 +1,7 @@
 import CorbelAPI
 import Reports
 import Revisions
+import WebUI
 
 /// What lists show of an EdgeHost. It is far smaller than the object, so the hub keeps one for every host.
 struct HostRow: Sendable {

@@ -1,5 +1,6 @@
 import CorbelAPI
 import Reports
+import WebUI
 
 /// What lists show of a ClusterUpdate.
 struct UpdateRow: Sendable {

@@ -3,6 +3,7 @@ import HTML
 import Planning
 import Reports
 import ResourceClient
+import WebUI
 
 /// Registration by ID: approves a machine by its name and its pairing code, or announces it by its name alone.
 enum HostIDForm {

@@ -4,6 +4,7 @@ import HTML
 import OCI
 import RegistryClient
 import Revisions
+import WebUI
 
 /// The installers in a project's registry, and their download.
 struct InstallerList: Sendable {

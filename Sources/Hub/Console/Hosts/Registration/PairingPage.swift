@@ -3,6 +3,7 @@ import HTML
 import Planning
 import Reports
 import ResourceClient
+import WebUI
 
 /// The page that the QR code on a machine's screen opens. It approves the key of that code, and no other.
 struct PairingPage: Page {

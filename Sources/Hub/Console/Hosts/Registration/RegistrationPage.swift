@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// "Add hosts": the steps from a bare machine to a registered host, and what is waiting in a project.
 struct RegistrationPage: Page {

@@ -2,6 +2,7 @@ import CorbelAPI
 import Effects
 import HTML
 import PKI
+import WebUI
 
 /// Creates and deletes registration tokens.
 enum TokenForms {

@@ -1,6 +1,7 @@
 import CorbelAPI
 import HTML
 import Reports
+import WebUI
 
 /// The registration tokens of a project, newest first.
 struct TokenList: Sendable {

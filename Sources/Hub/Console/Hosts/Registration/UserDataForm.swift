@@ -4,6 +4,7 @@ import Effects
 import HTML
 import PKI
 import Reports
+import WebUI
 
 /// Makes the user-data ISO of a site or a machine. The hub stores neither the document nor the ISO.
 struct UserDataForm {

@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The packs from which a layer can be built: the project's own, or those that one of its registries offers.
 struct CataloguePane {

@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The fields of a profile besides its layers and variables. Only a new profile can get another name or version.
 struct GeneralPane {

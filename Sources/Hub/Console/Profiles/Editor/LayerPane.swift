@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The fields of one layer: its pack, its values and its manifests.
 struct LayerPane {

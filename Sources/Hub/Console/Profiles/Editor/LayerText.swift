@@ -1,4 +1,5 @@
 import CorbelAPI
+import WebUI
 import YAML
 
 /// The values or a manifest of a layer.

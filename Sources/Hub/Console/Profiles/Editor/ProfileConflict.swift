@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// What another user has done to a profile while it was being edited.
 enum ProfileConflict: Sendable {

@@ -1,4 +1,5 @@
 import CorbelAPI
+import WebUI
 import YAML
 
 // Takes what was typed into the draft. Invalid input is kept as it is, for the API to refuse, so that none is lost.

@@ -1,4 +1,5 @@
 import CorbelAPI
+import WebUI
 
 /// A profile that is being edited. It travels in a hidden field of the editor's form, so the hub keeps no state and
 /// each tab of a browser has its own.

@@ -3,6 +3,7 @@ import CorbelAPI
 import Planning
 import Reports
 import ResourceClient
+import WebUI
 import YAML
 
 /// Answers the requests of the profile editor. Every button posts the whole draft, and whatever fails, the response

@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The editor: the stack of layers and the variables, beside the pane that is open.
 struct ProfileEditorPage: Page {

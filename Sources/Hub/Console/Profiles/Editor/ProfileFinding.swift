@@ -1,4 +1,5 @@
 import CorbelAPI
+import WebUI
 
 /// An error or a warning of the hub about a profile, with the place at which the editor shows it.
 struct ProfileFinding: Sendable, Hashable {

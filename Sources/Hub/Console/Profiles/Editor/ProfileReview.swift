@@ -2,6 +2,7 @@ import CorbelAPI
 import HTML
 import Planning
 import Revisions
+import WebUI
 import YAML
 
 /// What saving a profile would change, in the profile and in the clusters that use it.

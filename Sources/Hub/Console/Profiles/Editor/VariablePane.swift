@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// The fields of one variable.
 struct VariablePane {

@@ -1,4 +1,5 @@
 import HTML
+import WebUI
 
 /// A text area for YAML with its findings below. The script adds line numbers, and marks the lines of the findings.
 struct YAMLEditor {

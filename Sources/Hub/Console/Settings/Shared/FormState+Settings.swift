@@ -1,11 +1,9 @@
 import Accounts
 import CorbelAPI
 import HTML
+import WebUI
 
 extension FormState {
-    /// Returns the value of a field; `nil` if it is empty.
-    func nonEmpty(_ name: String) -> String? { self[name].isEmpty ? nil : self[name] }
-
     /// Returns the lines of a field that are not blank, each once.
     func distinctLines(_ name: String) -> [String] {
         let lines = verbatim(name).split(separator: "\n").map { line in

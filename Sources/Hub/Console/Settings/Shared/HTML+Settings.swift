@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 extension HTML {
     /// Shows how long ago something happened, or that it has not.

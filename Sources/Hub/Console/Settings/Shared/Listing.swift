@@ -1,6 +1,7 @@
 import CorbelAPI
 import HTML
 import ResourceClient
+import WebUI
 
 /// The objects of a kind of which there are usually few, such as users.
 struct Listing<Item> {

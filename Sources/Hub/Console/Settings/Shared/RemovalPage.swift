@@ -1,4 +1,5 @@
 import HTML
+import WebUI
 
 /// Shows what follows from deleting or revoking something, and asks for the confirmation.
 struct RemovalPage: Page {

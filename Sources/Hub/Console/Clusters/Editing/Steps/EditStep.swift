@@ -1,5 +1,6 @@
 import HTML
 import Planning
+import WebUI
 
 /// One page of an ``EditFlow``: some fields, and what they do to the cluster.
 protocol EditStep: Sendable {

@@ -1,5 +1,6 @@
 import CorbelAPI
 import HTML
+import WebUI
 
 /// Offers hosts for selection, with a search. It shows a limited number of them, and always those that are selected.
 struct HostPicker {

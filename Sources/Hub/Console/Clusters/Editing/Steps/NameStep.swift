@@ -2,6 +2,7 @@ import APIMachinery
 import CorbelAPI
 import HTML
 import Planning
+import WebUI
 
 /// The first step of a new cluster: its name and labels, and its profiles.
 struct NameStep: EditStep {

@@ -1,6 +1,7 @@
 import CorbelAPI
 import HTML
 import Planning
+import WebUI
 
 /// The API endpoint and the address ranges of a new cluster. The API server validates them.
 struct NetworkStep: EditStep {

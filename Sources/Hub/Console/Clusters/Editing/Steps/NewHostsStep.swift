@@ -1,6 +1,7 @@
 import CorbelAPI
 import HTML
 import Planning
+import WebUI
 
 /// Chooses the control plane and the workers of a new cluster.
 struct NewHostsStep: EditStep {

@@ -2,6 +2,7 @@ import CorbelAPI
 import HTML
 import Planning
 import Reports
+import WebUI
 
 /// Chooses the hosts for a change to the pools of a running cluster.
 struct PoolStep: EditStep {

@@ -1,6 +1,7 @@
 import CorbelAPI
 import HTML
 import Planning
+import WebUI
 
 /// Chooses the infrastructure profile, a version of each add-on profile or none, and who approves updates.
 struct ProfileStep: EditStep {

@@ -2,6 +2,7 @@ import CorbelAPI
 import HTML
 import Planning
 import Profiles
+import WebUI
 
 /// A form made from the variables that the cluster's profiles declare.
 ///

@@ -1,16 +1,16 @@
-import HTML
+public import HTML
 
 // The fields of a form. Each takes its name, its label and its initial value. `path` is the field of the API whose
 // errors it shows, such as `spec.displayName`; errors about its name appear there too. `hint` is prose.
 extension FormState {
     /// The kind of a text field. The raw value is its `type`.
-    enum InputKind: String {
+    public enum InputKind: String, Sendable {
         case text, number, email, url, date
         /// Its value is never sent back to the browser.
         case password
     }
 
-    func text(
+    public func text(
         _ name: String, _ label: String, value: String = "", kind: InputKind = .text, hint: String = "",
         placeholder: String = "", path: String = "", isRequired: Bool = false, autocomplete: String = "off"
     ) -> HTML {
@@ -24,7 +24,7 @@ extension FormState {
     }
 
     /// Creates a field for several lines, in a monospaced font.
-    func textArea(
+    public func textArea(
         _ name: String, _ label: String, value: String = "", rows: Int = 5, hint: String = "", placeholder: String = "",
         path: String = "", isRequired: Bool = false
     ) -> HTML {
@@ -39,7 +39,7 @@ extension FormState {
         }
     }
 
-    func select(
+    public func select(
         _ name: String, _ label: String, _ choices: [Choice], value: String = "", hint: String = "", path: String = ""
     ) -> HTML {
         field(name, label, hint, path) { common in
@@ -48,7 +48,7 @@ extension FormState {
     }
 
     /// Creates a single checkbox, which ``isChecked(_:)`` reads.
-    func checkbox(
+    public func checkbox(
         _ name: String, _ label: String, isOn: Bool = false, hint: String = "", path: String = "",
         isRequired: Bool = false
     ) -> HTML {
@@ -60,7 +60,7 @@ extension FormState {
     }
 
     /// Creates a group of checkboxes, which ``all(_:)`` reads.
-    func checkboxes(
+    public func checkboxes(
         _ name: String, _ label: String, _ choices: [Choice], values: [String] = [], hint: String = "",
         path: String = ""
     ) -> HTML {
@@ -69,7 +69,7 @@ extension FormState {
         return group(name, label, hint, path, options)
     }
 
-    func radios(
+    public func radios(
         _ name: String, _ label: String, _ choices: [Choice], value: String = "", hint: String = "", path: String = ""
     ) -> HTML {
         let checked = shown(name, value)
@@ -79,16 +79,16 @@ extension FormState {
     /// Creates the field for ``PageContext/upload``. It must be the last field of a form with `isUpload`.
     ///
     /// - Parameter accept: File extensions, such as `.yaml,.json`.
-    func file(_ name: String, _ label: String, accept: String = "", hint: String = "") -> HTML {
+    public func file(_ name: String, _ label: String, accept: String = "", hint: String = "") -> HTML {
         let own: [Attribute?] = [Attribute("type", "file"), accept.isEmpty ? nil : Attribute("accept", accept)]
         return field(name, label, hint, "") { HTML("input", attributes: $0 + own) }
     }
 
     /// Asks the user to type the name of what will be destroyed. ``requireConfirmation(of:)`` checks it.
-    func confirmation(of name: String) -> HTML { text("confirmation", "Type \(name) to confirm", isRequired: true) }
+    public func confirmation(of name: String) -> HTML { text("confirmation", "Type \(name) to confirm", isRequired: true) }
 
     /// Creates a further button that submits the form, without the browser's validation. See ``pressed``.
-    func button(_ label: String, value: String, style: ButtonStyle = .normal, icon: Icon? = nil) -> HTML {
+    public func button(_ label: String, value: String, style: ButtonStyle = .normal, icon: Icon? = nil) -> HTML {
         HTML(
             "button", .class(style.rawValue), Attribute("name", Self.buttonField), Attribute("value", value),
             Attribute("formnovalidate")
@@ -96,15 +96,15 @@ extension FormState {
     }
 
     /// Returns what a field shows: what was typed, or else its initial value.
-    func shown(_ name: String, _ initial: String) -> String { fields?[name] ?? initial }
+    public func shown(_ name: String, _ initial: String) -> String { fields?[name] ?? initial }
 
     /// Returns the problems of a field.
-    func problems(of name: String, path: String = "") -> [FormError.Problem] {
+    public func problems(of name: String, path: String = "") -> [FormError.Problem] {
         problems.filter { $0.concerns(name) || $0.concerns(path) }
     }
 
     /// Puts a label, a hint and problems around a control, which must take the attributes that it is given.
-    func field(
+    public func field(
         _ name: String, _ label: String, _ hint: String, _ path: String, isRequired: Bool = false,
         control: ([Attribute?]) -> HTML
     ) -> HTML {

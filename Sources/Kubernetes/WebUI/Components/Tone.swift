@@ -1,7 +1,7 @@
 /// The severity of a status, most urgent first.
 ///
 /// The raw value is a CSS class that sets `--tone` (text and lines) and `--tone-soft` (backgrounds).
-enum Tone: String, Sendable, CaseIterable, Comparable {
+public enum Tone: String, Sendable, CaseIterable, Comparable {
     /// Something has failed.
     case danger
     /// An operator must decide.
@@ -14,7 +14,7 @@ enum Tone: String, Sendable, CaseIterable, Comparable {
     case success
 
     /// The symbol that tells the tones apart without their colours.
-    var icon: Icon {
+    public var icon: Icon {
         switch self {
         case .danger: .failure
         case .attention: .flag
@@ -27,5 +27,5 @@ enum Tone: String, Sendable, CaseIterable, Comparable {
 
     private var rank: Int { Self.allCases.firstIndex(of: self) ?? 0 }
 
-    static func < (left: Tone, right: Tone) -> Bool { left.rank < right.rank }
+    public static func < (left: Tone, right: Tone) -> Bool { left.rank < right.rank }
 }

@@ -1,4 +1,4 @@
-import HTML
+public import HTML
 
 // Components that take up the width of their container.
 extension HTML {
@@ -7,7 +7,7 @@ extension HTML {
     /// - Parameters:
     ///   - tone: Marks a card that asks for attention.
     ///   - actions: Buttons or a note at the end of the heading's line.
-    static func card(
+    public static func card(
         _ title: String = "", subtitle: String = "", tone: Tone? = nil, actions: HTML = HTML(),
         @HTMLBuilder content: () -> HTML
     ) -> HTML {
@@ -25,29 +25,29 @@ extension HTML {
     }
 
     /// Puts blocks side by side in columns of equal width, or below each other if there is no room.
-    static func columns(@HTMLBuilder _ content: () -> HTML) -> HTML { HTML("div", .class("columns"), content: content) }
+    public static func columns(@HTMLBuilder _ content: () -> HTML) -> HTML { HTML("div", .class("columns"), content: content) }
 
     /// Puts blocks below each other, with space between them.
-    static func stack(@HTMLBuilder _ content: () -> HTML) -> HTML { HTML("div", .class("stack"), content: content) }
+    public static func stack(@HTMLBuilder _ content: () -> HTML) -> HTML { HTML("div", .class("stack"), content: content) }
 
     /// Puts buttons or badges in a line that wraps.
-    static func row(@HTMLBuilder _ content: () -> HTML) -> HTML { HTML("div", .class("row"), content: content) }
+    public static func row(@HTMLBuilder _ content: () -> HTML) -> HTML { HTML("div", .class("row"), content: content) }
 
     /// Puts short fields side by side. A button among them is in line with their inputs.
-    static func fieldRow(@HTMLBuilder _ content: () -> HTML) -> HTML {
+    public static func fieldRow(@HTMLBuilder _ content: () -> HTML) -> HTML {
         HTML("div", .class("field-row"), content: content)
     }
 
     /// Creates the card of a confirmation page: what an action will do, and any fields that confirm it.
-    static func consequences(_ texts: [String], @HTMLBuilder fields: () -> HTML = { HTML() }) -> HTML {
+    public static func consequences(_ texts: [String], @HTMLBuilder fields: () -> HTML = { HTML() }) -> HTML {
         card("What will happen") { HTML([bullets(texts), fields()]) }
     }
 
     /// Creates a line of ``stat(_:_:detail:tone:link:isSelected:)``.
-    static func stats(@HTMLBuilder _ content: () -> HTML) -> HTML { HTML("div", .class("stats"), content: content) }
+    public static func stats(@HTMLBuilder _ content: () -> HTML) -> HTML { HTML("div", .class("stats"), content: content) }
 
     /// Shows a number with its label. With a link, it can serve as a filter.
-    static func stat(
+    public static func stat(
         _ label: String, _ value: String, detail: String = "", tone: Tone? = nil, link: String? = nil,
         isSelected: Bool = false
     ) -> HTML {
@@ -64,16 +64,16 @@ extension HTML {
     }
 
     /// Creates a list of names and values: `HTML.facts { HTML.fact("Version", version) }`.
-    static func facts(@HTMLBuilder _ content: () -> HTML) -> HTML { HTML("dl", .class("facts"), content: content) }
+    public static func facts(@HTMLBuilder _ content: () -> HTML) -> HTML { HTML("dl", .class("facts"), content: content) }
 
-    static func fact(_ name: String, @HTMLBuilder _ value: () -> HTML) -> HTML {
+    public static func fact(_ name: String, @HTMLBuilder _ value: () -> HTML) -> HTML {
         HTML([HTML("dt") { name }, HTML("dd", content: value)])
     }
 
-    static func fact(_ name: String, _ value: String) -> HTML { fact(name) { HTML.value(value) } }
+    public static func fact(_ name: String, _ value: String) -> HTML { fact(name) { HTML.value(value) } }
 
     /// Creates a message that stands out, from ``prose(_:)`` and any further content.
-    static func notice(
+    public static func notice(
         _ text: String, _ tone: Tone = .neutral, title: String = "", @HTMLBuilder content: () -> HTML = { HTML() }
     ) -> HTML {
         HTML("div", .class("notice \(tone.rawValue)")) {
@@ -87,7 +87,7 @@ extension HTML {
     }
 
     /// Says why there is nothing to show, and what to do next.
-    static func emptyState(
+    public static func emptyState(
         _ title: String, _ text: String, icon: Icon = .search, @HTMLBuilder actions: () -> HTML = { HTML() }
     ) -> HTML {
         let actions = actions()
@@ -102,7 +102,7 @@ extension HTML {
     /// Shows how much of something is in use. The bar changes its colour at 80 % and at 90 %.
     ///
     /// - Parameter text: The same in words, such as "3.1 of 8 GiB".
-    static func meter(_ label: String, value: Double, of total: Double, text: String) -> HTML {
+    public static func meter(_ label: String, value: Double, of total: Double, text: String) -> HTML {
         let share = total > 0 && value.isFinite ? min(max(value / total, 0), 1) : 0
         return HTML("label", .class("meter")) {
             HTML("span") { label }
@@ -114,7 +114,7 @@ extension HTML {
     }
 
     /// Shows how much of some work is done.
-    static func progress(_ label: String, done: Int, of total: Int, text: String) -> HTML {
+    public static func progress(_ label: String, done: Int, of total: Int, text: String) -> HTML {
         HTML("label", .class("meter")) {
             HTML("span") { label }
             HTML.muted(text)
@@ -123,7 +123,7 @@ extension HTML {
     }
 
     /// Shows a command, YAML or a log, with a button that copies it.
-    static func codeBlock(_ text: String) -> HTML {
+    public static func codeBlock(_ text: String) -> HTML {
         HTML("div", .class("code-block")) {
             HTML("pre", Attribute("tabindex", "0")) { HTML.code(text) }
             HTML("button", .class("button small needs-script"), Attribute("type", "button"), Attribute("data-copy")) {
@@ -133,7 +133,7 @@ extension HTML {
     }
 
     /// Hides content until the user opens it.
-    static func disclosure(_ summary: String, isOpen: Bool = false, @HTMLBuilder content: () -> HTML) -> HTML {
+    public static func disclosure(_ summary: String, isOpen: Bool = false, @HTMLBuilder content: () -> HTML) -> HTML {
         HTML("details", .class("disclosure"), isOpen ? Attribute("open") : nil) {
             HTML("summary") { summary }
             HTML.stack(content)
@@ -141,14 +141,14 @@ extension HTML {
     }
 
     /// Creates a bulleted list of ``prose(_:)``.
-    static func bullets(_ texts: [String]) -> HTML {
+    public static func bullets(_ texts: [String]) -> HTML {
         HTML("ul", .class("bullets")) { for text in texts { HTML("li") { HTML.prose(text) } } }
     }
 
     /// Creates tabs within the content. Those of a page's header come from ``Page/tabs``.
     ///
     /// - Parameter current: The path of the current tab.
-    static func tabs(_ links: [PageLink], current: String, label: String = "Views") -> HTML {
+    public static func tabs(_ links: [PageLink], current: String, label: String = "Views") -> HTML {
         HTML("nav", .class("tabs"), Attribute("aria-label", label)) {
             for link in links {
                 HTML("a", .href(link.path), link.path == current ? Attribute("aria-current", "page") : nil) {

@@ -1,7 +1,7 @@
-import HTML
+public import HTML
 
 /// The weight of a button. The raw value is its CSS classes.
-enum ButtonStyle: String, Sendable {
+public enum ButtonStyle: String, Sendable {
     case normal = "button"
     /// The main action of a page; at most one.
     case primary = "button primary"
@@ -13,12 +13,12 @@ enum ButtonStyle: String, Sendable {
 
 extension HTML {
     /// Creates a link that looks like a button.
-    static func button(_ label: String, link url: String, style: ButtonStyle = .normal, icon: Icon? = nil) -> HTML {
+    public static func button(_ label: String, link url: String, style: ButtonStyle = .normal, icon: Icon? = nil) -> HTML {
         HTML("a", .class(style.rawValue), .href(url)) { caption(label, icon) }
     }
 
     /// Creates a button that posts to a ``Route/action(_:_:)``. It is a form, so it cannot be inside another.
-    static func button(
+    public static func button(
         _ label: String, post url: String, fields: [(name: String, value: String)] = [], style: ButtonStyle = .normal,
         icon: Icon? = nil
     ) -> HTML {
@@ -29,7 +29,7 @@ extension HTML {
     }
 
     /// Creates a button that opens a list of further buttons.
-    static func menu(_ label: String, @HTMLBuilder _ buttons: () -> HTML) -> HTML {
+    public static func menu(_ label: String, @HTMLBuilder _ buttons: () -> HTML) -> HTML {
         HTML("details", .class("menu")) {
             HTML("summary", .class("button")) {
                 label
@@ -40,11 +40,11 @@ extension HTML {
     }
 
     /// Creates a hidden form field.
-    static func hidden(_ name: String, _ value: String) -> HTML {
+    public static func hidden(_ name: String, _ value: String) -> HTML {
         HTML("input", Attribute("type", "hidden"), Attribute("name", name), Attribute("value", value))
     }
 
-    static func caption(_ label: String, _ icon: Icon?) -> HTML {
+    public static func caption(_ label: String, _ icon: Icon?) -> HTML {
         HTML([icon.map { HTML.icon($0) } ?? HTML(), HTML(text: label)])
     }
 }

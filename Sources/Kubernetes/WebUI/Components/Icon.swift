@@ -1,7 +1,7 @@
-import HTML
+public import HTML
 
 /// A line drawing on a grid of 16 by 16. The raw value is its SVG path.
-enum Icon: String, Sendable {
+public enum Icon: String, Sendable {
     case activity = "M1.5 8.5h3l2-5.5 3 10 2-4.5h3"
     case back = "M13 8H3m4-4L3 8l4 4"
     case check = "m3 8.5 3.5 3.5L13 4.5"
@@ -46,7 +46,7 @@ enum Icon: String, Sendable {
 
 extension HTML {
     /// Draws an icon in the colour of the text. Screen readers skip it, so text must say the same.
-    static func icon(_ icon: Icon) -> HTML {
+    public static func icon(_ icon: Icon) -> HTML {
         HTML("svg", .class("icon"), Attribute("viewBox", "0 0 16 16"), Attribute("aria-hidden", "true")) {
             HTML("path", Attribute("d", icon.rawValue))
         }

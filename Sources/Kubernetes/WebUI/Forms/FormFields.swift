@@ -1,20 +1,20 @@
-import CorbelAPI
+public import CorbelAPI
 import Effects
 
 /// The names and values that a browser has posted.
-struct FormFields: Sendable {
+public struct FormFields: Sendable {
     private static let maxCount = 2000
 
-    private(set) var pairs: [(name: String, value: String)] = []
+    public private(set) var pairs: [(name: String, value: String)] = []
 
-    init(pairs: [(name: String, value: String)] = []) {
+    public init(pairs: [(name: String, value: String)] = []) {
         for (name, value) in pairs { append(name, value) }
     }
 
     /// Reads a body of the type `application/x-www-form-urlencoded`.
     ///
     /// - Throws: `badRequest` if the body is not a form, or has too many fields.
-    init(_ body: [UInt8]) throws(StatusError) {
+    public init(_ body: [UInt8]) throws(StatusError) {
         let parts = body.split(separator: UInt8(ascii: "&"), maxSplits: Self.maxCount)
         guard parts.count <= Self.maxCount else {
             throw StatusError(.badRequest, "the form has more than \(Self.maxCount) fields")
@@ -28,7 +28,7 @@ struct FormFields: Sendable {
     }
 
     /// The first value of a field, as it was typed.
-    subscript(name: String) -> String? { pairs.first { $0.name == name }?.value }
+    public subscript(name: String) -> String? { pairs.first { $0.name == name }?.value }
 
     /// Browsers send every line break as CR LF, which would show up as a change of each line.
     private mutating func append(_ name: String, _ value: String) {

@@ -1,4 +1,4 @@
-import HTML
+public import HTML
 
 extension HTML {
     /// Creates the search field and the filters above a list. They set parameters of the page's address, which the
@@ -7,7 +7,7 @@ extension HTML {
     ///     HTML.filterBar(query, search: "Search clusters") {
     ///         HTML.filter(query, "health", "Health", [Choice("red", "Unavailable")])
     ///     }
-    static func filterBar(
+    public static func filterBar(
         _ query: PageQuery, search label: String, @HTMLBuilder _ filters: () -> HTML = { HTML() }
     ) -> HTML {
         let input = HTML(
@@ -22,14 +22,14 @@ extension HTML {
     }
 
     /// Creates a filter for ``filterBar(_:search:_:)``. Its first option is "all".
-    static func filter(_ query: PageQuery, _ name: String, _ label: String, _ choices: [Choice]) -> HTML {
+    public static func filter(_ query: PageQuery, _ name: String, _ label: String, _ choices: [Choice]) -> HTML {
         HTML("select", Attribute("name", name), Attribute("aria-label", label)) {
             HTML.options([Choice("", "\(label): all")] + choices, selected: query[name] ?? "")
         }
     }
 
     /// Creates the options of a `select`. A selected value that is not among the choices is added, not lost.
-    static func options(_ choices: [Choice], selected: String) -> HTML {
+    public static func options(_ choices: [Choice], selected: String) -> HTML {
         let isListed = selected.isEmpty || choices.contains { $0.value == selected }
         return HTML(
             (isListed ? choices : choices + [Choice(selected)]).map { choice in

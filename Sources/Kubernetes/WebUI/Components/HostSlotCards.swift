@@ -1,13 +1,15 @@
-import CorbelAPI
-import HTML
+public import CorbelAPI
+public import HTML
 
 /// A picture of a host's two slots: what each holds, which is booted, and which is known to be good.
-struct HostSlotCards {
-    let host: EdgeHost
+public struct HostSlotCards {
+    private let host: EdgeHost
+
+    public init(host: EdgeHost) { self.host = host }
 
     private var booted: Slot? { host.slots?.booted ?? host.os.slot }
 
-    var html: HTML {
+    public var html: HTML {
         guard booted != nil else { return .paragraph("The host has not reported its slots yet.") }
         return HTML("ul", .class("host-slots"), Attribute("aria-label", "Slots")) { HTML(Slot.allCases.map(card)) }
     }

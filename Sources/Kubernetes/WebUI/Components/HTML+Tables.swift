@@ -1,10 +1,10 @@
-import HTML
+public import HTML
 
 extension HTML {
-    static let rowsPerPage = 50
+    public static let rowsPerPage = 50
 
     /// Creates a short table from its cells.
-    static func table(_ headings: [String], _ rows: [[HTML]]) -> HTML {
+    public static func table(_ headings: [String], _ rows: [[HTML]]) -> HTML {
         table(
             rows,
             columns: headings.enumerated().map { index, heading in
@@ -27,7 +27,7 @@ extension HTML {
     ///   - rows: In the order that applies until the user chooses one.
     ///   - id: Identifies a row across live updates.
     ///   - empty: What to show if there are no rows.
-    static func table<Row>(
+    public static func table<Row>(
         _ rows: [Row], query: PageQuery? = nil, id: ((Row) -> String)? = nil, empty: HTML = HTML(),
         columns: [TableColumn<Row>]
     ) -> HTML {
@@ -50,7 +50,7 @@ extension HTML {
     }
 
     /// Creates the links between the pages of a list.
-    static func pagination(_ text: String, previous: String?, next: String?) -> HTML {
+    public static func pagination(_ text: String, previous: String?, next: String?) -> HTML {
         HTML("nav", .class("pagination"), Attribute("aria-label", "Pages")) {
             HTML.muted(text)
             if let previous { HTML.button("Previous", link: previous, style: .small) }

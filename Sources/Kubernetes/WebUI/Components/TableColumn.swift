@@ -1,23 +1,23 @@
-import HTML
+public import HTML
 
 /// A column of ``HTML/table(_:query:id:empty:columns:)``.
-struct TableColumn<Row> {
-    let title: String
+public struct TableColumn<Row> {
+    public let title: String
     /// Whether the cells are aligned at their end, as for numbers and buttons.
-    let isTrailing: Bool
-    let cell: (Row) -> HTML
+    public let isTrailing: Bool
+    public let cell: (Row) -> HTML
     /// Sorts rows, and keeps the order of equal ones; `nil` if the column cannot be sorted.
-    private(set) var sort: ((_ rows: [Row], _ isDescending: Bool) -> [Row])?
+    public private(set) var sort: ((_ rows: [Row], _ isDescending: Bool) -> [Row])?
 
     /// - Parameter title: Empty for a column of buttons.
-    init(_ title: String, isTrailing: Bool = false, @HTMLBuilder cell: @escaping (Row) -> HTML) {
+    public init(_ title: String, isTrailing: Bool = false, @HTMLBuilder cell: @escaping (Row) -> HTML) {
         self.title = title
         self.isTrailing = isTrailing
         self.cell = cell
     }
 
     /// Creates a column whose heading sorts the table.
-    init<Key: Comparable>(
+    public init<Key: Comparable>(
         _ title: String, sortedBy key: @escaping (Row) -> Key, isTrailing: Bool = false,
         @HTMLBuilder cell: @escaping (Row) -> HTML
     ) {
@@ -29,5 +29,5 @@ struct TableColumn<Row> {
     }
 
     /// The value of `?sort=` for this column. With a leading `-`, the order is descending.
-    var key: String { title.lowercased().split(separator: " ").joined(separator: "-") }
+    public var key: String { title.lowercased().split(separator: " ").joined(separator: "-") }
 }

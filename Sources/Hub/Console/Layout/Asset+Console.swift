@@ -1,0 +1,11 @@
+import WebUI
+
+extension Asset {
+    static let style = Asset.stylesheet(adding: [
+        PackageResources.audit_css, PackageResources.clusters_css, PackageResources.diff_css,
+        PackageResources.fleet_css, PackageResources.layers_css, PackageResources.profiles_css,
+        PackageResources.updates_css,
+    ])
+    static let script = Asset.module(adding: [PackageResources.clusters_js, PackageResources.profiles_js])
+    static let all = [style, script, icon]
+}
