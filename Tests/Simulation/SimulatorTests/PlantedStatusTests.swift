@@ -242,6 +242,7 @@ struct PlantedStatusTests {
             ("HostResetting", HostMachine.groupKind), ("NoEligibleMember", HostMachine.groupKind),
             ("WaitingForSuccessor", Machine.groupKind), ("ScaleInRefused", Machine.groupKind),
             ("ApplyingLayer", Deployment.groupKind), ("SystemPodNotReady", Pod.groupKind),
+            ("HeldAtSite", HostMachine.groupKind),
         ])
     func detectsFalseWait(reason: String, kind: GroupKind) {
         let invariants = PlantedBugTests.violated(seeds: 2...9) {

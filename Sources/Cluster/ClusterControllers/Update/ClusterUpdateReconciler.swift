@@ -13,6 +13,7 @@ import Revisions
 ///     Progressing       spec.paused                                   Paused: hosts in progress finish, none starts
 ///     Progressing       a restored hub lacks the approval             Paused, likewise
 ///     Progressing       the maintenance window closes                 Paused, likewise
+///     Progressing       a person at the site holds updates            Paused, likewise
 ///     Progressing       all remaining hosts wait for an absent host   Paused
 ///     Progressing       only a host remains that fails to join        Paused
 ///     Progressing       storage is not ready, and a host has to join  Paused
@@ -124,6 +125,7 @@ public struct ClusterUpdateReconciler: Reconciler {
             status.halt(reason: .kubernetesRefused, message: error, now: context.now)
             return decision.wait(haltWait(rollout, update, error))
         }
+        if !rollout.holds.isEmpty { return hold(rollout, &status, &decision, context.now) }
         if let window = rollout.closedWindow { return waitOutside(window, rollout, context, &status, &decision) }
         status.start(now: context.now)
         if let wait = UpdateEtcdSnapshot(context: context, hosts: rollout.hosts).ensure(&decision) {
@@ -169,6 +171,16 @@ public struct ClusterUpdateReconciler: Reconciler {
                 .outsideWindow, window.text, on: update.key,
                 unblockedBy: "the window opens, or the update is allowed to continue before with "
                     + "`corbel approve \(update.name) -n \(update.namespace) --outside-windows`"))
+    }
+
+    /// Treats the hosts as outside a maintenance window.
+    private func hold(_ rollout: Rollout, _ status: inout UpdateStatus, _ decision: inout Decision, _ now: Timestamp) {
+        rollout.withdraw(tasks: false, &decision)
+        rollout.prepare(&decision)
+        if !rollout.disruptsHosts { status.hold(now: now) }
+        // No event marks the expiry if the hold's host is off.
+        decision.requeue(after: .seconds(30))
+        decision.wait(rollout.holds)
     }
 
     /// Returns the wait for another update. Only one runs at a time, but a halted one does not block.

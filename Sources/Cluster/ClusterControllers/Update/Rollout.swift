@@ -50,6 +50,18 @@ struct Rollout {
         return AwaitedWindow(before: impact, in: cluster, after: scope.updates, now: context.now)
     }
 
+    /// The waits for the holds that keep the next host from going down. A repair ignores them, since the site is down.
+    var holds: [Wait] {
+        let remaining = hosts.filter { $0.stage.isBeforeGate || $0.stage == .awaitingQuorum }
+        guard !context.update.approval.isRepair, remaining.contains(where: \.impact.interruptsHosts) else { return [] }
+        return scope.hostMachines.compactMap { machine -> Wait? in
+            guard let hold = machine.updateHold, hold.isActive(at: context.now) else { return nil }
+            return Wait(
+                .heldAtSite, hold.text(on: machine.hostName), on: machine.key, since: hold.since,
+                unblockedBy: "the hold expires, or is lifted in the local UI of \(machine.hostName)")
+        }
+    }
+
     /// Why a host cannot move to the target's Kubernetes version; `nil` if all can. An earlier update may have taken
     /// the host to a later minor version. Without this check, it would be drained and rebooted only to fail.
     var versionError: String? {

@@ -26,6 +26,12 @@ public struct UpdateStatus {
         set(.approved, .isTrue, .outsideWindow, message, now)
     }
 
+    /// Pauses for a hold. A window that the update has waited for may open meanwhile.
+    mutating func hold(now: Timestamp) {
+        pause(now: now)
+        set(.approved, .isTrue, .approved, "", now)
+    }
+
     mutating func halt(reason: ConditionReason, message: String, now: Timestamp) {
         start(now: now)
         update.phase = .halted

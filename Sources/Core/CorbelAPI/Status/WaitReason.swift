@@ -118,6 +118,8 @@ public enum WaitReason: String, CaseIterable, FieldValue {
     case downtimeNotApproved = "DowntimeNotApproved"
     /// No maintenance window is open.
     case outsideWindow = "OutsideWindow"
+    /// A person at the site holds updates.
+    case heldAtSite = "HeldAtSite"
     /// Another update has to finish first.
     case updateInProgress = "UpdateInProgress"
     /// The update has halted after a failure.

@@ -36,6 +36,7 @@ struct HostFrame: Sendable {
         var page = BasicPage(host.name, section: .hosts, subtitle: subtitle, tabs: tabs) {
             outageNotice
             restartNotice
+            host.holdNotice(now: now)
             content()
         }
         page.status = DisplayStatus(host)

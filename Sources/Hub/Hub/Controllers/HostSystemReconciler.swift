@@ -118,7 +118,10 @@ struct HostSystemReconciler: Reconciler {
 
     /// Returns why the host has not started its task.
     private static func wait(of host: EdgeHost) -> (ConditionReason, String) {
-        switch host.state {
+        if let hold = host.updateHold {
+            return (ConditionReason(named: WaitReason.heldAtSite), hold.text(on: host.name))
+        }
+        return switch host.state {
         case .unapproved, .revoked:
             (ConditionReason(named: host.state), "the host starts once it is approved and not revoked")
         case .maintenance: (ConditionReason(named: host.state), "the host starts once its maintenance has ended")

@@ -20,7 +20,7 @@ struct WaitVerifier {
         .memberRemovalFailed,
         .noEligibleMember, .waitingForSuccessor, .scaleInRefused, .scaleRefused, .siteLeaving, .snapshotFailed,
         .waitingForHosts, .noHosts, .noReachableHost, .hostNotRegistered, .hostNotApproved, .waitingForJoinMaterial,
-        .applyingLayer, .writeRefused, .probeFailed, .systemPodNotReady, .waitingForImages,
+        .applyingLayer, .writeRefused, .probeFailed, .systemPodNotReady, .waitingForImages, .heldAtSite,
     ]
     /// The reasons that no simulation produces yet, or that concern only their own API server. Only the existence of
     /// their subject is checked.
@@ -101,6 +101,10 @@ struct WaitVerifier {
                 AwaitedWindow(before: $0, in: cluster, after: updates, now: clock) == nil
             }
             return isOpen || update.approval.ignoresWindows ? "its hosts may go down now" : nil
+        case .heldAtSite:
+            let machine = world.sites[site].apiServer.snapshot.list(HostMachine.self).first { $0.key == subjectKey }
+            let clock = world.wallClock(of: world.leader(of: site))
+            return machine?.updateHold?.isActive(at: clock) == true ? nil : "it has no hold"
         case .restored: return world.clusterAtHub(site).isRestored ? nil : "the hub has taken it over"
         case .halted:
             guard let update = update(in: snapshot), update.phase != .halted else { return nil }

@@ -45,6 +45,7 @@ extension Script {
         case .drift(let name, let pods): "drift \(name) by \(pods)"
         case .cordon(let host): "cordon \(host)"
         case .uncordon(let host): "uncordon \(host)"
+        case .hold(let host, let length): "hold \(host) for \(text(of: length))"
         }
     }
 
@@ -197,6 +198,8 @@ extension Script {
         case ("drift", 4, let pods?): return .drift(words[1], pods: pods)
         case ("cordon", 2, nil): return .cordon(host: words[1])
         case ("uncordon", 2, nil): return .uncordon(host: words[1])
+        case ("hold", 4, nil):
+            return value(after: "for", in: words).flatMap(duration).map { .hold(host: words[1], for: $0) }
         default: return nil
         }
     }

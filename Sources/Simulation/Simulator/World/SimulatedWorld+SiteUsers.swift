@@ -28,6 +28,7 @@ extension SimulatedWorld {
         case .scale(let pool, let count): scale(pool, to: count, at: site)
         case .cordon(let host): cordon(host, true, at: site)
         case .uncordon(let host): cordon(host, false, at: site)
+        case .hold(let host, let length): hold(on: host, for: length, at: site)
         default: break
         }
     }
@@ -48,6 +49,18 @@ extension SimulatedWorld {
         deployment.json["status"] = present(deployment, at: site)?.json["status"]
         sites[site].apiServer.put(deployment, now: now)
         acknowledge(deployment.key, on: .site(site))
+    }
+
+    private mutating func hold(on host: String, for length: Duration, at site: Int) {
+        let members = sites[site].apiServer.snapshot.list(HostMachine.self)
+        guard let machine = members.first(where: { $0.hostName == host }) else { return }
+        log("a user at \(sites[site].cluster) holds updates on \(host) for \(length.goNotation)")
+        var hold = UpdateHold(json: ["user": "a user", "reason": "stocktaking"])
+        hold.since = now
+        hold.until = now + length
+        sites[site].apiServer.change(HostMachine.self, namespace: machine.namespace, name: machine.name, now: now) {
+            $0.updateHold = hold
+        }
     }
 
     private mutating func cordon(_ host: String, _ isCordoned: Bool, at site: Int) {

@@ -51,4 +51,6 @@ enum UserAction: Sendable, Hashable {
     case scale(pool: String, to: Int)
     case cordon(host: String)
     case uncordon(host: String)
+    /// Hold updates in a host's local UI.
+    case hold(host: String, for: Duration)
 }

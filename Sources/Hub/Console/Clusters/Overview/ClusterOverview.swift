@@ -14,6 +14,7 @@ struct ClusterOverview {
         let explanation = Explanation(cluster.object, updates: cluster.updates, hosts: cluster.hosts, now: cluster.now)
         let waits = explanation.waits.filter { $0.reason != .pendingApproval && !halts.contains($0.message) }
         return cluster.page {
+            for host in cluster.hosts { host.holdNotice(now: cluster.now) }
             for update in open { card(update) }
             WaitList(waits: waits, now: cluster.now).section
             stats

@@ -46,6 +46,8 @@ public struct EdgeHost: TypedResource, JSONView {
         public let outage = Field<HostOutage?>(
             "status.outage", "Set while a control-plane host has found no API server of its site for two minutes.",
             .extensible)
+        public let updateHold = Field<UpdateHold?>(
+            "status.updateHold", "The hold on updates that was set in the host's local UI.", .extensible)
         public let repairStatus = Field<HostTaskStatus?>("status.repair", "The progress of the latest repair.")
         public let restoreRequest = Field<RestoreRequest?>(
             "status.restoreRequest", "The snapshot that the host prepares to start a cluster from. Set by the hub.")
@@ -89,6 +91,8 @@ public struct EdgeHost: TypedResource, JSONView {
             .init("Address", field: fields.address),
             .age,
             .init("Agent", field: fields.agentVersion, wide: true),
+            .init("Held Until", field: UpdateHold.fields.until, in: fields.updateHold, wide: true),
+            .init("Hold Reason", field: UpdateHold.fields.reason, in: fields.updateHold, wide: true),
         ])
 
     /// A reference to the EdgeCluster that has claimed a host.

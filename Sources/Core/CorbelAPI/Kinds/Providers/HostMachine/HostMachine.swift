@@ -45,6 +45,8 @@ public struct HostMachine: TypedResource, JSONView {
             .omitEmpty)
         public let content = Field<ContentStatus?>(
             "status.content", "What a control-plane host keeps for its site.", .extensible)
+        public let updateHold = Field<UpdateHold?>(
+            "status.updateHold", "The hold on updates that was set in the host's local UI.", .extensible)
         public let epoch = Field<Int?>("status.epoch", "The highest epoch that the agent has seen.")
         public let leaseTransitions = Field<Int>(
             "status.leaseTransitions", "The highest number of lease transitions that the agent has seen in that epoch.")
