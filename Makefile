@@ -310,8 +310,9 @@ ifeq ($(SCENARIO),--list)
 e2e:
 	@$(LAB_PYTHON) python3 Tests/EndToEnd/run.py --list
 else
-e2e: lab packages $(if $(filter terraform,$(SCENARIO)),$(TOFU) $(TOFU_PROVIDERS))
-	@$(AS_ROOT) $(WITH_TOFU) python3 Tests/EndToEnd/run.py $(SCENARIO)
+NEEDS_BROWSER := $(filter local-ui,$(SCENARIO))
+e2e: lab packages $(if $(NEEDS_BROWSER),browser) $(if $(filter terraform,$(SCENARIO)),$(TOFU) $(TOFU_PROVIDERS))
+	@$(AS_ROOT) $(WITH_TOFU) $(if $(NEEDS_BROWSER),$(PYTHONS)/Browser/bin/)python3 Tests/EndToEnd/run.py $(SCENARIO)
 endif
 
 # The lab's own tests, and those of the scripts that need root and containerd.

@@ -124,8 +124,10 @@ let package = Package(
         module(
             "Kubernetes/WebUI", ["CorbelAPI", "Digests", "Effects", "HTML", "APIMachinery", "APIServer"],
             resources: [
-.embedInCode("Assets/components.css"), .embedInCode("Assets/console.css"), .embedInCode("Assets/console.js"), .embedInCode("Assets/forms.css"), .embedInCode("Assets/hosts.css"), .embedInCode("Assets/icon.svg"), .embedInCode("Assets/live.js"),
-]),
+                .embedInCode("Assets/components.css"), .embedInCode("Assets/console.css"),
+                .embedInCode("Assets/console.js"), .embedInCode("Assets/forms.css"), .embedInCode("Assets/hosts.css"),
+                .embedInCode("Assets/icon.svg"), .embedInCode("Assets/live.js"),
+            ]),
 
         module("Content/Bundles", ["CorbelAPI", "Digests", "Effects", "PKI", "ContentStore", "ImageFormat", "OCI"]),
         module("Content/ContentStore", ["CorbelAPI", "Digests", "Effects", "OCI"]),
@@ -186,9 +188,10 @@ let package = Package(
             "Host/HostAgent",
             [
                 "CorbelAPI", "Digests", "Effects", "PKI", "APIMachinery", "APIServer", "ControlLoop",
-                "ControllerRuntime", "HTTPServer", "KubeClient", "ResourceClient", "Bundles", "ContentStore",
+                "ControllerRuntime", "HTTPServer", "KubeClient", "ResourceClient", "WebUI", "Bundles", "ContentStore",
                 "ImageFormat", "OCI", "Registry", "RegistryClient", "Snapshots", "ClusterControllers", "HubSync",
-                "Revisions", "CloudConfig", "Datastores", "Distributions", "HostDisk", "HostStateMachine", logging,
+                "Revisions", "CloudConfig", "Datastores", "Distributions", "HostDisk", "HostStateMachine", "LocalUI",
+                logging,
             ]),
         module("Host/HostDisk", ["CorbelAPI", "Digests", "Effects", "HostStateMachine"]),
         module("Host/HostLinux", ["CorbelAPI", "Digests", "Effects", "HostDisk", "HostStateMachine"]),
@@ -215,6 +218,12 @@ let package = Package(
                 .embedInCode("Assets/tmpfiles-kubelet.conf"), .embedInCode("Assets/wait-online.conf"),
                 .embedInCode("Assets/watchdog.conf"),
             ]),
+        module(
+            "Host/LocalUI",
+            [
+                "CorbelAPI", "Digests", "Effects", "HTML", "PKI", "APIMachinery", "APIServer", "HTTPServer", "WebUI",
+                "OCI", "Revisions", logging,
+            ]),
 
         module("Hub/Accounts", ["CorbelAPI", "Effects", "APIMachinery", "ResourceClient"]),
         module("Hub/Administration", ["CorbelAPI", "Effects", "Audit"]),
@@ -228,7 +237,10 @@ let package = Package(
                 "Administration", "Audit", "Diagnostics", "HostRegistration",
             ],
             resources: [
-                .embedInCode("Assets/audit.css"), .embedInCode("Assets/clusters.css"), .embedInCode("Assets/clusters.js"), .embedInCode("Assets/diff.css"), .embedInCode("Assets/fleet.css"), .embedInCode("Assets/layers.css"), .embedInCode("Assets/profiles.css"), .embedInCode("Assets/profiles.js"), .embedInCode("Assets/updates.css"),
+                .embedInCode("Assets/audit.css"), .embedInCode("Assets/clusters.css"),
+                .embedInCode("Assets/clusters.js"), .embedInCode("Assets/diff.css"), .embedInCode("Assets/fleet.css"),
+                .embedInCode("Assets/layers.css"), .embedInCode("Assets/profiles.css"),
+                .embedInCode("Assets/profiles.js"), .embedInCode("Assets/updates.css"),
             ]),
         module(
             "Hub/Diagnostics",
@@ -411,9 +423,11 @@ let package = Package(
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "APIMachinery", "APIServer", "ControlLoop",
                 "ControllerRuntime", "HTTPServer", "KubeClient", "ResourceClient", "ResourceStore", "Bundles",
-                "ContentStore", "ImageFormat", "OCI", "Registry", "RegistryClient", "ClusterControllers", "HubSync",
+                "WebUI", "ContentStore", "ImageFormat", "OCI", "Registry", "RegistryClient", "ClusterControllers",
+                "HubSync",
                 "Revisions", "CloudConfig", "Datastores", "Distributions", "HostAgent", "HostDisk", "HostLinux",
-                "HostStateMachine", "HostRegistration", "Simulator", "TestKubernetes", "TestSupport", logging,
+                "HostStateMachine", "LocalUI", "HostRegistration", "Simulator", "TestKubernetes", "TestSupport",
+                logging,
             ]),
         tests("Host/HostDiskTests", ["CorbelAPI", "Digests", "Effects", "EffectsLinux", "HostDisk", "TestSupport"]),
         tests(
@@ -429,6 +443,7 @@ let package = Package(
                 "CorbelAPI", "Effects", "EffectsLinux", "PKI", "ImageFormat", "OCI", "HostDisk", "ImageBuilder",
                 "TestSupport",
             ]),
+        tests("Host/LocalUITests", ["CorbelAPI", "Effects", "APIServer", "LocalUI", "TestSupport", logging]),
         tests("Hub/AuditTests", ["CorbelAPI", "Effects", "APIServer", "Audit", "TestSupport", logging]),
         tests(
             "Hub/ConsoleTests",

@@ -82,6 +82,7 @@ extension Layering {
 
             pure("CloudConfig"), pure("Distributions"), pure("HostStateMachine"),
             shell("Datastores"), shell("HostAgent"), shell("HostDisk"), shell("HostLinux"), shell("ImageBuilder"),
+            shell("LocalUI"),
 
             shell("Administration"), shell("Accounts"), shell("Identity", and: ["Dispatch"]),
             shell("Diagnostics"),

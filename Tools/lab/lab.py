@@ -55,11 +55,17 @@ class Lab:
         self.hub.publish(systems.kubernetes())
         self.hub.corbel("apply", "-f", PACKS)
 
-    def add_host(self, system: systems.System | None = None, token: str | None = None) -> Host:
-        """Switches on a new host, by default with the first system and a new token. It registers by itself."""
+    def add_host(self, system: systems.System | None = None, token: str | None = None,
+                 user_data: dict | None = None) -> Host:
+        """Switches on a new host, by default with the first system and a new token. It registers by itself.
+
+        With `user_data`, it configures itself from that instead, as after an installation."""
         host = Host(len(self.hosts) + 1, self.directory, self._groups)
         self.hosts[host.name] = host
-        host.disk.create(system or systems.system(FIRST_VERSION), self._files(host, token))
+        files = {"user-data.json": json.dumps(user_data)} if user_data else self._files(host, token)
+        files["machine/etc/hostname"] = f"{host.name}\n"
+        files["machine/etc/systemd/network/10-static.network"] = network.networkd_configuration(host.address)
+        host.disk.create(system or systems.system(FIRST_VERSION), files)
         host.power_on()
         return host
 
@@ -73,8 +79,6 @@ class Lab:
             "agent.json": json.dumps(configuration),
             "token": token or self.hub.corbel("token", "create"),
             "hub-ca.pem": self.hub.ca.read_text(),
-            "machine/etc/hostname": f"{host.name}\n",
-            "machine/etc/systemd/network/10-static.network": network.networkd_configuration(host.address),
         }
 
     def wait_until(self, observe: Callable[[], "Observation"], seconds: float, show) -> "Observation":

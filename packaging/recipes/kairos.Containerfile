@@ -5,6 +5,6 @@ FROM $BASE
 ARG PACKAGE_GROUPS="base|kubernetes|dns"
 COPY debian-packages /usr/share/corbel/
 RUN apt-get update \
-    && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends qrencode \
+    && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
         $(grep -E "^[^#].* ($PACKAGE_GROUPS)\$" /usr/share/corbel/debian-packages | cut -d ' ' -f 1) \
     && rm -r /var/lib/apt/lists/*

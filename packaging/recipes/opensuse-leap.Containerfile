@@ -2,7 +2,7 @@
 FROM registry.opensuse.org/opensuse/leap:15.6
 RUN zypper --non-interactive install --no-recommends \
         systemd systemd-network udev dbus-1 kmod util-linux e2fsprogs dosfstools shadow iproute2 findutils grep sed \
-        util-linux-systemd ca-certificates ca-certificates-mozilla curl logrotate \
+        util-linux-systemd ca-certificates ca-certificates-mozilla curl logrotate pam \
         containerd containerd-ctr runc cni-plugins iptables nftables conntrack-tools ethtool socat bind-utils \
         kernel-default dracut openssh-server qrencode sudo timezone zstd \
     && zypper clean --all \

@@ -31,15 +31,7 @@ public struct Agent: Sendable {
     public func run(until shutdown: Signal = Signal()) async throws {
         let isStarted = Signal()
         try await runTogether([
-            {
-                guard let localManagement else { return await Signal().wait() }
-                try await localManagement.run()
-            },
-            {
-                let (services, facts) = try await start()
-                isStarted.send()
-                try await services.run(from: facts, until: shutdown)
-            },
+            { try await start(isStarted, until: shutdown) },
             {
                 await shutdown.wait()
                 // Once the services run, they end by themselves.
@@ -48,29 +40,61 @@ public struct Agent: Sendable {
         ])
     }
 
-    /// Reads the state of the host and registers it, which may wait for the hub indefinitely.
-    private func start() async throws -> (AgentServices, HostFacts) {
-        let record = HostRecordFiles(directory: configuration.dataDirectory, files: effects.files)
-        try await record.prepare()
-        let facts = try await HostFactsReader(effects: effects, record: record, address: configuration.address).facts()
+    /// Runs what needs no hub at once, and the rest when the host has registered.
+    private func start(_ isStarted: Signal, until shutdown: Signal) async throws {
+        let hub = HubLink(configuration, effects: effects, logger: logger)
+        let host = AgentHost(configuration: configuration, effects: effects, hub: hub, logger: logger)
+        if try await HostReset(host: host).performIfRequested(removingKubernetes: { try await leaveCluster(host) }) {
+            logger.notice("rebooting after a reset")
+            try await effects.power.reboot()
+            return await Signal().wait()
+        }
+        let facts = try await host.prepare()
         logger.notice("booted", metadata: ["slot": "\(facts.booted.rawValue)"])
+        try await runTogether([
+            host.run,
+            {
+                guard let localManagement else { return await Signal().wait() }
+                try await localManagement.run()
+            },
+            {
+                let services = try await register(host)
+                isStarted.send()
+                try await services.run(from: facts, until: shutdown)
+            },
+        ])
+    }
+
+    /// Registers the host, which may wait for the hub indefinitely.
+    private func register(_ host: AgentHost) async throws -> AgentServices {
+        // Pairing restarts the agent.
+        if configuration.hubURL.isEmpty { await Signal().wait() }
         await localManagement?.follower.registered.wait()
         try Task.checkCancellation()
-        let hub = HubLink(configuration, effects: effects, logger: logger)
-        let site = SiteStore(directory: configuration.dataDirectory, files: effects.files, logger: logger)
-        try await hub.use(site.record().confirmed.laidForHub(over: site.ownProperties()))
-        let screen = RegistrationScreen(effects: effects, logger: logger)
-        let labels = await site.userData()?.registration.labels ?? [:]
-        let registration = try await hub.register(labels: labels) { await screen.show($0) }
-        await screen.showSuccess(of: registration)
+        let labels = await host.site.userData()?.registration.labels ?? [:]
+        let registration = try await host.hub.register(labels: labels) { status in
+            host.state.change { $0.registration = status }
+        }
         logger.notice(
             "registered with the hub",
             metadata: ["namespace": "\(registration.namespace)", "host": "\(registration.name)"])
-        var services = AgentServices(
-            configuration: configuration, effects: effects, record: record, hub: hub, registration: registration,
-            logger: logger)
+        var services = makeServices(host, registration)
         services.localManagement = localManagement
-        return (services, facts)
+        await host.attach(services.link, power: services.effects.power)
+        return services
+    }
+
+    private func leaveCluster(_ host: AgentHost) async throws {
+        let identity = HostIdentityStore(directory: configuration.dataDirectory, files: effects.files)
+        guard try await identity.registration() != nil else { return }
+        let executor = makeServices(host, try await host.hub.register()).executor
+        _ = try await executor.perform(.resetHost, isLeavingCluster: true) { _ in }
+    }
+
+    private func makeServices(_ host: AgentHost, _ registration: HostRegistrationRecord) -> AgentServices {
+        AgentServices(
+            configuration: configuration, effects: effects, record: host.record, hub: host.hub,
+            registration: registration, logger: logger)
     }
 
     /// Releases the site's endpoint address, if the host still has it. Call it after ``run(until:)`` has ended, from a
@@ -205,7 +229,6 @@ private struct AgentServices: Sendable {
             { try await supervise("user data", UserDataFollower(executor: executor) { await link.machine }.run) },
             { try await supervise("inventory reporter", inventory.run) },
             { try await supervise("request handler", requests.run) },
-            { try await supervise("site properties", siteProperties.run) },
             { try await manageSystem(send) },
             manageRestores,
             {
@@ -335,17 +358,6 @@ private struct AgentServices: Sendable {
             configuration: configuration, effects: effects, record: record, access: access, link: link, logger: logger)
     }
 
-    private var siteProperties: SitePropertyKeeper {
-        SitePropertyKeeper(
-            address: configuration.address, effects: effects,
-            store: SiteStore(directory: configuration.dataDirectory, files: effects.files, logger: logger), hub: hub,
-            isMember: { [record] in try await record.settings() != nil },
-            isBusy: { [link] in
-                guard let phase = await link.report?.task?.phase else { return false }
-                return [.applying, .rebooting, .validating].contains(phase)
-            }, logger: logger)
-    }
-
     private var settings: SettingsReader {
         SettingsReader(
             configuration: configuration, record: record,
@@ -358,7 +370,7 @@ private struct AgentServices: Sendable {
             })
     }
 
-    private var executor: ActionExecutor {
+    var executor: ActionExecutor {
         let images = ImageDownloader(cache: cache, effects: effects)
         return ActionExecutor(
             configuration: configuration, effects: effects, record: record, images: images, settings: settings,

@@ -61,9 +61,9 @@ struct DesiredSite {
         guard let result else {
             return make(.unknown, .trying, "the host tries the properties as soon as no task is disrupting it")
         }
-        guard hasFailed else { return make(.isTrue, ConditionReason(named: result), "") }
-        let remedy = "correct the properties, or give the annotation \(SiteAssignment.retryAnnotation) a new value"
         let reason = String(decoding: outcome.message.utf8.prefix(1000), as: UTF8.self)
+        guard hasFailed else { return make(.isTrue, ConditionReason(named: result), reason) }
+        let remedy = "correct the properties, or give the annotation \(SiteAssignment.retryAnnotation) a new value"
         return make(.isFalse, ConditionReason(named: result), "\(reason); the previous properties apply; \(remedy)")
     }
 }

@@ -39,11 +39,11 @@ public struct HTTPServer: Service {
         public var bodyLimit: Int
         /// The memory budget for the requests of all connections, in bytes. Responses have a second budget of the same
         /// size.
-        var memoryBudget = 256 << 20
+        public var memoryBudget = 256 << 20
         /// Paces the TLS handshakes. Set it to read its count; otherwise the server creates its own.
         public var handshakes: HandshakeQueue?
         /// The maximum number of open connections.
-        var connectionLimit = ConnectionLimit.fitting(openFiles: OpenFileLimit.current)
+        public var connectionLimit: Int = ConnectionLimit.fitting(openFiles: OpenFileLimit.current)
 
         public init(
             host: String, port: Int, certificate: [UInt8], privateKey: [UInt8], clientCAs: [[UInt8]],
@@ -208,7 +208,8 @@ extension HTTPServer.Configuration {
             // Clients do not read from idle pooled connections, so they never acknowledge the TLS `close_notify`.
             tls.shutdownTimeout = TimeAmount(HTTPServer.shutdownGracePeriod)
             tls.applicationProtocols = ["h2", "http/1.1"]
-            tls.certificateVerification = .optionalVerification
+            // A browser would otherwise offer its user certificates of which none is accepted.
+            tls.certificateVerification = clientCAs.isEmpty ? .none : .optionalVerification
             let cas = try clientCAs.flatMap { try NIOSSLCertificate.fromPEMBytes($0) }
             tls.trustRoots = .certificates(cas)
             return tls

@@ -17,7 +17,9 @@ public struct PageFrame: Sendable {
     /// - Parameters:
     ///   - sidebar: `nil` for a page that stands alone, such as the sign-in.
     ///   - notice: The result of the action that has led here; empty if there is none.
-    public func document(_ title: String, theme: String = "system", sidebar: HTML?, notice: String, main: HTML) -> [UInt8] {
+    public func document(
+        _ title: String, theme: String = "system", sidebar: HTML?, notice: String, main: HTML
+    ) -> [UInt8] {
         let html = HTML("html", Attribute("lang", "en"), Attribute("data-theme", theme)) {
             head(title)
             HTML("body", .class(sidebar == nil ? "standalone" : "with-sidebar")) {

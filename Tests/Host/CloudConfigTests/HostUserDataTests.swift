@@ -58,7 +58,7 @@ struct HostUserDataTests {
     @Test(
         "A key without an effect has a warning",
         arguments: [
-            ("stylus: {localUI: {port: 1}}", "stylus.localUI"),
+            ("stylus: {localUI: {port: 1}, includeTui: true}", "stylus.includeTui"),
             ("stylus: {site: {caCerts: [todo]}}", "stylus.site.caCerts[0]"),
             ("{stylus: {site: {name: a}}, corbel: {name: b}}", "stylus.site.name"),
             (

@@ -43,10 +43,12 @@ struct AgentConfigurationTests {
 
     @Test("All missing fields are reported at once")
     func reportsAllMissingFields() {
-        let error = #expect(throws: StatusError.self) { try AgentConfiguration(json: ["name": "host-1"]) }
+        let error = #expect(throws: StatusError.self) {
+            try AgentConfiguration(json: ["name": "host-1", "hub": ["url": "https://hub"]])
+        }
         #expect(
             Set(error?.causes.map(\.field) ?? []) == [
-                "address", "dataDirectory", "hub.url", "hub.caFile",
+                "address", "dataDirectory", "hub.caFile",
             ])
     }
 }

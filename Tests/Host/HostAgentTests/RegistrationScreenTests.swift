@@ -26,7 +26,11 @@ struct RegistrationScreenTests {
         await RegistrationScreen(effects: effects, logger: host.logger).show(
             RegistrationStatus(
                 state: state, name: name, project: "shops", address: TestHost.address,
-                hubURL: "https://hub.example.com:7443", code: PairingCode(ofKey: Self.digits), hasToken: hasToken))
+                hubURL: "https://hub.example.com:7443", code: PairingCode(ofKey: Self.digits), hasToken: hasToken,
+                localUI: [
+                    ScreenFact("Local UI", "https://192.0.2.11:5080"),
+                    ScreenFact("SHA-256", String(repeating: "f", count: 64)),
+                ]))
         let text = try #require(host.files.texts[RegistrationScreen.path]).trimmingPrefix(
             RegistrationScreen.clearScreen)
         let lines = text.split(separator: "\n", omittingEmptySubsequences: false).map { String($0) }
@@ -67,7 +71,7 @@ struct RegistrationScreenTests {
         state: RegistrationStatus.State, name: String, hasToken: Bool, text: String, hasQRCode: Bool
     ) async throws {
         let lines = try await lines(of: state, name: name, hasToken: hasToken)
-        for part in [text, "3f5a-91c2-07be-44d1-a8e0", TestHost.address] {
+        for part in [text, "3f5a-91c2-07be-44d1-a8e0", TestHost.address, ":5080"] {
             #expect(lines.contains { $0.contains(part) }, "\(part)")
         }
         let url = "https://hub.example.com:7443/hosts/shops/\(name)/pair/\(Self.digits)"

@@ -67,7 +67,7 @@ struct TestHost {
         httpClient = ScriptedHTTPClient(responses)
         configuration = try AgentConfiguration(json: [
             "name": .string(Self.name), "address": .string(Self.address), "dataDirectory": "/var/lib/corbel",
-            "hub": ["url": "https://hub.example:7443", "caFile": "/etc/corbel/hub-ca.pem"],
+            "hub": ["url": "https://hub.example:7443", "caFile": "/etc/corbel/hub-ca.pem"], "localUIPort": 0,
         ])
     }
 

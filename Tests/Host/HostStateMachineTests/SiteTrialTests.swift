@@ -76,6 +76,28 @@ struct SiteTrialTests {
         #expect(trial.record.trial == nil && trial.record.outcome.result == .rolledBack)
     }
 
+    @Test("A local change stays only if a browser confirms it", arguments: [false, true])
+    func triesLocalChange(isConfirmed: Bool) {
+        var trial = SiteTrial(SiteRecord(), own: SiteProperties(), address: Self.address)
+        var probe = SiteTrial.Probe(addresses: [:], hubFailure: nil, isMember: false)
+        _ = trial.handle(.edited(SiteProperties(json: Self.dns), isMember: false), now: .zero)
+        #expect(trial.handle(.probed(probe), now: SiteTrial.timeout) == [.awaitConfirmation])
+        probe.isConfirmed = isConfirmed
+        _ = trial.handle(.probed(probe), now: SiteTrial.confirmationTimeout)
+        let record = SiteRecord(json: trial.record.json)
+        #expect(record.trial == nil && record.outcome == SiteOutcome())
+        #expect(record.confirmed.laid(over: SiteProperties()).nameservers.isEmpty == !isConfirmed)
+    }
+
+    @Test("A local property applies until the hub gives it a new value")
+    func prefersLaterChange() {
+        var previous = Self.assignment(["ntpServers": ["a"], "searchDomains": ["a"]])
+        previous.local = SiteProperties(json: ["ntpServers": ["local"], "searchDomains": ["local"]])
+        let next = Self.assignment(["ntpServers": ["a"], "searchDomains": ["b"]]).succeeding(previous)
+        let properties = next.laid(over: SiteProperties())
+        #expect(properties.ntpServers == ["local"] && properties.searchDomains == ["b"])
+    }
+
     @Test("A hub in one of the cluster's networks is still reached through the proxy")
     func keepsProxyForHub() {
         var assignment = Self.assignment(["proxy": ["httpProxy": "http://proxy:3128"]])

@@ -27,6 +27,8 @@ public enum HubMessage: Sendable, Hashable {
     public static let sessionPath = "/registration/v1alpha1/session"
     /// A host sends an empty `POST` here, and gets 204.
     public static let heartbeatPath = "/registration/v1alpha1/heartbeat"
+    /// Where anybody gets the hub's CA and its time.
+    public static let caPath = "/registration/v1alpha1/ca"
 
     /// The kinds whose changes the hub reports. A host may cache no others.
     public static let reportedKinds = [

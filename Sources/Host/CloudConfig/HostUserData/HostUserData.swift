@@ -13,6 +13,8 @@ public struct HostUserData: Sendable {
     public let registration: Registration
     /// The site properties. The credentials of the proxy are in its URL.
     public let site: SiteProperties
+    /// The port of the local UI; 0 turns it off, and `nil` stands for the default.
+    public let localUIPort: Int?
     public let install: InstallOptions
     /// The rest of the document, for ``UserData``, which validates it.
     public let cloudConfig: JSONValue
@@ -62,6 +64,7 @@ public struct HostUserData: Sendable {
         let site = SiteProperties(json: corbel["site"] ?? [:])
         let siteCAs = site.caCertificates.isEmpty ? nil : site.certificates.joined()
         self.site = site
+        localUIPort = corbel["localUI", "port"]?.intValue
         registration = Registration(
             hubURL: corbel["hub", "url"]?.stringValue, ca: corbel["hub", "ca"]?.stringValue ?? siteCAs,
             token: corbel["hub", "token"]?.stringValue, project: corbel["project"]?.stringValue,
@@ -122,7 +125,7 @@ public struct HostUserData: Sendable {
                 ]),
             "project": .name(""), "name": .name(""), "prefix": Schema.name("").length(1...20), "labels": .strings(""),
             "idPaths": Schema.array("", of: Schema(.string).matching("^/.+$", "an absolute path")).items(0...8),
-            "site": SiteProperties.fieldSchema,
+            "site": SiteProperties.fieldSchema, "localUI": .object("", ["port": .integer("", 0...65535)]),
             "managementMode": .string("", oneOf: ["central", "local"]),
         ])
 

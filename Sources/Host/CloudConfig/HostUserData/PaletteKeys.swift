@@ -36,8 +36,8 @@ struct PaletteKeys {
     private static let withoutEffect: [(keys: [String], reason: String)] = [
         (["debug", "trace"], "set logLevel in the agent's configuration"),
         (
-            ["localUI", "disablePasswordUpdate", "disableTui", "includeTui", "featureGate", "enableMultiNode"],
-            "hosts have no user interface of their own"
+            ["disablePasswordUpdate", "disableTui", "includeTui", "featureGate", "enableMultiNode"],
+            "the port is the only option of the local UI"
         ),
         (["path"], "the agent's data is in /var/lib/corbel"),
         (["vip"], "spec.network.controlPlaneEndpoint of the EdgeCluster decides whether there is a virtual IP"),
@@ -63,7 +63,8 @@ struct PaletteKeys {
 
     private mutating func read(_ value: JSONValue, at path: String) {
         switch path.dropFirst("stylus.".count) {
-        case "site", "site.network": readFields(of: value, at: path)
+        case "site", "site.network", "localUI": readFields(of: value, at: path)
+        case "localUI.port": set(["localUI", "port"], value, from: path)
         case "site.paletteEndpoint":
             set(["hub", "url"], value.mappingText { $0.contains("://") ? $0 : "https://\($0)" }, from: path)
         case "site.edgeHostToken": set(["hub", "token"], value, from: path)

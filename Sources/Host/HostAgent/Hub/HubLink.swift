@@ -126,7 +126,7 @@ actor HubLink {
         try await store.save(fresh)
     }
 
-    private func pairingCode() async throws -> PairingCode {
+    func pairingCode() async throws -> PairingCode {
         PairingCode(ofKey: try await store.key(logger: logger).publicKeyDigest)
     }
 
@@ -147,7 +147,7 @@ actor HubLink {
             caBundle: caBundle, certificate: record.certificate.bytes, privateKey: try key.pem.bytes)
     }
 
-    private func caBundle() async throws -> [UInt8] {
+    func caBundle() async throws -> [UInt8] {
         try await RecoverableFile(configuration.caFile, files: files).read(limit: 64 << 10, logger: logger) {
             _ = try CertificateInfo.roots(in: PEM(bytes: $0))
         }

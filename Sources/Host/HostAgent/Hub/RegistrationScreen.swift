@@ -1,11 +1,13 @@
 import CorbelAPI
 import Effects
+import LocalUI
 import Logging
+import WebUI
 
-/// Shows a ``RegistrationStatus`` above the login prompt of every console.
+/// Shows a ``RegistrationStatus``, or else the state of the host, above the login prompt of every console.
 ///
-/// agetty prints the text again whenever it has changed. It contains the time, so a screen that other messages have
-/// scrolled is restored within about a minute.
+/// agetty prints the text again whenever it has changed. During the registration it contains the time, so a screen
+/// that other messages have scrolled is restored within about a minute.
 actor RegistrationScreen {
     static let path = "/run/corbel.issue"
     /// The system's link to ``path``. Most versions of agetty ignore `/run/issue.d` if there is an `/etc/issue`.
@@ -26,10 +28,20 @@ actor RegistrationScreen {
         await show(status.lines(qrCode: await qrCode(of: status.approvalURL), now: effects.time.now))
     }
 
-    /// Replaces the status, if one was shown since the boot.
-    func showSuccess(of registration: HostRegistrationRecord) async {
-        guard (try? await effects.files.exists(Self.path)) == true else { return }
-        await show(["Corbel: \(registration.name) has registered in the project \(registration.namespace).", ""])
+    /// Shows the state of a host that has registered, or has no hub.
+    func show(_ status: LocalStatus, localUI: [ScreenFact]) async {
+        let host = status.host
+        var facts = [ScreenFact("Address", host.address ?? "")] + localUI
+        if status.canPair { facts.append(ScreenFact("Code", status.pairingCode?.description ?? "")) }
+        for slot in Slot.allCases {
+            let content = slot == .a ? host.slots?.a : host.slots?.b
+            let note = slot == host.slots?.booted ? " (booted)" : ""
+            facts.append(ScreenFact("Slot \(slot.rawValue)", (content?.version ?? "empty") + note))
+        }
+        facts += status.parts.map { ScreenFact($0.name, "\($0.status.label). \($0.status.detail.prefix(160))") }
+        if let hold = host.updateHold { facts.append(ScreenFact("Updates", hold.text(on: host.name))) }
+        let lines = ScreenFact.lines(host.name, facts, width: RegistrationStatus.width) + [""]
+        await show(Array(lines.prefix(RegistrationStatus.height)))
     }
 
     private func show(_ lines: [String]) async {

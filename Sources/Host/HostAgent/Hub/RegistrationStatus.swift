@@ -10,7 +10,7 @@ struct RegistrationStatus: Sendable, Hashable {
     }
 
     // The login prompt needs the last line, and a character in the last column may wrap.
-    private static let (width, height) = (79, 24)
+    static let (width, height) = (79, 24)
     /// The width that a pairing code needs, with its label.
     private static let minimumTextWidth = 33
 
@@ -22,6 +22,8 @@ struct RegistrationStatus: Sendable, Hashable {
     var hubURL: String
     var code: PairingCode
     var hasToken: Bool
+    /// The address of the local UI, and the fingerprint of its certificate.
+    var localUI: [ScreenFact] = []
 
     /// The page of the console that approves the host; `nil` if an approval would not help. Until the hub has
     /// responded, a host with a token knows neither its project nor whether it needs an approval.
@@ -52,14 +54,10 @@ struct RegistrationStatus: Sendable, Hashable {
 
     private func text(width: Int, hasQRCode: Bool, now: Timestamp) -> [String] {
         let facts = [
-            ("Host     ", name), ("Code     ", code.description), ("Address  ", address), ("Hub      ", hubURL),
-            ("Time     ", now.rfc3339.prefix(16).replacing("T", with: " ") + " UTC"),
+            ScreenFact("Host", name), ScreenFact("Code", code.description), ScreenFact("Address", address),
+            ScreenFact("Hub", hubURL), ScreenFact("Time", now.rfc3339.prefix(16).replacing("T", with: " ") + " UTC"),
         ]
-        var lines = ["Corbel: \(title)", ""]
-        for (label, value) in facts {
-            let wrapped = Self.wrap(value, to: width - label.count)
-            lines += wrapped.enumerated().map { ($0 == 0 ? label : String(repeating: " ", count: label.count)) + $1 }
-        }
+        let lines = ScreenFact.lines(title, facts + localUI, width: width)
         var paragraphs: [String] = []
         if approvalURL != nil {
             paragraphs.append(
@@ -70,29 +68,14 @@ struct RegistrationStatus: Sendable, Hashable {
         if case .failed(let reason, let message) = state, hasToken || reason != .unauthorized {
             paragraphs.append(message)
         }
-        return Array((lines + paragraphs.flatMap { [""] + Self.wrap($0, to: width) }).prefix(Self.height))
+        return Array((lines + paragraphs.flatMap { [""] + ScreenFact.wrap($0, to: width) }).prefix(Self.height))
     }
 
-    private var title: String {
+    var title: String {
         switch state {
         case .unapproved, .failed(.unauthorized, _): "waiting for approval"
         case .failed(.conflict, _), .failed(.forbidden, _), .failed(.badRequest, _): "refused by the hub"
         case .failed: "cannot reach the hub"
         }
-    }
-
-    /// Breaks a text into lines, between words where possible. The text may come from the network, so it loses
-    /// everything that a terminal or agetty would interpret.
-    private static func wrap(_ text: String, to width: Int) -> [String] {
-        let words = text.utf8.split { !(0x21...0x7E).contains($0) || $0 == UInt8(ascii: "\\") }
-        var lines: [String] = []
-        for word in words.map({ String(decoding: $0, as: UTF8.self) }) {
-            if let last = lines.last, last.count + 1 + word.count <= width {
-                lines[lines.count - 1] += " " + word
-            } else {
-                lines += stride(from: 0, to: word.count, by: width).map { String(word.dropFirst($0).prefix(width)) }
-            }
-        }
-        return lines
     }
 }

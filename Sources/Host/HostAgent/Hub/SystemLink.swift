@@ -8,7 +8,7 @@ import PKI
 import ResourceClient
 
 /// Passes on the standalone task or the repair that the hub pushes, and reports its progress, the
-/// host's slots and an outage of its site to the EdgeHost.
+/// host's slots, its hold on updates and an outage of its site to the EdgeHost.
 actor SystemLink {
     /// What the EdgeHost shows of a ``HostReport``.
     struct Status: Sendable, Hashable {
@@ -17,6 +17,7 @@ actor SystemLink {
         var task: HostTaskStatus?
         var outage: HostOutage?
         var repair: HostTaskStatus?
+        var hold: UpdateHold?
 
         /// The hub limits the size of the status, and all hosts without a cluster share a budget for writes.
         init(_ report: HostReport, taskID: String?, refusal: HostTaskStatus?) {
@@ -62,7 +63,12 @@ actor SystemLink {
     func run(settings: SettingsReader, _ send: @Sendable (HostEvent) -> Void) async throws {
         var known: HostSpec?
         while true {
-            let spec = hub.session.value.instructions.map { HostSpec(task: $0.task) }
+            var spec = hub.session.value.instructions.map { HostSpec(task: $0.task) }
+            // As in maintenance, a task that is withdrawn before its gate starts again afterwards.
+            if await machine.updateHold != nil, let task = spec?.task, !task.isRepair {
+                taskID = task.id
+                spec = HostSpec()
+            }
             if let spec, spec != known, await prepare(spec.task, in: settings) {
                 known = spec
                 if let task = spec.task, !task.isRepair { taskID = task.id }
@@ -114,13 +120,15 @@ actor SystemLink {
     private func deliver() async {
         guard let version = hub.session.value.hostVersion else { return }
         guard time.uptime >= pausedUntil, let report = await machine.report else { return }
-        let status = Status(report, taskID: taskID, refusal: refusal)
+        var status = Status(report, taskID: taskID, refusal: refusal)
+        status.hold = await machine.updateHold
         if let delivered, delivered == (status, version) { return }
         do {
             let client = await hub.cachingClient()
             let stored = EdgeHost(try await client.get(key))
             var host = stored
             host.slots = status.slots
+            host.updateHold = status.hold
             host.outage = status.outage
             host.repairStatus = status.repair
             if let task = status.task { host.taskStatus = task }

@@ -2,6 +2,7 @@ import CloudConfig
 import CorbelAPI
 public import Effects
 import HostDisk
+import LocalUI
 public import Logging
 
 /// Turns the user data of a new host into the agent's configuration.
@@ -19,6 +20,7 @@ public struct FirstBoot: Sendable {
     private let time: any TimeSource
     private let logger: Logger
 
+    private var path: String { "\(directory)/agent.json" }
     private var installerPath: String { "\(directory)/\(DiskContent.installerUserDataFile)" }
     private var userDataPath: String { "\(directory)/\(DiskContent.userDataFile)" }
 
@@ -48,19 +50,30 @@ public struct FirstBoot: Sendable {
     }
 
     /// Writes `agent.json`, the hub's CA, the token and the host name, once the host has an address. Does nothing on a
-    /// host that has a configuration, or no user data.
+    /// host whose configuration names a hub, or that has no user data. Until then, the machine may move to another
+    /// network, or get a `cidata` volume.
     public func configure() async throws {
-        let path = "\(directory)/agent.json"
         guard try await files.exists(userDataPath) else { return }
+        var configuration: JSONValue = [:]
         // Without agent.json, the agent uses its copy, with the name and the address that the host already has.
         if try await RecoverableFile(path, files: files).exists() {
-            // A power cut may have come before the last step.
-            if try await files.exists(installerPath) { try await removeTokenFromUserData() }
-            return
+            guard let saved = try? await document(at: path), Self.lacksHub(saved) else {
+                // A power cut may have come before the last step.
+                if try await files.exists(installerPath) { try await removeTokenFromUserData() }
+                return
+            }
+            configuration = saved
         }
-        let userData = try await document(at: userDataPath)
-        let registration = try HostUserData(userData).registration
-        var configuration = try await configureHub(registration)
+        let userData = try HostUserData(try await document(at: userDataPath))
+        let registration = userData.registration
+        if let port = userData.localUIPort { configuration["localUIPort"] = JSONValue(port) }
+        if registration.isLocal {
+            configuration["managementMode"] = "local"
+        } else if let url = registration.hubURL, let ca = registration.ca {
+            try await setHub(url, ca: ca, token: registration.token, project: registration.project, in: &configuration)
+        } else {
+            logger.warning("the user data lacks corbel.hub.url or corbel.hub.ca: pair this host in its local UI")
+        }
         let address = try await address()
         var ids: [String] = []
         for path in registration.idPaths { ids.append(await text(at: path)) }
@@ -71,27 +84,50 @@ public struct FirstBoot: Sendable {
         configuration["address"] = .string(address.ip)
         configuration["dataDirectory"] = .string(directory)
         try await setHostName(name)
-        try await files.writeDurably(path, Array((configuration.prettyText + "\n").utf8), mode: 0o600)
-        try await removeTokenFromUserData()
+        try await save(configuration)
+        if !Self.lacksHub(configuration) { try await removeTokenFromUserData() }
         logger.notice("configured a new host", metadata: ["name": "\(name)", "address": "\(address.ip)"])
     }
 
-    /// Writes the hub's CA and the token, and returns the fields of the configuration that lead to the hub.
-    private func configureHub(_ registration: HostUserData.Registration) async throws -> JSONValue {
-        if registration.isLocal { return ["managementMode": "local"] }
-        guard let url = registration.hubURL, let ca = registration.ca else {
-            logger.error("this machine does not know its hub: plug in the site's USB stick or CD (cidata), and restart")
-            try await time.sleep(for: .seconds(60))
-            throw EffectError(.invalid, "\(userDataPath) needs corbel.hub.url and corbel.hub.ca")
-        }
-        var configuration: JSONValue = ["hub": ["url": .string(url), "caFile": .string("\(directory)/hub-ca.pem")]]
-        configuration["namespace"] = registration.project.map { .string($0) }
-        try await files.writeDurably("\(directory)/hub-ca.pem", Array(ca.utf8), mode: 0o600)
-        if let token = registration.token {
-            configuration["tokenFile"] = .string("\(directory)/token")
-            try await files.writeDurably("\(directory)/token", Array(token.utf8), mode: 0o600)
-        }
-        return configuration
+    /// Gives the host a hub, from the agent's next start on.
+    func pair(_ pairing: HubPairing, ca: String) async throws {
+        var configuration = try await document(at: path)
+        try await setHub(pairing.url, ca: ca, token: pairing.token, project: pairing.project, in: &configuration)
+        configuration["name"] = .string(pairing.hostName)
+        try await setHostName(pairing.hostName)
+        try await save(configuration)
+    }
+
+    /// Removes the hub from the configuration, so that the next start is like the first.
+    func unpair() async throws {
+        var configuration = try await document(at: path)
+        for key in [["hub", "url"], ["hub", "caFile"], ["tokenFile"], ["namespace"]] { configuration[path: key] = nil }
+        // Only user data would bring the mode back.
+        if try await files.exists(userDataPath) { configuration["managementMode"] = nil }
+        try await save(configuration)
+        for file in ["hub-ca.pem", "hub-ca.pem.last-good", "token"] { try await files.remove("\(directory)/\(file)") }
+    }
+
+    private static func lacksHub(_ configuration: JSONValue) -> Bool {
+        (try? AgentConfiguration(json: configuration))?.hubURL.isEmpty ?? false
+    }
+
+    /// Writes the hub's CA and the token, and sets the fields of the configuration that lead to the hub.
+    private func setHub(
+        _ url: String, ca: String, token: String?, project: String?, in configuration: inout JSONValue
+    ) async throws {
+        let (caFile, tokenFile) = ("\(directory)/hub-ca.pem", "\(directory)/token")
+        configuration["hub", "url"] = .string(url)
+        configuration["hub", "caFile"] = .string(caFile)
+        configuration["namespace"] = project.map { .string($0) }
+        configuration["tokenFile"] = token.map { _ in .string(tokenFile) }
+        try await files.writeDurably(caFile, Array(ca.utf8), mode: 0o600)
+        guard let token else { return try await files.remove(tokenFile) }
+        try await files.writeDurably(tokenFile, Array(token.utf8), mode: 0o600)
+    }
+
+    private func save(_ configuration: JSONValue) async throws {
+        try await files.writeDurably(path, Array((configuration.prettyText + "\n").utf8), mode: 0o600)
     }
 
     /// The agent deletes the token when it has registered, so no other file may keep it.

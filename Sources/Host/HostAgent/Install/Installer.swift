@@ -73,7 +73,9 @@ public struct Installer: Sendable {
             return nil
         }
         if planned.host.registration.hubURL == nil, !planned.host.registration.isLocal {
-            announce("Before this machine starts at its site, plug in the site's USB stick or CD (cidata).")
+            announce(
+                "Before this machine starts at its site, plug in the site's USB stick or CD (cidata).",
+                "Or pair it with a hub in its local UI, whose address its screen will show.")
         }
         announce("CORBEL IS NOW INSTALLED.", Self.instruction(for: planned.host.install.ending))
         return planned.host.install.ending

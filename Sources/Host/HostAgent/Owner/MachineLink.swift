@@ -36,7 +36,7 @@ actor MachineLink {
     /// The newest report on the host, whether it has been delivered or not; `nil` until there is one.
     private(set) var report: HostReport?
     /// The host's health at the last check; `nil` before the first one.
-    private var verdict: HealthVerdict?
+    private(set) var verdict: HealthVerdict?
     private var health = HealthReport()
     private var stageFailure: String?
     /// The state of the host's datastore member; `nil` if it is unreachable.
@@ -49,6 +49,7 @@ actor MachineLink {
     private var resources = ResourceUsage()
     /// What the host keeps for its site; `nil` until it is known, and on a worker.
     private var content: ContentStatus?
+    private var lastUpdateHold: UpdateHold?
     /// Whether reports are held back during a pivot: the objects that it moves must not change meanwhile.
     private(set) var isHeld = false
     /// The uptime at which the owner's `Retry-After` ends.
@@ -182,6 +183,14 @@ actor MachineLink {
         changeContinuation.yield()
     }
 
+    /// The hold on updates from the local UI, unless it has expired.
+    var updateHold: UpdateHold? { lastUpdateHold?.isActive(at: time.now) == true ? lastUpdateHold : nil }
+
+    func record(updateHold: UpdateHold?) {
+        lastUpdateHold = updateHold
+        changeContinuation.yield()
+    }
+
     /// Delivers accepted reports, one at a time, until it is cancelled. Call it once.
     func deliverChanges() async { for await _ in changes { await deliverIfPossible() } }
 
@@ -229,6 +238,7 @@ actor MachineLink {
                 message: isReady ? "" : verdict?.description ?? ""), now: time.now)
         writeDatastore(into: &updated)
         updated.apiServer = apiServer
+        updated.updateHold = updateHold
         updated.stageFailure = stageFailure
         if let cpu = resources.cpu { updated.resources.cpu = cpu }
         if let memory = resources.memory { updated.resources.memory = memory }

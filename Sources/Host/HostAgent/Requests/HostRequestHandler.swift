@@ -80,19 +80,28 @@ struct HostRequestHandler: Sendable {
         guard let report = await machine.report else {
             throw HostFailure(.unavailable, "its agent is still starting")
         }
+        try await effects.checkDowntime(of: configuration, task: report.task)
+        logger.notice("rebooting at a user's request")
+        try await effects.power.reboot()
+    }
+}
+
+extension HostEffects {
+    /// Checks whether a user may take the host down.
+    ///
+    /// - Throws: ``HostFailure`` if the host has to stay up.
+    func checkDowntime(of configuration: AgentConfiguration, task: HostTaskStatus?) async throws {
         // Other phases do not block a restart. A prepared task may wait for a halted rollout. A rebooting task may be
         // stuck on unwritable boot variables, and a few restarts then end its trial. A task that advances after this
         // check resumes after the restart, as after a power failure.
-        if let task = report.task, [.applying, .validating].contains(task.phase) {
+        if let task, [.applying, .validating].contains(task.phase) {
             throw HostFailure(.unavailable, "it is running a task (\(task.message))")
         }
-        let datastore = try await effects.datastore(at: configuration.address)
+        let datastore = try await self.datastore(at: configuration.address)
         if try await datastore.isMember(),
             let blocker = try await datastore.downtimeCheck(of: configuration.name).blocker
         {
             throw blocker
         }
-        logger.notice("rebooting at a user's request")
-        try await effects.power.reboot()
     }
 }

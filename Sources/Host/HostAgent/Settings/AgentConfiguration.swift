@@ -1,6 +1,7 @@
 import APIMachinery
 public import CorbelAPI
 import Distributions
+import LocalUI
 
 /// The configuration of an agent, a JSON file that is written when the agent is installed.
 ///
@@ -16,6 +17,7 @@ public struct AgentConfiguration: Sendable, Hashable {
     public var dataDirectory: String
     /// Whether the hub runs on the site's own hosts: `managementMode` is `local`.
     public var isLocallyManaged: Bool
+    /// Empty until the host is paired with a hub.
     public var hubURL: String
     /// The PEM file with the hub's CA.
     public var caFile: String
@@ -29,6 +31,8 @@ public struct AgentConfiguration: Sendable, Hashable {
     public var balancerPort: Int
     /// The port of `/metrics` on the host's address; `nil` if it is turned off.
     public var metricsPort: Int?
+    /// The port of the local UI on all addresses; `nil` if it is turned off.
+    public var localUIPort: Int?
     public var healthInterval: Duration
     /// Fields that this version does not know. They do not keep the agent from starting: the file outlives updates of
     /// the system, and rollbacks to an older one.
@@ -37,7 +41,7 @@ public struct AgentConfiguration: Sendable, Hashable {
     /// The fields `logLevel` and `host` are read by the agent's executable.
     private static let fields = [
         "name", "address", "dataDirectory", "hub", "tokenFile", "namespace", "balancerPort",
-        "metricsPort", "healthSeconds", "logLevel", "host", "managementMode",
+        "metricsPort", "healthSeconds", "logLevel", "host", "managementMode", "localUIPort",
     ]
 
     private static let defaultMetricsPort = 7446
@@ -83,8 +87,9 @@ public struct AgentConfiguration: Sendable, Hashable {
         }
         dataDirectory = text(["dataDirectory"])
         isLocallyManaged = Self.isLocal(json, &problems)
-        hubURL = isLocallyManaged ? "https://127.0.0.1:\(Self.localHubPort)" : text(["hub", "url"])
-        caFile = isLocallyManaged ? dataDirectory + "/hub-ca.pem" : text(["hub", "caFile"])
+        let hasHub = json["hub", "url"] != nil || json["hub", "caFile"] != nil
+        hubURL = isLocallyManaged ? "https://127.0.0.1:\(Self.localHubPort)" : text(["hub", "url"], required: hasHub)
+        caFile = isLocallyManaged ? dataDirectory + "/hub-ca.pem" : text(["hub", "caFile"], required: hasHub)
         acceptsConnections = json["hub", "connections"]?.boolValue ?? true
         if let given = json["hub", "connections"], given.boolValue == nil {
             problems.append(.invalid("hub.connections", given, "must be true or false"))
@@ -96,6 +101,8 @@ public struct AgentConfiguration: Sendable, Hashable {
         balancerPort = Self.port("balancerPort", in: json, from: 1, &problems) ?? NodeSpecification.defaultBalancerPort
         let metrics = Self.port("metricsPort", in: json, from: 0, &problems) ?? Self.defaultMetricsPort
         metricsPort = metrics == 0 ? nil : metrics
+        let ui = Self.port("localUIPort", in: json, from: 0, &problems) ?? LocalUIServer.defaultPort
+        localUIPort = ui == 0 ? nil : ui
         healthInterval = seconds("healthSeconds", default: 5)
         if !hubURL.isEmpty, !hubURL.hasPrefix("https://") {
             problems.append(.invalid("hub.url", .string(hubURL), "must start with https://"))

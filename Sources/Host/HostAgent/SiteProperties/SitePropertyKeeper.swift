@@ -3,8 +3,21 @@ import Effects
 import HostStateMachine
 import Logging
 
-/// Gets the host's site properties from the hub, performs the actions of ``SiteTrial``, and reports the outcome.
+/// Gets the host's site properties from the hub and the local UI, performs the actions of ``SiteTrial``, and reports
+/// the outcome.
 struct SitePropertyKeeper: Sendable {
+    /// A change in the local UI, from its request to the end of its trial.
+    struct Edit: Sendable {
+        let properties: SiteProperties
+        /// The uptime at which it is undone.
+        let deadline: Duration
+        /// Whether a request that arrives now has come through the new settings.
+        var isInEffect = false
+        /// The user's decision.
+        var keeps: Bool?
+    }
+
+    let edit: Observed<Edit?>
     let address: String
     let effects: HostEffects
     let store: SiteStore
@@ -22,9 +35,18 @@ struct SitePropertyKeeper: Sendable {
         // The hub also changes the EdgeHost when its cluster or the proxy's Secret changes.
         var known: String?
         while true {
-            await hub.session.wait { $0.hostVersion != nil && $0.hostVersion != known }
+            try await runTogether([
+                { [known] in await hub.session.wait { $0.hostVersion != nil && $0.hostVersion != known } },
+                { await edit.wait { $0 != nil } },
+            ])
             try Task.checkCancellation()
-            let version = hub.session.value.hostVersion
+            if let properties = edit.value?.properties {
+                defer { edit.change { $0 = nil } }
+                try await effects.time.sleep(for: AgentHost.responseTime)
+                try await handle(.edited(properties, isMember: try await isMember()), in: &trial)
+                known = nil
+            }
+            guard let version = hub.session.value.hostVersion else { continue }
             known = try await synchronize(&trial) ? version : nil
             while known == nil, await isBusy() { try await effects.time.sleep(for: .seconds(5)) }
         }
@@ -32,7 +54,7 @@ struct SitePropertyKeeper: Sendable {
 
     /// Tries the hub's assignment if it is new. Returns whether the hub knows its outcome.
     func synchronize(_ trial: inout SiteTrial) async throws -> Bool {
-        while var assignment = try await hub.siteAssignment(reporting: trial.record.outcome, address: address) {
+        while var assignment = try await hub.siteAssignment(reporting: trial.record.report, address: address) {
             if assignment.id == trial.record.outcome.id { break }
             if await isBusy() { return false }
             // The other hosts of the cluster are in the host's own networks.
@@ -67,9 +89,12 @@ struct SitePropertyKeeper: Sendable {
         case .probe(let properties):
             try await effects.time.sleep(for: SiteTrial.probeInterval)
             return .probed(try await probe(properties))
+        case .awaitConfirmation: return try await awaitConfirmation()
         case .connect(let properties): try await hub.use(properties)
         case .restartAgent:
             logger.notice("restarting, since the host's address has changed")
+            edit.change { $0 = nil }
+            try await effects.time.sleep(for: AgentHost.responseTime)
             try await effects.services.restart("corbel-agent")
         }
         return nil
@@ -89,6 +114,25 @@ struct SitePropertyKeeper: Sendable {
         let failure = try await hub.failureToConnect(with: properties)
         let addresses = try await globalAddresses().mapValues { $0.map(\.address) }
         return SiteTrial.Probe(addresses: addresses, hubFailure: failure, isMember: try await isMember())
+    }
+
+    private func awaitConfirmation() async throws -> SiteTrial.Event {
+        try await runTogether([
+            { try await effects.time.sleep(for: SiteTrial.probeInterval) }, { await edit.wait { $0?.keeps != nil } },
+        ])
+        try Task.checkCancellation()
+        let keeps = edit.change { edit -> Bool? in
+            edit?.isInEffect = true
+            return edit?.keeps
+        }
+        if keeps == false {
+            try await effects.time.sleep(for: AgentHost.responseTime)
+            return .failed("a user has undone it")
+        }
+        let addresses = try await globalAddresses().mapValues { $0.map(\.address) }
+        var probe = SiteTrial.Probe(addresses: addresses, hubFailure: nil, isMember: try await isMember())
+        probe.isConfirmed = keeps == true
+        return .probed(probe)
     }
 
     private func ownNetworks() async throws -> [String] {

@@ -29,7 +29,8 @@ public struct SlotContent: Sendable, Hashable {
         self.isComplete = isComplete
     }
 
-    var status: SlotStatus.Content {
+    /// The content, as the API shows it.
+    public var status: SlotStatus.Content {
         SlotStatus.Content {
             $0.version = version
             $0.digest = digest

@@ -1,20 +1,26 @@
 public import CorbelAPI
 
 /// Decides how a host applies site properties: it tries them, keeps them if it still reaches the hub, and otherwise
-/// returns to the previous ones. An assignment is tried once.
+/// returns to the previous ones. An assignment is tried once. A change in the local UI is kept if its user
+/// confirms it instead.
 public struct SiteTrial: Sendable {
     /// How long the host may take to reach the hub. A switch may block a port for 30 seconds, and DHCP comes after it.
     public static let timeout = Duration.seconds(90)
+    /// How long a user may take to confirm, which includes signing in at a new address.
+    public static let confirmationTimeout = Duration.seconds(180)
     /// The pause before each probe.
     public static let probeInterval = Duration.seconds(5)
     /// The number of consecutive probes that have to succeed. The first may have come before the change took effect.
     private static let requiredSuccesses = 2
+    private static let interruption = "the agent or the host restarted during the trial"
 
     public enum Event: Sendable {
         /// The agent has started, perhaps after a crash.
         case started
         case assigned(SiteAssignment, isMember: Bool)
-        /// The change of a trial could not be made.
+        /// A user of the local UI has replaced the local properties.
+        case edited(SiteProperties, isMember: Bool)
+        /// The change of a trial could not be made, or its user has withdrawn it.
         case failed(String)
         case probed(Probe)
     }
@@ -27,6 +33,8 @@ public struct SiteTrial: Sendable {
         public var hubFailure: String?
         /// Whether the host is a member of a cluster.
         public var isMember: Bool
+        /// Whether a browser has confirmed the local change since it took effect.
+        public var isConfirmed = false
 
         public init(addresses: [String: [IPAddress]], hubFailure: String?, isMember: Bool) {
             self.addresses = addresses
@@ -43,6 +51,8 @@ public struct SiteTrial: Sendable {
         case undo(SiteChange)
         /// Waits for ``SiteTrial/probeInterval``, connects to the hub with the properties, and reports a probe.
         case probe(SiteProperties)
+        /// Waits as long for the user, and reports a probe without connecting to the hub.
+        case awaitConfirmation
         /// Connects to the hub with the properties from now on.
         case connect(SiteProperties)
         /// Restarts the agent, whose address has changed.
@@ -66,10 +76,13 @@ public struct SiteTrial: Sendable {
     /// - Parameter now: The host's uptime.
     public mutating func handle(_ event: Event, now: Duration) -> [Action] {
         switch (event, record.trial) {
-        case (.started, let trial?): undo(trial, because: record.outcome.message)
+        case (.started, let trial?): undo(trial, because: Self.interruption)
         case (.assigned(let assignment, let isMember), nil) where assignment.id != record.outcome.id:
-            start(assignment, isMember: isMember, now: now)
+            start(assignment.succeeding(record.confirmed), isLocal: false, isMember: isMember, now: now)
+        case (.edited(let local, let isMember), nil):
+            start(assignment(with: local), isLocal: true, isMember: isMember, now: now)
         case (.failed(let reason), let trial?): undo(trial, because: reason)
+        case (.probed(let probe), let trial?) where record.isLocal: judgeLocal(probe, of: trial, now: now)
         case (.probed(let probe), let trial?): judge(probe, of: trial, now: now)
         default: []
         }
@@ -78,7 +91,15 @@ public struct SiteTrial: Sendable {
     private var confirmed: SiteProperties { record.confirmed.laid(over: own) }
     private var reconnection: Action { .connect(record.confirmed.laidForHub(over: own)) }
 
-    private mutating func start(_ assignment: SiteAssignment, isMember: Bool, now: Duration) -> [Action] {
+    private func assignment(with local: SiteProperties) -> SiteAssignment {
+        var assignment = record.confirmed
+        assignment.local = local
+        return assignment
+    }
+
+    private mutating func start(_ assignment: SiteAssignment, isLocal: Bool, isMember: Bool, now: Duration) -> [Action]
+    {
+        record.isLocal = isLocal
         let properties = assignment.laid(over: own)
         if let problem = properties.problems(at: "site", allowsCredentials: true).first {
             return [conclude(assignment, .refused, problem.description)]
@@ -89,9 +110,9 @@ public struct SiteTrial: Sendable {
         let change = SiteChange(from: confirmed, to: properties)
         if change.isEmpty { return confirm(assignment) }
         record.trial = assignment
-        (deadline, successes) = (now + Self.timeout, 0)
-        let interruption = conclude(assignment, .rolledBack, "the agent or the host restarted during the trial")
-        return [interruption, .apply(change), .probe(assignment.laidForHub(over: own))]
+        (deadline, successes) = (now + (isLocal ? Self.confirmationTimeout : Self.timeout), 0)
+        let interruption = conclude(assignment, .rolledBack, Self.interruption)
+        return [interruption, .apply(change), isLocal ? .awaitConfirmation : .probe(assignment.laidForHub(over: own))]
     }
 
     private mutating func judge(_ probe: Probe, of trial: SiteAssignment, now: Duration) -> [Action] {
@@ -103,6 +124,21 @@ public struct SiteTrial: Sendable {
         }
         successes += 1
         guard successes >= Self.requiredSuccesses else { return [.probe(properties)] }
+        return keep(trial, after: probe)
+    }
+
+    private mutating func judgeLocal(_ probe: Probe, of trial: SiteAssignment, now: Duration) -> [Action] {
+        let properties = trial.laidForHub(over: own)
+        guard probe.isConfirmed || now >= deadline || hasLostAddress(probe, with: properties) else {
+            return [.awaitConfirmation]
+        }
+        if let failure = failure(in: probe, of: properties) { return undo(trial, because: failure) }
+        if probe.isConfirmed { return keep(trial, after: probe) }
+        return undo(trial, because: "no browser confirmed it within \(Self.confirmationTimeout.goNotation)")
+    }
+
+    private mutating func keep(_ trial: SiteAssignment, after probe: Probe) -> [Action] {
+        let properties = trial.laidForHub(over: own)
         guard !hasAddress(probe), let moved = newAddress(in: probe, of: properties) else { return confirm(trial) }
         record.address = moved.description
         return confirm(trial) + [.restartAgent]
@@ -154,11 +190,12 @@ public struct SiteTrial: Sendable {
     private mutating func conclude(
         _ assignment: SiteAssignment, _ result: SiteOutcome.Result, _ message: String
     ) -> Action {
-        record.outcome = SiteOutcome {
+        let outcome = SiteOutcome {
             $0.id = assignment.id
             $0.result = result
             $0.message = message
         }
+        if record.isLocal { record.localOutcome = outcome } else { record.outcome = outcome }
         return .save(record)
     }
 }

@@ -34,6 +34,7 @@ struct SystemRequirement: Sendable {
         Self(["sfdisk"], apt: "fdisk", zypper: "util-linux"),
         Self(["ip"], apt: "iproute2"),
         Self(["chpasswd", "gpasswd", "groupadd", "useradd", "userdel", "usermod"], apt: "passwd", zypper: "shadow"),
+        Self(["unix_chkpwd"], apt: "libpam-modules-bin", zypper: "pam"),
         Self(["getent"], apt: "libc-bin", zypper: "glibc"),
         Self(["update-ca-certificates"], apt: "ca-certificates"),
     ]

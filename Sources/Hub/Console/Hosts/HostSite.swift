@@ -71,6 +71,9 @@ enum HostSite {
 
     private static func result(_ frame: HostFrame) -> HTML {
         guard let condition = frame.host.condition(.siteApplied) else { return HTML() }
+        if condition.status == .isTrue, !condition.message.isEmpty {
+            return .notice(condition.message, .attention, title: "Changed at the site")
+        }
         guard condition.status != .isTrue else { return .notice("The host has applied its properties.", .success) }
         guard condition.status == .isFalse else { return .notice(condition.message, .progress, title: "Trying") }
         return .notice(condition.message, .danger, title: "Not applied: \(condition.reason)") {

@@ -15,7 +15,9 @@ struct Sidebar {
         PageFrame.sidebar(suffix: isSystem ? "System" : tenant == .default ? "" : tenant.rawValue) {
             if !isSystem, !navigation.projects.isEmpty { projectSwitcher }
             HTML("nav", Attribute("aria-label", "Sections")) {
-                for section in sections { PageFrame.entry(section.rawValue, section.path, section.icon, section == current) }
+                for section in sections {
+                    PageFrame.entry(section.rawValue, section.path, section.icon, section == current)
+                }
                 otherConsole
             }
             userMenu

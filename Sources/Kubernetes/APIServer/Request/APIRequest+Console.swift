@@ -1,8 +1,8 @@
 extension APIRequest {
-    /// The first segments of the console's paths.
+    /// The first segments of the console's paths, and that of the local UI's.
     private static let consoleSegments: Set<Substring> = [
         "alerts", "assets", "audit", "clusters", "hosts", "packs", "profiles", "registration", "rollouts", "session",
-        "settings", "setup", "system", "updates",
+        "settings", "setup", "system", "updates", "host",
     ]
 
     /// Whether the request is for the console and not for the API.

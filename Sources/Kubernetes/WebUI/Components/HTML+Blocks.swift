@@ -25,10 +25,14 @@ extension HTML {
     }
 
     /// Puts blocks side by side in columns of equal width, or below each other if there is no room.
-    public static func columns(@HTMLBuilder _ content: () -> HTML) -> HTML { HTML("div", .class("columns"), content: content) }
+    public static func columns(@HTMLBuilder _ content: () -> HTML) -> HTML {
+        HTML("div", .class("columns"), content: content)
+    }
 
     /// Puts blocks below each other, with space between them.
-    public static func stack(@HTMLBuilder _ content: () -> HTML) -> HTML { HTML("div", .class("stack"), content: content) }
+    public static func stack(@HTMLBuilder _ content: () -> HTML) -> HTML {
+        HTML("div", .class("stack"), content: content)
+    }
 
     /// Puts buttons or badges in a line that wraps.
     public static func row(@HTMLBuilder _ content: () -> HTML) -> HTML { HTML("div", .class("row"), content: content) }
@@ -44,7 +48,9 @@ extension HTML {
     }
 
     /// Creates a line of ``stat(_:_:detail:tone:link:isSelected:)``.
-    public static func stats(@HTMLBuilder _ content: () -> HTML) -> HTML { HTML("div", .class("stats"), content: content) }
+    public static func stats(@HTMLBuilder _ content: () -> HTML) -> HTML {
+        HTML("div", .class("stats"), content: content)
+    }
 
     /// Shows a number with its label. With a link, it can serve as a filter.
     public static func stat(
@@ -64,7 +70,9 @@ extension HTML {
     }
 
     /// Creates a list of names and values: `HTML.facts { HTML.fact("Version", version) }`.
-    public static func facts(@HTMLBuilder _ content: () -> HTML) -> HTML { HTML("dl", .class("facts"), content: content) }
+    public static func facts(@HTMLBuilder _ content: () -> HTML) -> HTML {
+        HTML("dl", .class("facts"), content: content)
+    }
 
     public static func fact(_ name: String, @HTMLBuilder _ value: () -> HTML) -> HTML {
         HTML([HTML("dt") { name }, HTML("dd", content: value)])

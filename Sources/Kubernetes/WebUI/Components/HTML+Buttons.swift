@@ -13,7 +13,9 @@ public enum ButtonStyle: String, Sendable {
 
 extension HTML {
     /// Creates a link that looks like a button.
-    public static func button(_ label: String, link url: String, style: ButtonStyle = .normal, icon: Icon? = nil) -> HTML {
+    public static func button(
+        _ label: String, link url: String, style: ButtonStyle = .normal, icon: Icon? = nil
+    ) -> HTML {
         HTML("a", .class(style.rawValue), .href(url)) { caption(label, icon) }
     }
 

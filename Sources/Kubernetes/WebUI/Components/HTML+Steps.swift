@@ -13,7 +13,8 @@ extension HTML {
         HTML("ol", .class(isInline ? "steps inline" : "steps"), content: content)
     }
 
-    public static func step(_ title: String, _ state: StepState, @HTMLBuilder content: () -> HTML = { HTML() }) -> HTML {
+    public static func step(_ title: String, _ state: StepState, @HTMLBuilder content: () -> HTML = { HTML() }) -> HTML
+    {
         HTML("li", .class(state.rawValue), state == .current ? Attribute("aria-current", "step") : nil) {
             HTML("span", .class("step-mark")) { if state == .done { HTML.icon(.check) } }
             HTML("div") {

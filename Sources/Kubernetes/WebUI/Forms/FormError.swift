@@ -31,7 +31,9 @@ public struct FormError: Error, Hashable {
     }
 
     /// Creates a problem for each field that the API has rejected.
-    public init(causesOf error: StatusError) { problems = error.causes.map { Problem(field: $0.field, message: $0.message) } }
+    public init(causesOf error: StatusError) {
+        problems = error.causes.map { Problem(field: $0.field, message: $0.message) }
+    }
 
     /// Throws the errors in the words of the API, if there are any.
     public static func require(none errors: [FieldError]) throws {

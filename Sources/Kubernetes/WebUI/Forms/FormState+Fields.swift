@@ -85,7 +85,9 @@ extension FormState {
     }
 
     /// Asks the user to type the name of what will be destroyed. ``requireConfirmation(of:)`` checks it.
-    public func confirmation(of name: String) -> HTML { text("confirmation", "Type \(name) to confirm", isRequired: true) }
+    public func confirmation(of name: String) -> HTML {
+        text("confirmation", "Type \(name) to confirm", isRequired: true)
+    }
 
     /// Creates a further button that submits the form, without the browser's validation. See ``pressed``.
     public func button(_ label: String, value: String, style: ButtonStyle = .normal, icon: Icon? = nil) -> HTML {

@@ -2,6 +2,7 @@ import APIMachinery
 import ArgumentParser
 import CorbelAPI
 import Effects
+import HostRegistration
 import PKI
 import Planning
 import ResourceClient
@@ -111,9 +112,18 @@ struct Token: ParsableCommand {
                     "token": .string(secret.text), "expires": .string(expiry.rfc3339),
                 ]
                 context.progress.event("the token is shown only once; it expires at \(expiry.rfc3339)")
+                if let fingerprint = try? await caFingerprint(of: connection) {
+                    context.progress.event("to pair a host in its local UI, the CA fingerprint is \(fingerprint)")
+                }
                 context.terminal.writeResult(options.output.render(json, text: secret.text + "\n"))
                 return 0
             }
+        }
+
+        private func caFingerprint(of connection: Connection) async throws -> String {
+            let request = HTTPRequest("GET", connection.server + CAHandler.path)
+            let json = try JSONValue(parsing: try await connection.httpClient.send(request, limit: 64 << 10).body)
+            return try CertificateInfo(pem: PEM(text: json["ca"]?.stringValue ?? "")).fingerprint
         }
 
         private var hostLabels: [String: String] {

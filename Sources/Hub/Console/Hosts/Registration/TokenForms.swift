@@ -52,10 +52,14 @@ enum TokenForms {
         _ secret: RegistrationSecret, in project: String, _ context: PageContext
     ) async throws -> any Page {
         let userData = try await UserDataForm.html(FormState(), in: project, token: secret.text, context)
+        let ca = try? CertificateInfo(pem: PEM(text: UserDataForm.media(context).ca))
         let note = "It is shown only once. Anyone who has it can register hosts in this project."
         return RegistrationPage.form("The token is created", in: project) {
             HTML.card("Registration token", subtitle: note, tone: .success) { HTML.codeBlock(secret.text) }
             HTML.paragraph("Next, put it into the user data of a site.")
+            if let ca {
+                HTML.paragraph("Or enter it in a host's local UI, with the CA fingerprint `\(ca.fingerprint)`.")
+            }
             userData
         }
     }

@@ -54,7 +54,7 @@ struct UserDataForm {
         }
     }
 
-    private static func media(_ context: PageContext) throws -> HostMedia {
+    static func media(_ context: PageContext) throws -> HostMedia {
         guard let media = context.services.media else { throw StatusError.noSuchPage }
         return media
     }

@@ -6,6 +6,8 @@ public struct SiteAssignment: NestedObject {
         public let properties = Field<SiteProperties>("properties", "Those of the EdgeHost over those of its cluster.")
         public let clusterNetworks = Field<[String]>(
             "clusterNetworks", "The address ranges and the endpoint of the host's cluster, which need no proxy.")
+        public let local = Field<SiteProperties>(
+            "local", "Those from the local UI, which the host adds. They take precedence.", .omitEmpty)
     }
 
     public static let fields = Fields()
@@ -17,7 +19,7 @@ public struct SiteAssignment: NestedObject {
 
     /// Returns the properties that a host runs with, given those of its own user data.
     public func laid(over own: SiteProperties) -> SiteProperties {
-        var result = self.properties.laid(over: own)
+        var result = laidForHub(over: own)
         if var proxy = result.proxy, proxy.isSet {
             proxy.noProxy += self.clusterNetworks
             result.proxy = proxy
@@ -27,7 +29,21 @@ public struct SiteAssignment: NestedObject {
 
     /// Returns the properties with which a host connects to its hub. They lack `clusterNetworks`, or a host in the
     /// hub's subnet would stop using the proxy when it joins a cluster.
-    public func laidForHub(over own: SiteProperties) -> SiteProperties { self.properties.laid(over: own) }
+    public func laidForHub(over own: SiteProperties) -> SiteProperties {
+        self.local.laid(over: self.properties.laid(over: own))
+    }
+
+    /// Returns a new assignment from the hub with the local properties of the one before, except for those that the hub
+    /// has given a new value: the later change counts.
+    public func succeeding(_ previous: SiteAssignment) -> SiteAssignment {
+        var local = previous.local
+        for (key, value) in self.properties.json.objectValue ?? [:] where value != previous.properties.json[key] {
+            local.json[key] = nil
+        }
+        var result = self
+        result.local = local
+        return result
+    }
 }
 
 /// What a host has done with a ``SiteAssignment``.

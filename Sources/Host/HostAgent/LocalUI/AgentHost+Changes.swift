@@ -1,0 +1,92 @@
+import CorbelAPI
+import Effects
+import HostStateMachine
+import LocalUI
+
+/// What the local UI changes.
+extension AgentHost {
+    func perform(_ change: LocalChange) async throws {
+        switch change {
+        case .tryProperties(let properties): try await startTrial(of: properties)
+        case .endTrial(let keeps): try await endTrial(keeps: keeps)
+        case .setClock(let time):
+            try await effects.commands.output(of: "date", ["--utc", "--set=\(time.rfc3339)"])
+            // Not every machine has a hardware clock.
+            _ = try? await effects.commands.run(Command("hwclock", ["--systohc", "--utc"]))
+        case .pair(let pairing): try await pair(pairing)
+        case .hold(let hold): try await save(hold)
+        case .reboot(let isForced):
+            if !isForced { try await checkDowntime() }
+            state.change { $0.restart = .machine }
+        case .reset(let isForced):
+            if let report = await state.value.link?.report, report.booted != report.committed {
+                throw StatusError(.conflict, "A new system is on trial. Wait until it is committed or rolled back.")
+            }
+            if !isForced { try await checkDowntime() }
+            try await HostReset(host: self).request()
+            state.change { $0.restart = .agent }
+        }
+    }
+
+    private func checkDowntime() async throws {
+        do {
+            try await effects.checkDowntime(of: configuration, task: await state.value.link?.report?.task)
+        } catch {
+            throw StatusError(.conflict, "The host has to stay up: \(error). Try again later, or force it.")
+        }
+    }
+
+    private func startTrial(of properties: SiteProperties) async throws {
+        if await keeper.isBusy() { throw StatusError(.conflict, "The host is running a task. Try again afterwards.") }
+        let conflict = StatusError(.conflict, "Another change is on trial. Keep it, undo it, or wait for its end.")
+        var preview = await SiteTrial(site.record(), own: site.ownProperties(), address: configuration.address)
+        guard preview.record.trial == nil else { throw conflict }
+        _ = preview.handle(.edited(properties, isMember: try await keeper.isMember()), now: .zero)
+        let outcome = preview.record.localOutcome
+        guard outcome.result != .refused else { throw StatusError(.invalid, outcome.message) }
+        let deadline = effects.time.uptime + SiteTrial.confirmationTimeout
+        let isAccepted = edit.change { edit -> Bool in
+            guard edit == nil else { return false }
+            edit = SitePropertyKeeper.Edit(properties: properties, deadline: deadline)
+            return true
+        }
+        guard isAccepted else { throw conflict }
+        // A change without an effect on the system needs no confirmation.
+        if preview.record.trial == nil { await edit.wait { $0 == nil } }
+    }
+
+    private func endTrial(keeps: Bool) async throws {
+        guard let pending = edit.value else { throw StatusError(.conflict, "No change is on trial any more.") }
+        guard pending.isInEffect || !keeps else {
+            throw StatusError(.conflict, "The change is not in effect yet. Confirm it again in a few seconds.")
+        }
+        edit.change { $0?.keeps = keeps }
+        guard keeps else { return }
+        await edit.wait { $0 == nil }
+        let outcome = await site.record().localOutcome
+        guard outcome.result == .applied else { throw StatusError(.conflict, "It was undone: \(outcome.message)") }
+    }
+
+    private func pair(_ pairing: HubPairing) async throws {
+        let ca = try await check(of: pairing.url).ca(matching: pairing.fingerprint)
+        guard await status().canPair else {
+            throw StatusError(.conflict, "The host has registered with a hub, or is managed locally.")
+        }
+        guard edit.value == nil else { throw StatusError(.conflict, "First keep or undo the change of the network.") }
+        try await firstBoot.pair(pairing, ca: ca)
+        state.change { $0.restart = .agent }
+    }
+
+    private func save(_ hold: UpdateHold?) async throws {
+        if let hold {
+            try await effects.files.writeDurably(holdPath, hold.json.encoded, mode: 0o600)
+        } else {
+            try await effects.files.remove(holdPath)
+        }
+        state.change { $0.hold = hold }
+        guard let link = state.value.link else { return }
+        await link.record(updateHold: hold)
+        // The next page says whether the cluster has it.
+        try await runTogether([{ await link.deliverIfPossible() }, { try await effects.time.sleep(for: .seconds(3)) }])
+    }
+}

@@ -1,0 +1,152 @@
+import APIServer
+import CorbelAPI
+import Effects
+import Logging
+import Synchronization
+import TestSupport
+import Testing
+
+@testable import LocalUI
+
+private final class FakeHost: LocalHost {
+    private let performed = Mutex<[LocalChange]>([])
+    let passwordID = Mutex("1")
+
+    var changes: [LocalChange] { performed.withLock { $0 } }
+
+    func account(named name: String) -> LocalAccount? {
+        guard ["ada", "bob"].contains(name) else { return nil }
+        return LocalAccount(name: name, isAdministrator: name == "ada", passwordID: passwordID.withLock { $0 })
+    }
+
+    func status() -> LocalStatus {
+        var status = LocalStatus(host: EdgeHost(name: "host-1"))
+        status.logUnits = ["corbel-agent"]
+        return status
+    }
+
+    func network() -> LocalNetwork {
+        var network = LocalNetwork()
+        network.own = SiteProperties(json: ["proxy": ["httpProxy": "http://u:hidden-word@p:1"], "ntpServers": ["a"]])
+        return network
+    }
+
+    func verify(password: String, of account: LocalAccount) -> Bool { password == "right" }
+    func checkConnection(to url: String) -> [LocalStatus.Line] { [] }
+    func log(of unit: String) -> String { "" }
+    func diagnostics() -> [String: String] { [:] }
+    func qrCode(of text: String) -> [UInt8]? { [] }
+    func perform(_ change: LocalChange) { performed.withLock { $0.append(change) } }
+}
+
+@Suite struct LocalUITests {
+    private let host = FakeHost()
+    private let clock = ManualClock()
+    private let files = MemoryFiles()
+    private let server: LocalUIServer
+
+    init() {
+        server = LocalUIServer(
+            host: host, directory: "/ui", files: files, time: clock, random: CountedRandom(),
+            logger: Logger(label: "test"))
+    }
+
+    private func send(
+        _ path: String, _ form: String? = nil, as cookie: String = "", isCrossOrigin: Bool = false
+    ) async throws -> APIResponse.Document {
+        var request = APIRequest(
+            method: form == nil ? "GET" : "POST", path: path, contentType: "application/x-www-form-urlencoded",
+            body: Array((form ?? "").utf8), user: .anonymous, source: "192.0.2.9")
+        request.cookies = request.isForConsole ? [cookie] : []
+        request.isCrossOrigin = isCrossOrigin
+        let response = await LocalHandler(server: server, sections: LocalSection.all).handle(request)
+        guard case .document(let document) = response else { throw StatusError(.internalError, "no document") }
+        return document
+    }
+
+    private func signIn(_ user: String = "ada") async throws -> String {
+        let fields = try await send("/host/sign-in", "user=\(user)&password=right").fields
+        let cookie = fields.first { $0.name == "set-cookie" }?.value
+        return try #require(cookie)
+    }
+
+    @Test("Each page needs a session and hides the proxy's password; each change needs the origin and the right")
+    func protectsRoutes() async throws {
+        let (ada, bob) = (try await signIn(), try await signIn("bob"))
+        for path in LocalSection.all.flatMap(\.routes).map(\.path) {
+            let page = try await send(path, as: ada)
+            #expect(
+                page.status == 200 && !String(decoding: page.body, as: UTF8.self).contains("hidden-word"), "\(path)")
+            #expect(try await send(path).status == 303)
+            #expect(try await send(path, "", as: ada, isCrossOrigin: true).status == 403)
+            let status = try await send(path, "", as: bob).status
+            #expect([403, 404].contains(status) || path == "/host/updates", "\(path)")
+        }
+        #expect(host.changes.isEmpty)
+    }
+
+    @Test("Five failures lock a user out for a while, and no unknown name is logged")
+    func locksOut() async throws {
+        for user in ["ada", "ada", "ada", "ada", "ada", "mistyped"] {
+            #expect(try await send("/host/sign-in", "user=\(user)&password=wrong").status == 403)
+        }
+        #expect(try await send("/host/sign-in", "user=ada&password=right").status == 429)
+        #expect(files.texts["/ui/failed-sign-ins.log"]?.contains("mistyped") == false)
+        clock.pass(Lockout.period)
+        _ = try await signIn()
+    }
+
+    @Test("A session ends", arguments: ["idle", "old", "password", "sign-out"])
+    func endsSession(cause: String) async throws {
+        let cookie = try await signIn()
+        for _ in 0..<(cause == "old" ? 48 : 1) {
+            #expect(try await send("/host", as: cookie).status == 200)
+            clock.pass(.seconds(cause == "idle" ? 900 : 600))
+        }
+        if cause == "password" { host.passwordID.withLock { $0 = "2" } }
+        if cause == "sign-out" { _ = try await send("/host/sign-out", "", as: cookie) }
+        #expect(try await send("/host", as: cookie).status == 303)
+    }
+
+    @Test(
+        "Wrong input changes nothing, and is audited",
+        arguments: [
+            ("updates", "reason=sale&hours=9999"), ("reset", "confirmation=other"), ("network/clock", "time=soon"),
+            ("network/servers", "nameservers=a"), ("network/interface", "name=e0&mtu=1"),
+            ("network/proxy", "http=http://other:1&user=u"), ("hub/pair", "url=https://hub&fingerprint=12"),
+        ])
+    func refuses(page: String, form: String) async throws {
+        let cookie = try await signIn()
+        #expect(try await send("/host/\(page)", form, as: cookie).status == 422)
+        #expect(host.changes.isEmpty && files.texts["/ui/audit.log"]?.contains("Failed") == true)
+    }
+
+    @Test("Only the properties that a user changes become local")
+    func editsProperties() async throws {
+        let cookie = try await signIn()
+        _ = try await send("/host/network/proxy", "http=http://p:1&user=u", as: cookie)
+        _ = try await send("/host/network/servers", "ntpServers=a&nameservers=192.0.2.53", as: cookie)
+        #expect(host.changes == [.tryProperties(SiteProperties(json: ["nameservers": ["192.0.2.53"]]))])
+    }
+
+    @Test("The audit log drops its oldest entries")
+    func boundsAuditLog() async {
+        let long = String(repeating: "x", count: 400)
+        for index in 0..<300 { await server.audit.record("\(index)", by: long, from: long, result: long) }
+        let actions = await server.audit.entries().compactMap { $0["action"]?.stringValue }
+        #expect(actions.first == "299" && actions.contains("200") && !actions.contains("0"))
+    }
+
+    @Test(
+        "Empty, locked and expired accounts never sign in",
+        arguments: [
+            ("$y$h:20000:0:99999:7:::", true), (":20000::::::", false), ("!$y$h:20000::::::", false),
+            ("*:20000::::::", false), ("$y$h:0::::::", false), ("$y$h:20000:0:30::::", false),
+            ("$y$h:20000:::::20001:", false),
+        ])
+    func readsShadow(entry: String, isUsable: Bool) async throws {
+        let accounts = SystemAccounts(commands: RecordedCommands(.exited(0), output: "ada:\(entry)\n"), time: clock)
+        let account = try await accounts.account(named: "ada")
+        #expect((account != nil) == isUsable)
+    }
+}
