@@ -169,9 +169,9 @@ let package = Package(
         module(
             "Cluster/Planning",
             [
-                "CorbelAPI", "Digests", "Effects", "PKI", "YAML", "APIMachinery", "KubeClient", "ResourceClient",
-                "Bundles", "ContentStore", "OCI", "Packs", "ClusterControllers", "Disruption", "EdgeClusterController",
-                "HubSync", "Profiles", "Reports", "Revisions",
+                "CorbelAPI", "Digests", "Effects", "PKI", "YAML", "APIMachinery", "ControlLoop", "ControllerRuntime",
+                "KubeClient", "ResourceClient", "Bundles", "ContentStore", "OCI", "Packs", "ClusterControllers",
+                "Disruption", "EdgeClusterController", "HubSync", "Profiles", "Reports", "Revisions",
             ]),
         module(
             "Cluster/Profiles",
@@ -477,8 +477,8 @@ let package = Package(
         tests(
             "Simulation/SimulatorTests",
             [
-                "CorbelAPI", "ControlLoop", "ClusterControllers", "Revisions", "HostStateMachine", "Simulator",
-                "TestSupport",
+                "CorbelAPI", "ControlLoop", "ClusterControllers", "EdgeClusterController", "HubSync", "Revisions",
+                "HostStateMachine", "Simulator", "TestSupport",
             ]),
         tests(
             "Programs/AgentProgramTests",

@@ -53,8 +53,9 @@ enum ClusterSources {
 
     private static func clusters(ofSecret secret: Unstructured, in snapshot: Snapshot) -> [ObjectKey] {
         let owner = String(secret.name.prefix { $0 != "." })
-        let isOfLayer = secret.name.hasPrefix(ObjectName.layerSecret("", of: owner))
-        return clusters(with: .inputSecret, secret, orNamed: isOfLayer ? [owner] : [], in: snapshot)
+        let isOwn =
+            secret.name.hasPrefix(ObjectName.layerSecret("", of: owner)) || secret.name == ObjectName.origin(owner)
+        return clusters(with: .inputSecret, secret, orNamed: isOwn ? [owner] : [], in: snapshot)
     }
 
     private static func clusters(

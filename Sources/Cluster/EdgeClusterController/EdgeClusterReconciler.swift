@@ -92,6 +92,9 @@ public struct EdgeClusterReconciler: Reconciler {
             resolver.forget(key)
             return .done
         }
+        if let move = cluster.move {
+            return MovingCluster(cluster: cluster, move: move, snapshot: snapshot, resolver: resolver, now: now).outcome
+        }
         if cluster.isRestored { return RestoredCluster(cluster, in: snapshot, now: now).outcome }
         if cluster.isDeleting { return EdgeClusterDeletion(cluster, in: snapshot, now: now).outcome }
         var decision = Decision()
@@ -191,11 +194,7 @@ public struct EdgeClusterReconciler: Reconciler {
         now: Timestamp
     ) -> (latest: ClusterRevision, target: UpdateRequest.TargetStatus)? {
         let history = RevisionHistory(of: cluster, in: snapshot)
-        let input = ResolutionInput(
-            of: cluster, profiles: snapshot.list(ClusterProfile.self, namespace: cluster.namespace),
-            packs: snapshot.list(Pack.self, namespace: cluster.namespace), running: history.running,
-            newestKubernetes: history.newestKubernetes
-        ) { snapshot.get(Secret.self, namespace: cluster.namespace, name: $0) }
+        let input = history.input(of: cluster, in: snapshot)
         status.record(layersWithSecrets: history.layersWithSecrets)
         switch resolver.resolve(input) {
         case .pending:

@@ -20,4 +20,13 @@ struct RevisionHistory {
         newestKubernetes = UpdateOrigins(current: cluster.currentRevision, revisions: all, updates: updates)
             .newestKubernetes(on: PlannedHost.active(of: cluster, in: cluster.acceptedPools))
     }
+
+    /// Returns the input of the next resolution.
+    func input(of cluster: EdgeCluster, in snapshot: Snapshot) -> ResolutionInput {
+        ResolutionInput(
+            of: cluster, profiles: snapshot.list(ClusterProfile.self, namespace: cluster.namespace),
+            packs: snapshot.list(Pack.self, namespace: cluster.namespace), running: running,
+            newestKubernetes: newestKubernetes
+        ) { snapshot.get(Secret.self, namespace: cluster.namespace, name: $0) }
+    }
 }

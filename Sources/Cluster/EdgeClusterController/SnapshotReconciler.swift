@@ -43,7 +43,7 @@ public struct SnapshotReconciler: Reconciler {
             guard stored == nil || (stored?.isAtSite == false && deleted.phase == .pending) else { continue }
             decision.removeFinalizer(EtcdSnapshot.finalizer, from: deleted)
         }
-        guard let stored, !stored.isDeleting, !stored.isRestored else { return decision.outcome }
+        guard let stored, !stored.isDeleting, !stored.isRestored, !stored.isMoving else { return decision.outcome }
 
         let restores = snapshot.list(ClusterRestore.self, namespace: key.namespace).filter { !$0.isFinal }
         for expired in SnapshotRetention.expired(snapshots, under: stored.backup)

@@ -172,6 +172,7 @@ private struct AgentServices: Sendable {
             { try await supervise("balancer", balance) },
             { try await supervise("certificate requester", requester.run) },
             manageSession,
+            { try await followHub(thenSend: shutdown) },
             manageContent,
             snapshots.run,
             serveMetrics,
@@ -273,6 +274,17 @@ private struct AgentServices: Sendable {
             { try await supervise("hub session") { try await session.run() } },
             { try await supervise("hub relay", relay.run) }, requests.run,
         ])
+    }
+
+    /// Ends the agent when the host has another hub. systemd starts it again, and nothing else restarts.
+    private func followHub(thenSend shutdown: Signal) async throws {
+        let follower = HubFollower(
+            configuration: configuration, registration: registration, access: access, logger: logger)
+        try await supervise("hub follower") {
+            try await follower.run()
+            shutdown.send()
+            await Signal().wait()
+        }
     }
 
     /// Follows `spec.system` of the EdgeHost, and shows during a trial that the agent runs, until it is cancelled.

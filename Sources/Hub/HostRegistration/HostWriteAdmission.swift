@@ -20,7 +20,7 @@ public struct HostWriteAdmission: AdmissionPlugin {
         EdgeHost.fields.registrationToken.path, EdgeHost.fields.certificateExpiry.path,
         EdgeHost.fields.publicKeyDigest.path, EdgeHost.fields.lastHeartbeatTime.path, FieldSchema.conditions.path,
         EdgeHost.fields.assignedTask.path, EdgeHost.fields.observedRetries.path, EdgeHost.fields.siteInputsHash.path,
-        EdgeHost.fields.restoreRequest.path, EdgeHost.fields.isFenced.path,
+        EdgeHost.fields.restoreRequest.path, EdgeHost.fields.isFenced.path, EdgeHost.fields.move.path,
     ]
 
     public let kinds: Set<GroupKind>? = nil

@@ -7,6 +7,7 @@ enum AgentCommand: Sendable, Hashable {
     case run(configuration: String, logFormat: LogFormat = .text)
     case stage(StageName)
     case site
+    case startHub
     case install(medium: String)
     case readCIData(directory: String)
     case version
@@ -20,6 +21,7 @@ enum AgentCommand: Sendable, Hashable {
                corbel-agent site
                corbel-agent install DIRECTORY
                corbel-agent cidata DIRECTORY
+               corbel-agent start-hub
                corbel-agent version
                corbel-agent help
 
@@ -30,6 +32,7 @@ enum AgentCommand: Sendable, Hashable {
         site            Write the files of the site properties. The system does this at each boot.
         install         Install this machine from an installer's directory. The installer's ISO does this.
         cidata          Merge a cidata volume into the user data in a data directory. A new host does this.
+        start-hub       Start an empty hub that this host's cluster can move to, and print its kubeconfig.
         version         Show the version of this program.
         help, --help    Show this text.
 
@@ -49,6 +52,9 @@ enum AgentCommand: Sendable, Hashable {
         case "site":
             if let word = arguments.first { throw UsageError("site: unexpected argument \"\(word)\"") }
             self = .site
+        case "start-hub":
+            if let word = arguments.first { throw UsageError("start-hub: unexpected argument \"\(word)\"") }
+            self = .startHub
         case "install": self = .install(medium: try Self.directory(in: arguments, of: first))
         case "cidata": self = .readCIData(directory: try Self.directory(in: arguments, of: first))
         case "version", "--version":

@@ -92,7 +92,8 @@ struct AgentProcess {
     func run() async throws {
         try await LinuxFiles().makeDirectory(agent.dataDirectory, mode: 0o700)
         try await FileLock(directory: agent.dataDirectory).hold {
-            let configuration = await self.agent.withCurrentAddress(files: LinuxFiles(), logger: logger)
+            let configuration = try await self.agent.withCurrentAddress(files: LinuxFiles(), logger: logger)
+                .withAssignedHub(files: LinuxFiles(), logger: logger)
             let agent = Agent(configuration, effects: Self.effects(on: host), logger: logger)
             let services: [NamedService?] = [
                 NamedService.cancelling("code pages", releaseUnusedCode),
@@ -101,6 +102,12 @@ struct AgentProcess {
             try await SignalCancellation.run { try await runServices(services, logger: logger) }
             await agent.releaseEndpoint()
         }
+    }
+
+    /// Starts a hub that the host's cluster can move to, and returns its kubeconfig.
+    func startHub() async throws -> String {
+        let configuration = await agent.withCurrentAddress(files: LinuxFiles(), logger: logger)
+        return try await StandbyHub(configuration, effects: Self.effects(on: host), logger: logger).start(for: "root")
     }
 
     /// Reboots out of a trial boot in which the agent keeps failing to start. Uses the defaults if there is no usable

@@ -19,6 +19,9 @@ struct CorbelAgent {
             case .site: try await installSiteProperties()
             case .install(let medium): await NewHostCommands.install(from: medium)
             case .readCIData(let directory): try await NewHostCommands.firstBoot(in: directory).readSiteUserData()
+            case .startHub:
+                LogFormat.text.bootstrap()
+                print(try await AgentProcess(configuration: "\(FirstBoot.dataDirectory)/agent.json").startHub())
             case .version: print("corbel-agent \(CorbelVersion.current)")
             case .help: print(AgentCommand.usage, terminator: "")
             }

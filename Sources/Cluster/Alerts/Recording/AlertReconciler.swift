@@ -29,7 +29,7 @@ public struct AlertReconciler: Reconciler {
     public func reconcile(_ key: ObjectKey, in snapshot: Snapshot, now: Timestamp) -> Outcome {
         let stored = snapshot.get(AlertLog.self, namespace: key.namespace, name: key.name)
         guard let cluster = snapshot.get(EdgeCluster.self, namespace: key.namespace, name: key.name),
-            !cluster.isDeleting
+            !cluster.isDeleting, !cluster.isMoving || cluster.move?.phase == .leaving
         else {
             return stored.map { retire($0, now: now) } ?? .done
         }

@@ -39,7 +39,9 @@ public struct LinkExchange: Sendable, Hashable {
             guard let original: EdgeCluster = hub.get(EdgeCluster.self, namespace: copy.namespace, name: copy.name)
             else { continue }
             let cluster = LinkedCluster(original: original, copy: copy, hub: hub, site: site)
-            if original.isRestored {
+            if let move = original.move {
+                if move.phase == .leaving { cluster.report(&up) }
+            } else if original.isRestored {
                 cluster.reportToRestoredHub(&up)
             } else if original.owner == .site {
                 // Until the pivot commits, the site's copy belongs to the importer.
@@ -54,7 +56,9 @@ public struct LinkExchange: Sendable, Hashable {
         }
         for key in site.missingCopies {
             let lost: EdgeCluster? = hub.get(EdgeCluster.self, namespace: key.namespace, name: key.name)
-            if let lost, lost.owner == .site, !lost.isRestored { down.create(LinkMirror.recreatedCopy(lost)) }
+            if let lost, lost.owner == .site, !lost.isRestored, !lost.isMoving {
+                down.create(LinkMirror.recreatedCopy(lost))
+            }
         }
         self.down = down.outcome.mutations
         self.up = up.outcome.mutations

@@ -10,6 +10,8 @@ public struct HostInstructions: Sendable, Hashable {
     public var restore: RestoreRequest?
     /// Whether the host's cluster was restored without it.
     public var isFenced: Bool
+    /// The move of the host's cluster to another hub.
+    public var move: MoveState?
     /// The users' requests that the host has yet to respond to, by kind; `nil` if there are none.
     public var requests: JSONValue?
 
@@ -19,6 +21,7 @@ public struct HostInstructions: Sendable, Hashable {
         task = host.isInMaintenance ? nil : host.assignedTask
         restore = host.restoreRequest
         isFenced = host.isFenced
+        move = host.move
     }
 
     init(json: JSONValue) {
@@ -26,6 +29,7 @@ public struct HostInstructions: Sendable, Hashable {
         task = json["task"].flatMap(HostTask.init(json:))
         restore = json["restore"].map { RestoreRequest(json: $0) }
         isFenced = json["fenced"] == true
+        move = json["move"].map { MoveState(json: $0) }
         requests = json["requests"]
     }
 
@@ -33,6 +37,7 @@ public struct HostInstructions: Sendable, Hashable {
         var json: JSONValue = ["resourceVersion": .string(resourceVersion)]
         json["task"] = task?.json
         json["restore"] = restore?.json
+        json["move"] = move?.json
         json["requests"] = requests
         if isFenced { json["fenced"] = true }
         return json

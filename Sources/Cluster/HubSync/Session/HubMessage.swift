@@ -3,7 +3,7 @@ public import CorbelAPI
 /// What the hub pushes to a host. A session is the response to `GET` ``sessionPath``, with one message on each line.
 ///
 ///     {"type": "hello", "heartbeatMilliseconds", "reconnectMilliseconds"}
-///     {"type": "host", "resourceVersion", "task"?, "restore"?, "fenced"?, "requests"?}
+///     {"type": "host", "resourceVersion", "task"?, "restore"?, "fenced"?, "move"?, "requests"?}
 ///     {"type": "changed", "kind", "namespace", "name", "resourceVersion"?}
 ///     {"type": "resync"}
 ///     {"type": "connect", "cluster", "id"}

@@ -33,6 +33,7 @@ struct RestoreProgress {
     /// Why the restore cannot continue.
     private var failure: String? {
         if cluster.isDeleting { return "the cluster is being deleted" }
+        if cluster.isMoving { return "the cluster is moving between hubs" }
         // The restore may have ended, or have been cancelled, after the backup.
         if cluster.isRestored { return "the hub was restored from a backup" }
         let later = scope.snapshot.list(ClusterRestore.self, namespace: restore.namespace).first {

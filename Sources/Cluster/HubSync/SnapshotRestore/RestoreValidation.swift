@@ -22,6 +22,7 @@ public enum RestoreValidation {
 
     private static func problem(of cluster: EdgeCluster) -> String? {
         if cluster.isDeleting { return "the cluster is being deleted" }
+        if cluster.isMoving { return "the cluster is moving between hubs, or has left this one" }
         if cluster.isPaused { return "the cluster is paused; set its spec.paused to false" }
         guard cluster.isRestored else { return nil }
         return "the hub was restored from a backup, and the site has not reported since; if it cannot, run "

@@ -46,7 +46,8 @@ struct PlanSnapshot: Sendable {
             found += try await client.list(kind, ListOptions(namespace: namespace)).items
         }
         let credentials = found.filter { $0.hasKind(PackRegistry.groupKind) }.compactMap { PackRegistry($0).secretName }
-        let secrets = cluster.copiedSecretNames.union(cluster.referencedSecretNames + credentials).sorted()
+        let inputs = cluster.referencedSecretNames + credentials + [ObjectName.origin(cluster.name)]
+        let secrets = cluster.copiedSecretNames.union(inputs).sorted()
         let hosts = Set(cluster.members + cluster.pools.flatMap { $0.hosts + $0.spares }).sorted()
         found += try await client.find(Secret.self, namespace: namespace, names: secrets).map { Unstructured($0) }
         found += try await client.find(EdgeHost.self, namespace: namespace, names: hosts).map { Unstructured($0) }

@@ -21,7 +21,8 @@ struct LayerSecrets {
 
     init(of layer: LayerSource, input: ResolutionInput) {
         self.layer = layer
-        fingerprintKey = input.fingerprintKey
+        let origin = ClusterOrigin(of: input.cluster) { name in input.secrets.first { $0.name == name } }
+        fingerprintKey = origin.fingerprintKey ?? input.fingerprintKey
         cluster = input.cluster
         // A layer that is renamed keeps what its charts have generated.
         let former = input.running?.layers.first { $0.pack != nil && $0.pack == layer.layer.pack?.name }?.name

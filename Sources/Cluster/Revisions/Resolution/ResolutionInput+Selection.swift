@@ -20,11 +20,12 @@ extension ResolutionInput {
         // A layer that is renamed takes over the entries of its former Secret.
         let layerNames = Set(layers.map(\.name) + (running?.layers ?? []).map(\.name)).sorted()
         let secretNames = cluster.variableSecretNames + layerNames.map { ObjectName.layerSecret($0, of: cluster.name) }
+        let origin = ClusterOrigin(of: cluster, find: secret)
         self.init(
-            cluster: EdgeCluster(json: Self.essentials(of: cluster.json)),
-            profiles: named.map { ClusterProfile(json: Self.essentials(of: $0.json)) },
+            cluster: EdgeCluster(json: Self.essentials(of: origin.withFirstUID(cluster).json)),
+            profiles: named.map { ClusterProfile(json: Self.essentials(of: origin.withFirstUID($0).json)) },
             packs: packs.filter { packNames.contains($0.packName) }.map { Pack(json: Self.essentials(of: $0.json)) },
-            secrets: secretNames.compactMap(secret),
+            secrets: (secretNames + [origin.secret.name]).compactMap(secret),
             running: running.map { ClusterRevision(json: Self.essentials(of: $0.json)) },
             newestKubernetes: newestKubernetes)
     }

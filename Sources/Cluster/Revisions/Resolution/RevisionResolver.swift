@@ -30,7 +30,7 @@ public struct ResolutionInput: Sendable, Hashable {
     /// The profiles in the cluster's namespace.
     public var profiles: [ClusterProfile]
     public var packs: [Pack]
-    /// The Secrets of `spec.variablesFrom`, and those of the cluster's layers that exist.
+    /// The Secrets of `spec.variablesFrom`, and those of the cluster's layers and its ``ClusterOrigin`` that exist.
     public var secrets: [Secret]
     /// The revision that the cluster runs, to detect a changed CNI, a downgrade or a changed immutable variable.
     public var running: ClusterRevision?

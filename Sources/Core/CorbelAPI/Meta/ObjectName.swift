@@ -41,6 +41,8 @@ public enum ObjectName {
     }
     /// The Secret with the secret values of a layer's objects, for which revisions have placeholders.
     public static func layerSecret(_ layer: String, of cluster: String) -> String { "\(cluster).layer.\(layer)" }
+    /// The Secret with what a cluster that has moved keeps of its first hub.
+    public static func origin(_ cluster: String) -> String { "\(cluster).origin" }
     /// An EtcdSnapshot.
     public static func snapshot(_ suffix: String, of cluster: String) -> String { "\(cluster).\(suffix)" }
     /// The Secret with the hub's key pair for a cluster's snapshots; see ``SnapshotKeyEntry``.

@@ -231,6 +231,8 @@ public enum WaitReason: String, CaseIterable, FieldValue {
     case hubOutdated = "HubOutdated"
     /// The hub was restored from a backup, and the site has not reported since.
     case restored = "Restored"
+    /// The cluster is moving from or to another hub, or has left this one.
+    case moving = "Moving"
 
     // MARK: Restoring a cluster from a snapshot
 

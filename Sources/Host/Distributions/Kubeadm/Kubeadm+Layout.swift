@@ -21,7 +21,7 @@ extension Kubeadm {
 
     public var layout: NodeLayout {
         NodeLayout(
-            marker: Self.stateDirectory, clusterCA: Self.clusterCA,
+            marker: Self.stateDirectory, clusterCA: Self.clusterCA, clientCABundle: Self.clientCABundle,
             serverCertificate: Self.certificateDirectory + "/apiserver.crt",
             serverKey: Self.certificateDirectory + "/apiserver.key", adminKubeconfig: "/etc/kubernetes/admin.conf",
             nodeKubeconfig: Self.kubeletKubeconfig)

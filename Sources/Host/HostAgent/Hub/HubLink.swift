@@ -126,6 +126,19 @@ actor HubLink {
         try await store.save(fresh)
     }
 
+    /// Requests a certificate from another hub and discards it, which shows that hub that this host could follow.
+    func testRegistration(at other: HubAssignment, as host: HostRegistrationRecord) async throws {
+        let key = try await store.key(logger: logger)
+        let request = try SigningRequest(CertificateSubject(commonName: host.name), key: key)
+        let body: JSONValue = [
+            "name": .string(host.name), "namespace": .string(host.namespace),
+            "signingRequest": .string(request.pem.text),
+        ]
+        var identity = ClientIdentity(caBundle: Array(other.ca.utf8))
+        if !other.isLocal { identity = identity.routed(to: ProxyURL(other.url)?.host ?? "", by: site) }
+        _ = try Self.record(in: try await post("hosts", body, to: other.url, through: makeHTTPClient(identity)))
+    }
+
     func pairingCode() async throws -> PairingCode {
         PairingCode(ofKey: try await store.key(logger: logger).publicKeyDigest)
     }
@@ -247,9 +260,10 @@ actor HubLink {
     }
 
     private func post(
-        _ path: String, _ body: JSONValue, through httpClient: any HTTPClient, timeout: Duration = .seconds(30)
+        _ path: String, _ body: JSONValue, to hubURL: String? = nil, through httpClient: any HTTPClient,
+        timeout: Duration = .seconds(30)
     ) async throws -> JSONValue {
-        let url = "\(configuration.hubURL)/registration/v1alpha1/\(path)"
+        let url = "\(hubURL ?? configuration.hubURL)/registration/v1alpha1/\(path)"
         let headers = [HTTPRequest.Header("Content-Type", "application/json")]
         let response = try await httpClient.send(
             HTTPRequest("POST", url, headers: headers, body: body.encoded, timeout: timeout), limit: 1 << 20)
@@ -335,6 +349,7 @@ actor HubLink {
 
     /// The address of the hub, such as `https://hub:7443`.
     nonisolated var url: String { configuration.hubURL }
+    nonisolated var assignment: HubAssignment? { configuration.assignedHub }
 
     /// Returns a client of the hub that acts as this host.
     ///

@@ -1,3 +1,4 @@
+import CorbelAPI
 import Effects
 import HubSync
 
@@ -20,6 +21,11 @@ struct LocalHubLayout: Sendable {
     var hub: String { directory + "/hub" }
     var store: String { directory + "/store" }
     var storeData: String { store + "/data" }
+
+    func save(_ new: HubPlacement, to files: any FileStore) async throws {
+        try await files.makeDirectory(directory, mode: 0o700)
+        try await files.writeDurably(placement, new.json.encoded, mode: 0o600)
+    }
 
     static func url(ofHubAt address: String) -> String {
         "https://\(SocketEndpoint(host: address, port: HubPlacement.hubPort))"

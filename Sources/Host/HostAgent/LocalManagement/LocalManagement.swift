@@ -42,7 +42,7 @@ public final class LocalManagement: Sendable {
     private static let interval = Duration.seconds(5)
     private static let importAttempts = 3
     private static let definitionLimit = 1 << 20
-    private static let missingHub = "this system has no hub: build it with `corbel image build --hub`"
+    static let missingHub = "this system has no hub: build it with `corbel image build --hub`"
 
     let follower: PlacementFollower
     private let hub: LocalHub

@@ -59,8 +59,7 @@ final class PlacementFollower: Sendable {
 
     private func save(_ placement: HubPlacement) async throws {
         guard placement != state.value.placement else { return }
-        try await files.makeDirectory(hub.layout.directory, mode: 0o700)
-        try await files.writeDurably(hub.layout.placement, placement.json.encoded, mode: 0o600)
+        try await hub.layout.save(placement, to: files)
         state.change { $0.placement = placement }
         logger.notice(
             "the hub's placement has changed",

@@ -21,6 +21,8 @@ public struct AgentConfiguration: Sendable, Hashable {
     public var hubURL: String
     /// The PEM file with the hub's CA.
     public var caFile: String
+    /// The hub that the host has followed its cluster to, which overrides that of the file.
+    var assignedHub: HubAssignment?
     /// Whether users may connect to the site's API servers through the hub.
     public var acceptsConnections: Bool
     /// The file with the registration token; `nil` for a host that was announced by hand.
@@ -47,6 +49,7 @@ public struct AgentConfiguration: Sendable, Hashable {
     private static let defaultMetricsPort = 7446
     /// The port on 127.0.0.1 at which the host reaches a local hub, whichever hosts run that.
     static let localHubPort = 7448
+    static let localHubURL = "https://127.0.0.1:\(localHubPort)"
     private static let hubFields = ["url", "caFile", "connections"]
 
     /// - Throws: `invalid`, naming every field that is wrong.
@@ -88,7 +91,7 @@ public struct AgentConfiguration: Sendable, Hashable {
         dataDirectory = text(["dataDirectory"])
         isLocallyManaged = Self.isLocal(json, &problems)
         let hasHub = json["hub", "url"] != nil || json["hub", "caFile"] != nil
-        hubURL = isLocallyManaged ? "https://127.0.0.1:\(Self.localHubPort)" : text(["hub", "url"], required: hasHub)
+        hubURL = isLocallyManaged ? Self.localHubURL : text(["hub", "url"], required: hasHub)
         caFile = isLocallyManaged ? dataDirectory + "/hub-ca.pem" : text(["hub", "caFile"], required: hasHub)
         acceptsConnections = json["hub", "connections"]?.boolValue ?? true
         if let given = json["hub", "connections"], given.boolValue == nil {

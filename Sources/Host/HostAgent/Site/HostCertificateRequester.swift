@@ -3,8 +3,8 @@ import Effects
 import Logging
 import PKI
 
-/// Gets a certificate from the site's ``HostCertificateIssuer`` while the host's certificate from the hub is expired or
-/// damaged. The certificate is kept only in memory.
+/// Gets a certificate from the site's ``HostCertificateIssuer`` while the host's certificate from the hub is expired,
+/// damaged or rejected. The certificate is kept only in memory.
 struct HostCertificateRequester: Sendable {
     private static let interval = Duration.seconds(10)
 
@@ -40,7 +40,7 @@ struct HostCertificateRequester: Sendable {
         let key = try PrivateKey(pem: PEM(bytes: identity.privateKey))
         let request = try SigningRequest(CertificateSubject(commonName: name), key: key)
         await directory.adopt(hostCertificate: try await send(request, trusting: caBundle))
-        logger.notice("got a certificate from the site, because that from the hub is expired or damaged")
+        logger.notice("got a certificate from the site, because that from the hub is not usable")
     }
 
     /// Tries one control-plane host after the other, and returns the first certificate.

@@ -12,6 +12,10 @@ struct SiteAccess: Sendable {
     let hub: HubLink
     /// The address on which the host's balancer listens.
     let balancer: SocketEndpoint
+    /// The hub that the site has last named.
+    let assignedHub = Observed<HubAssignment?>(nil)
+    /// The certificate from the hub that the site has rejected, because only one of them has moved to another hub.
+    let rejectedCertificate = Observed<[UInt8]>([])
     private let kubeconfigs: KubeconfigReader
 
     init(effects: HostEffects, directory: SiteDirectory, hub: HubLink, balancer: SocketEndpoint) {
@@ -52,10 +56,10 @@ struct SiteAccess: Sendable {
         return identity
     }
 
-    /// Whether the certificate is undamaged and has not expired.
+    /// Whether the certificate is undamaged, has not expired, and was not rejected.
     func isUsable(_ identity: ClientIdentity) -> Bool {
         guard let info = try? CertificateInfo(pem: PEM(bytes: identity.certificate)) else { return false }
-        return effects.time.now <= info.validity.notAfter
+        return effects.time.now <= info.validity.notAfter && identity.certificate != rejectedCertificate.value
     }
 
     /// Returns a client that may read Nodes: the administrator's on a control-plane host, kubelet's on a worker; `nil`

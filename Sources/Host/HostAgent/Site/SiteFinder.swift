@@ -35,6 +35,7 @@ struct SiteFinder: Sendable {
         guard let site = try await access.host() else { return false }
         do {
             let clusters = try await site.list(EdgeCluster.self, namespace: registration.namespace)
+            access.assignedHub.change { $0 = clusters.first?.assignedHub }
             // A reset may have cleared the directory in the meantime.
             guard let address = clusters.compactMap({ $0.site }).first, try await directory.caBundle() != nil else {
                 return false
@@ -42,6 +43,10 @@ struct SiteFinder: Sendable {
             try await directory.learn(address)
             return true
         } catch let error as StatusError {
+            if error.reason == .unauthorized {
+                let certificate = try await hub.identity(trusting: []).certificate
+                access.rejectedCertificate.change { $0 = certificate }
+            }
             logger.debug("cannot read the site's address from the site", metadata: ["error": "\(error.message)"])
             return false
         }

@@ -4,6 +4,7 @@ import ControllerRuntime
 import CorbelAPI
 import Effects
 import Logging
+import PKI
 import ResourceClient
 
 /// Runs the site's reconcilers on the one control-plane host that holds the site's lease, and the link that copies spec
@@ -82,6 +83,7 @@ struct SiteLeader: Sendable {
     /// until it is cancelled.
     private func runLink(_ site: any ResourceClient) async throws {
         var link = SiteLink(namespace: registration.namespace, site: site, time: effects.time)
+        link.isSuperseded = { $0.supersedes(hub.assignment, hostCA: registration.caBundle.text) }
         var errors = RepeatedErrors()
         var hasRoles = false
         while true {

@@ -16,6 +16,8 @@ struct SiteLink: Sendable {
 
     /// The key that signs the hub's revisions. While it is `nil`, the site accepts every revision.
     var revisionKey: SignatureVerifier?
+    /// Whether the site's hub has replaced that of this host, which must then have no say, even after a restore.
+    var isSuperseded: @Sendable (HubAssignment) -> Bool = { _ in false }
     private let namespace: String
     private let site: any ResourceClient
     private let time: any TimeSource
@@ -70,6 +72,9 @@ struct SiteLink: Sendable {
             for object in try await site.list(kind, ListOptions(namespace: namespace)).items {
                 atSite.insert(object.hasKind(EdgeCluster.groupKind) ? await showingWaits(object) : object)
             }
+        }
+        if let assigned = atSite.list(EdgeCluster.self).first?.assignedHub, isSuperseded(assigned) {
+            throw StatusError(.conflict, "the cluster has moved to \(assigned.url), and this host has yet to follow")
         }
         var plan = LinkReadPlan(site: atSite)
         while let request = plan.next {

@@ -17,9 +17,10 @@ struct HostDeletionAdmission: AdmissionPlugin {
 
     func admitDeletion(of object: Unstructured, by user: UserInfo) async throws {
         let host = EdgeHost(object)
-        // The claim is stale if the cluster was deleted by removing its finalizer.
+        // The claim is stale if the cluster was deleted by removing its finalizer, or has left for another hub.
         if let cluster = host.consumerCluster,
-            try await client.find(EdgeCluster.self, namespace: host.namespace, name: cluster) != nil
+            let claimant = try await client.find(EdgeCluster.self, namespace: host.namespace, name: cluster),
+            claimant.move?.phase != .left
         {
             throw StatusError.conflict(
                 EdgeHost.definition.groupResource, host.name,

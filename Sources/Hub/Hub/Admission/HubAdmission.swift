@@ -13,6 +13,9 @@ enum HubAdmission {
     ) -> [any AdmissionPlugin] {
         let (client, files, time) = (access.reader, environment.files, environment.time)
         let usage = TenantUsage(store: store, client: client)
+        func unlessArriving(_ plugin: any AdmissionPlugin) -> any AdmissionPlugin {
+            ArrivalExemption(plugin: plugin, client: client, authorizer: access.authorizer)
+        }
         let own: [any AdmissionPlugin] = [
             NamespaceTenantAdmission(client: client, authorizer: access.authorizer), TenantAdmission(usage: usage),
             access.admission, access.identities.admission,
@@ -24,11 +27,11 @@ enum HubAdmission {
             SecretReferenceAdmission(authorizer: access.authorizer),
             HostNameAdmission(), HostKeyAdmission(client: client),
             HostDeletionAdmission(client: client, time: time), ProjectAdmission(client: client),
-            BackupPolicyAdmission(), SnapshotAdmission(client: client),
+            BackupPolicyAdmission(), unlessArriving(SnapshotAdmission(client: client)),
             UnreadFieldAdmission(), EditAdmission(client: client),
-            RestoredAdmission(), ReportAdmission(),
+            RestoredAdmission(), MoveAdmission(authorizer: access.authorizer), ReportAdmission(),
             RevisionAdmission(signer: signer), ClusterLabelAdmission(), NewClusterAdmission(),
-            ApprovalAdmission(), ClusterApprovalAdmission(authorizer: access.authorizer),
+            unlessArriving(ApprovalAdmission()), ClusterApprovalAdmission(authorizer: access.authorizer),
             FleetRolloutAdmission(authorizer: access.authorizer), ApproverAdmission(authorizer: access.authorizer),
             QuarantineAdmission(client: client),
             OpenUpdateAdmission(client: client), ClusterRestoreAdmission(client: client, authorizer: access.authorizer),

@@ -25,6 +25,14 @@ struct HubIdentity: Sendable {
         return try await directory.names(in: "server").filter { !ownNames.contains($0) }
     }
 
+    /// Returns the URL at which hosts reach the hub; empty without an external name, or if the port is 0.
+    func externalURL(port: Int) async throws -> String {
+        let local: Set = ["localhost", "127.0.0.1", "::1", "0.0.0.0", "::"]
+        let names = try await externalNames() + ownNames
+        guard let name = names.first(where: { !$0.hasPrefix("*") && !local.contains($0) }), port != 0 else { return "" }
+        return "https://\(SocketEndpoint(host: name, port: port))"
+    }
+
     /// Returns the serving certificate and its key, after renewing them if necessary.
     func serving() async throws -> (certificate: PEM, key: PEM) {
         try await directory.certificate("server", try await profile(), of: ca, validity: Self.validity)

@@ -172,11 +172,15 @@ struct HubResolver: PlanningService {
         return outcome
     }
 
+    /// With a key for each project, plans in one project reveal nothing about the fingerprints in another.
+    func fingerprintKey(of project: String) -> [UInt8] {
+        Array(SHA256Digest.hexadecimal(of: Array("fingerprints/\(project)/".utf8) + secret).utf8)
+    }
+
     private func compute(_ input: ResolutionInput) async throws -> Outcome {
         let project = input.cluster.namespace
         var input = input
-        // With a key for each project, plans in one project reveal nothing about the fingerprints in another.
-        input.fingerprintKey = Array(SHA256Digest.hexadecimal(of: Array("fingerprints/\(project)/".utf8) + secret).utf8)
+        input.fingerprintKey = fingerprintKey(of: project)
         while true {
             try Task.checkCancellation()
             await computations.enter()

@@ -12,6 +12,7 @@ import Revisions
 ///     POST /plan/v1/namespaces/<namespace>/check     {"cluster", "revision"}, and a `ContentCheck` in response
 ///     POST /plan/v1/namespaces/<namespace>/workloads {"name"} of a cluster, and its `SiteWorkloads` in response
 ///     POST /plan/v1/namespaces/<namespace>/packs     as `resolve`; responds with the {"packs"} that it imports
+///     POST /plan/v1/namespaces/<namespace>/hub       responds with the `HubDescription`, for a move
 ///
 /// The response to `resolve` is a `PlanResolution`, or `{"missing": [digest]}` if objects have to be sent first. The
 /// client sends everything that is resolved, so the hub reads no Secret on its behalf.
@@ -20,6 +21,7 @@ struct PlanningHandler: RequestHandler {
 
     let resolver: HubResolver
     let authorizer: any Authorizer
+    let describe: @Sendable (_ project: String) async throws -> HubDescription
     /// The objects that clients have sent, by user, namespace and digest.
     let objects = SharedCache<[String], Unstructured>(limit: 64 << 20)
 
@@ -61,6 +63,9 @@ struct PlanningHandler: RequestHandler {
                 return ["packs": .array(try await resolver.importedPacks(request).map(\.json))]
             }
         case "check": return try await check(body, by: user, in: namespace).json
+        case "hub":
+            try await authorizer.require(user, mayMoveIn: namespace)
+            return try await describe(namespace).json
         case "workloads":
             let cluster = EdgeCluster.key(namespace: namespace, name: body["name"]?.stringValue ?? "")
             guard await mayUseSite(of: cluster, user) else {

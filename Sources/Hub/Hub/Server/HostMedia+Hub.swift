@@ -19,9 +19,7 @@ extension HostMedia {
         let names: @Sendable () async throws -> [String] = { try await identity.externalNames() + identity.ownNames }
         // Not the name that the browser uses: that may have a certificate which hosts do not trust.
         let hubURL: @Sendable () async throws -> String = {
-            let name = try await names().first { !$0.hasPrefix("*") && !Self.localNames.contains($0) }
-            guard let name, port != 0 else { return "" }
-            return "https://\(SocketEndpoint(host: name, port: port))"
+            try await identity.externalURL(port: port)
         }
         self.init(hubURL: hubURL, names: names, ca: identity.ca.certificate.text) { document in
             await processes.enter()
@@ -29,6 +27,4 @@ extension HostMedia {
             return try await builder.userDataISO(document, scratch: directory)
         }
     }
-
-    private static let localNames: Set = ["localhost", "127.0.0.1", "::1", "0.0.0.0", "::"]
 }

@@ -62,7 +62,9 @@ struct HubAPI: Sendable {
             total: configuration.imageRate, perSite: configuration.imageRatePerSite, time: hub.environment.time)
         let registry = HubRegistryHandler(
             registry: hub.registry, bandwidth: bandwidth, client: hub.client, authorizer: authorizer)
-        let planning = PlanningHandler(resolver: hub.resolver, authorizer: authorizer)
+        let planning = PlanningHandler(resolver: hub.resolver, authorizer: authorizer) { [hub] in
+            try await hub.description(for: $0)
+        }
         return [
             "/": OpenRequestLimitHandler(ConcurrencyLimitHandler(hub.server), limit: Self.openRequestLimit),
             RegistryHandler.pathPrefix: OpenRequestLimitHandler(registry, limit: Self.transferLimit),

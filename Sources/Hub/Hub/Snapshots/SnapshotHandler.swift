@@ -82,6 +82,7 @@ struct SnapshotHandler: RequestHandler {
             let cluster = try await client.find(EdgeCluster.self, namespace: identity.namespace, name: name),
             cluster.isOfControlPlane(identity.name)
         else { throw StatusError(.forbidden, "only the control-plane hosts of a cluster report its snapshots") }
+        if cluster.isMoving { throw StatusError(.serviceUnavailable, "the cluster is moving between hubs") }
         return cluster
     }
 

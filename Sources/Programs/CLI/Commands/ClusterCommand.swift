@@ -9,8 +9,8 @@ import ResourceClient
 /// `corbel cluster`.
 struct ClusterCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "cluster", abstract: "Restore a cluster from a snapshot.",
-        subcommands: [RestoreCluster.self, Definition.self])
+        commandName: "cluster", abstract: "Restore a cluster from a snapshot, or move it to another hub.",
+        subcommands: [RestoreCluster.self, Move.self, Definition.self])
 
     /// `corbel cluster restore`.
     struct RestoreCluster: TerminalCommand {

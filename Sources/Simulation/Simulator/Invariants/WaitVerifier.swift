@@ -25,7 +25,7 @@ struct WaitVerifier {
     /// The reasons that no simulation produces yet, or that concern only their own API server. Only the existence of
     /// their subject is checked.
     static let unverified: Set<WaitReason> = [
-        .hubOutdated, .driftCorrected, .deletingCluster, .deletingMachines, .machineNameTaken, .moreWaits,
+        .moving, .hubOutdated, .driftCorrected, .deletingCluster, .deletingMachines, .machineNameTaken, .moreWaits,
         .bootstrapSecretNameTaken, .poolNameTaken, .pivotCommit, .pivotDigest, .pivotLost, .secretMissing,
         .userDataInvalid, .userDataMissing, .userDataNameTaken, .versionSkew, .volumesAttached,
         .invalidSpec, .profilesNotResolved, .resolving, .hostUnavailable, .waitingForWorkersDeletion,

@@ -58,13 +58,17 @@ public struct EdgeCluster: TypedResource, JSONView {
         public let owner = Field<ClusterOwner>(
             "status.owner", "Whose API server stores the cluster's objects.", ifAbsent: .hub, .hubToSite)
         public let epoch = Field<Int>(
-            "status.epoch", "A number that increases whenever the cluster changes its owner.", ifAbsent: 1, .counter,
+            "status.epoch", "A number that increases whenever the cluster changes its owner or its hub.", ifAbsent: 1,
+            .counter,
             .hubToSite)
         public let pivot = Field<PivotStatus?>("status.pivot", "The progress of the pivot.", .extensible, .hubToSite)
         public let restoreReport = Field<RestoreReport?>(
             "status.pivot.site", "What the site reports to a restored hub.", .extensible)
         public let restoredFrom = Field<RestorePoint?>(
             "status.restoredFrom", "The snapshot that the cluster was last restored from.", .extensible, .hubToSite)
+        public let assignedHub = Field<HubAssignment?>(
+            "status.hub", "The hub that the cluster has last moved to. Hosts that missed the move read it at the site.",
+            .extensible, .hubToSite)
         public let acceptedPools = Field<[HostPool]>(
             "status.pools", "The pools of the spec, with only the hosts that have been claimed.", .extensible,
             .count(0...64), .hubToSite)

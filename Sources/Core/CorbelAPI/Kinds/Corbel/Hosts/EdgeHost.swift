@@ -57,6 +57,9 @@ public struct EdgeHost: TypedResource, JSONView {
             "status.fenced",
             "Whether a restore of the host's cluster has yet to reset it. It then ignores its site. Set by the hub.",
             .omitEmpty)
+        public let move = Field<MoveState?>(
+            "status.move", "The move of the host's cluster: the host tests the other hub, and then follows.",
+            .extensible)
         public let siteInputsHash = Field<String?>(
             "status.siteInputsHash",
             "Changes with the cluster's `spec.site` and with the proxy's Secret, so that the host notices. Set by the "
