@@ -37,7 +37,8 @@ help:
 	@echo 'make tools        installs what building and testing need, where it is missing'
 	@echo 'make clean        removes what was built'
 	@echo 'make build        release binaries in bin/: $(PROGRAMS), and helm'
-	@echo 'make release      builds, then packs an archive for machines without Swift, in dist/'
+	@echo 'make release      builds, then packs an archive, and the hub as a Debian package and an OCI image, in dist/'
+	@echo 'make release-test makes a release, then runs the hub from its package and its image'
 	@echo 'make fresh-seeds  simulated worlds that the commit names: SEEDS=200'
 	@echo 'make sim          builds, then simulates: FOR=10m, from the seed FIRST=1 on'
 	@echo 'make bench        builds, then measures the hub beside an etcd on the same disk'
@@ -237,6 +238,7 @@ release:
 	@changes=$$(git status --porcelain); [ -z "$$changes" ] || { \
 	    printf 'A release is made from a commit. Commit or remove these changes first:\n%s\n' "$$changes" >&2; exit 1; }
 	$(MAKE) build
+	@$(MAKE) install-packages PACKAGES='debian-archive-keyring dpkg-dev mmdebstrap umoci'
 	export LC_ALL=C; shopt -s globstar; \
 	tail -n +1 packaging/licenses/* .build/tools/helm-LICENSE \
 	    .build/checkouts/**/{LICENSE,NOTICE}* > .build/THIRD-PARTY-LICENSES
@@ -248,7 +250,15 @@ release:
 	    --prefix "$$name/bin/" $(addprefix --add-file bin/,$(PROGRAMS) helm) \
 	    --prefix "$$name/" --add-file .build/THIRD-PARTY-LICENSES --add-file Package.resolved \
 	    HEAD LICENSE $(wildcard *.md) docs examples packaging; \
-	cd dist; sha256sum "$$name.tar.gz" | tee SHA256SUMS
+	SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct) \
+	    packaging/build-deb bin .build/THIRD-PARTY-LICENSES "$${version##* }" dist; \
+	$(AS_ROOT) packaging/build-image dist/*.deb > "dist/$$name.oci.tar"; \
+	cd dist; sha256sum corbel* | tee SHA256SUMS
+
+.PHONY: release-test
+release-test: release
+	@$(MAKE) install-packages PACKAGES='curl iproute2 jq skopeo'
+	$(AS_ROOT) Tests/Release/check dist
 
 # `make sim FOR=2h FIRST=1000` starts with the seed 1000 and runs for two hours.
 FOR ?= 10m
