@@ -53,16 +53,23 @@ public struct Agent: Sendable {
         logger.notice("booted", metadata: ["slot": "\(facts.booted.rawValue)"])
         try await runTogether([
             host.run,
-            {
-                guard let localManagement else { return await Signal().wait() }
-                try await localManagement.run()
-            },
+            runLocalHub,
             {
                 let services = try await register(host)
                 isStarted.send()
                 try await services.run(from: facts, until: shutdown)
             },
         ])
+    }
+
+    /// Runs the hub of a locally managed site, or stops the one that the site has left, until it is cancelled.
+    private func runLocalHub() async throws {
+        if let localManagement { return try await localManagement.run() }
+        guard configuration.assignedHub != nil else { return await Signal().wait() }
+        try await keepRunning("former hub", time: effects.time, logger: logger) {
+            try await StandbyHub(configuration, effects: effects, logger: logger).stopFormerHub()
+            await Signal().wait()
+        }
     }
 
     /// Registers the host, which may wait for the hub indefinitely.

@@ -34,5 +34,7 @@ struct AssignedHubTests {
         #expect(texts["/var/lib/corbel/identity/revisions.pem"] == hub.revisionKey)
         #expect(texts["/var/lib/corbel/identity/host.pem"] == "")
         #expect(texts["/var/lib/corbel/local/placement.json", default: ""].contains("192.0.2.12") == isLocal)
+        try await store.remove()
+        #expect(try await store.load(logger: host.logger) == nil)
     }
 }

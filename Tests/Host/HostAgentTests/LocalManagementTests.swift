@@ -29,10 +29,21 @@ struct LocalManagementTests {
         #expect(host.files.texts["/run/corbel/corbel-hub-store.env"]?.contains("state=existing") == succeeds)
     }
 
+    @Test(arguments: ["first", "voter"]) func aFormerHubStopsButAStandbyHubDoesNot(role: String) async throws {
+        let unit = "/run/corbel/corbel-hub.env"
+        var host = try TestHost(files: ["/var/lib/corbel/local/placement.json": #"{"role": "\#(role)"}"#, unit: "a"])
+        host.skippingTime = SkippingClock()
+        try await StandbyHub(host.configuration, effects: host.effects, logger: host.logger).stopFormerHub()
+        #expect((host.files.texts[unit] != nil) == (role == "first"))
+    }
+
     @Test func anImpostorGetsNoTokenAndChangesNothing() async throws {
-        let host = try TestHost(responses: { _ in HTTPResponse(status: 200, body: [1, 2]) })
-        let code = LinkCode(address: "192.0.2.1", token: RegistrationSecret(from: SystemRandom()), ca: [1])
-        #expect(try LinkCode(" \(code.text.uppercased())\n").matches(ca: [1]))
+        let ca = try CertificateAuthority.selfSigned(commonName: "a", now: ManualClock.start, random: SystemRandom())
+        let offer: JSONValue = ["ca": .string(ca.certificate.text), "time": .string(ManualClock.start.rfc3339)]
+        let host = try TestHost(responses: { _ in HTTPResponse(offer) })
+        let other = PairingCode(ofKey: String(repeating: "a", count: 64))
+        let code = LinkCode(address: "192.0.2.1", token: RegistrationSecret(from: SystemRandom()), fingerprint: other)
+        #expect(try LinkCode(" \(code.text.uppercased())\n").fingerprint == other)
         await #expect(throws: StatusError.self) { try await start(host).link(code: code.text) }
         #expect(host.httpClient.calls.map(\.method) == ["GET"])
         #expect(host.files.texts.isEmpty)

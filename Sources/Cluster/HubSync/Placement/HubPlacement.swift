@@ -23,8 +23,6 @@ public struct HubPlacement: Sendable, Hashable {
 
     /// A host posts `{"hasData": true}` here if it has the data of a member, and gets its placement.
     public static let path = "/registration/v1alpha1/placement"
-    /// Serves the hub's CA to anybody.
-    public static let caPath = "/registration/v1alpha1/ca"
     /// The project of the hosts that may run the hub.
     public static let project = "default"
     /// The ports of the hub, of its etcd for clients on the same host, and of its etcd for other members.

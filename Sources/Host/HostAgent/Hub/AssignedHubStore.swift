@@ -29,6 +29,12 @@ struct AssignedHubStore: Sendable {
         return try Self.parse(try await file.read(limit: Self.limit, logger: logger) { _ = try Self.parse($0) })
     }
 
+    /// Forgets the hub and its keys, so that the one in the configuration counts again.
+    func remove() async throws {
+        let revisionKey = HostIdentityStore(directory: host.dataDirectory, files: files).revisionKeyPath
+        for file in [caPath, revisionKey, path] { try await RecoverableFile(file, files: files).remove() }
+    }
+
     private static func parse(_ content: [UInt8]) throws -> HubAssignment {
         let hub = HubAssignment(json: try JSONValue(parsing: content))
         guard ProxyURL(hub.url)?.usesTLS == true else {

@@ -94,6 +94,8 @@ public struct FirstBoot: Sendable {
         var configuration = try await document(at: path)
         try await setHub(pairing.url, ca: ca, token: pairing.token, project: pairing.project, in: &configuration)
         configuration["name"] = .string(pairing.hostName)
+        // A host keeps this when its cluster moves to a central hub.
+        configuration["managementMode"] = nil
         try await setHostName(pairing.hostName)
         try await save(configuration)
     }
@@ -105,7 +107,7 @@ public struct FirstBoot: Sendable {
         // Only user data would bring the mode back.
         if try await files.exists(userDataPath) { configuration["managementMode"] = nil }
         try await save(configuration)
-        for file in ["hub-ca.pem", "hub-ca.pem.last-good", "token"] { try await files.remove("\(directory)/\(file)") }
+        for file in ["hub-ca.pem", "token"] { try await RecoverableFile("\(directory)/\(file)", files: files).remove() }
     }
 
     private static func lacksHub(_ configuration: JSONValue) -> Bool {

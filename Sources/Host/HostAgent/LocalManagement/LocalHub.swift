@@ -9,6 +9,8 @@ import ResourceClient
 /// The hub and the member of its etcd on this host. Every step can be interrupted and repeated.
 struct LocalHub: Sendable {
     private static let hubUnit = "corbel-hub", storeUnit = "corbel-hub-store"
+    /// In the order in which they stop.
+    static let units = [hubUnit, storeUnit]
 
     let layout: LocalHubLayout
     let effects: HostEffects
@@ -32,6 +34,11 @@ struct LocalHub: Sendable {
         for entry in try await files.list(layout.hub) where entry.name != "audit" {
             try await files.remove("\(layout.hub)/\(entry.name)")
         }
+    }
+
+    /// Stops the services, and keeps their data.
+    func stop() async throws {
+        for unit in Self.units { try await set(unit, nil) }
     }
 
     /// A unit runs only while its file exists, and with the arguments in it, so a new agent restarts nothing.
@@ -91,7 +98,8 @@ struct LocalHub: Sendable {
         token.expires = expires
         token.maxUses = 1
         _ = try await administrator().create(token, by: "corbel-agent")
-        return (LinkCode(address: layout.host.address, token: secret, ca: try await ca()), expires)
+        let fingerprint = PairingCode(ofKey: try CertificateInfo(pem: PEM(bytes: try await ca())).fingerprint)
+        return (LinkCode(address: layout.host.address, token: secret, fingerprint: fingerprint), expires)
     }
 
     /// Returns an administrator's kubeconfig that is valid for a day.

@@ -4,6 +4,7 @@ import Effects
 import HubSync
 import Logging
 import PKI
+import WebUI
 
 /// Links this host to a local hub, finds a hub that responds, and takes the role that it assigns. A role is saved
 /// before the host acts on it.
@@ -166,10 +167,11 @@ final class PlacementFollower: Sendable {
         let ca = try await fetchCA(of: code)
         try await exclusively { saved in
             if registered.isSent {
-                guard try await files.read(host.caFile, limit: 64 << 10) == ca else { throw Self.alreadyLinked }
+                let known = PEM(bytes: try await files.read(host.caFile, limit: 64 << 10))
+                guard code.fingerprint.matches(try CertificateInfo(pem: known).fingerprint) else { throw Self.alreadyLinked }
             } else {
                 guard saved == nil else { throw Self.alreadyLinked }
-                try await register(with: code, ca: ca)
+                try await register(with: code, ca: Array(ca.utf8))
             }
             var next = saved ?? HubPlacement(role: .client)
             next.hubs = [code.address]
@@ -195,16 +197,14 @@ final class PlacementFollower: Sendable {
         .conflict, "this host belongs to a hub already: install it again to use it with another")
 
     /// The request has no secret, and the code vouches for the response.
-    private func fetchCA(of code: LinkCode) async throws -> [UInt8] {
-        var anonymous = ClientIdentity()
-        anonymous.verifiesServer = false
-        anonymous.sharesConnections = false
-        let request = HTTPRequest("GET", LocalHubLayout.url(ofHubAt: code.address) + HubPlacement.caPath)
-        let ca = try await hub.effects.httpClient(anonymous).send(request, limit: 64 << 10).body
-        guard code.matches(ca: ca) else {
+    private func fetchCA(of code: LinkCode) async throws -> String {
+        let url = LocalHubLayout.url(ofHubAt: code.address)
+        let check = ConnectivityCheck(url: url, site: SiteProperties(), effects: hub.effects)
+        do {
+            return try await check.ca(matching: code.fingerprint)
+        } catch is FormError {
             throw StatusError(.invalid, "code: the server at \(code.address) has not issued it; copy it again")
         }
-        return ca
     }
 
     private func register(with code: LinkCode, ca: [UInt8]) async throws {

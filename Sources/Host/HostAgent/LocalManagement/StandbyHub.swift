@@ -26,7 +26,7 @@ public struct StandbyHub: Sendable {
             throw StatusError(.invalid, LocalManagement.missingHub)
         }
         let first = HubPlacement(role: .first)
-        if try await savedPlacement() != first.json.encoded {
+        if try await savedRole() != .first {
             try await hub.converge(to: HubPlacement(role: .client))
             try await layout.save(first, to: files)
         }
@@ -41,8 +41,23 @@ public struct StandbyHub: Sendable {
         throw StatusError(.timeout, "the hub has not started: `journalctl -u corbel-hub` shows its log")
     }
 
-    private func savedPlacement() async throws -> [UInt8] {
-        guard try await hub.effects.files.exists(hub.layout.placement) else { return [] }
-        return try await hub.effects.files.read(hub.layout.placement, limit: 64 << 10)
+    /// Stops a hub that this host's cluster has left. The move needs that hub until it has removed the cluster there,
+    /// so it gets two more minutes from then on, and about an hour in all.
+    func stopFormerHub() async throws {
+        var (checks, idleChecks) = (0, 0)
+        // A user may start a standby hub meanwhile.
+        while let role = try await savedRole(), role != .first {
+            if checks == 180 || idleChecks == 6 { return try await hub.stop() }
+            let clusters = (try? await hub.administrator().list(EdgeCluster.self)) ?? []
+            checks += 1
+            idleChecks = clusters.isEmpty ? idleChecks + 1 : 0
+            try await hub.effects.time.sleep(for: .seconds(20))
+        }
+    }
+
+    private func savedRole() async throws -> HubPlacement.Role? {
+        guard try await hub.effects.files.exists(hub.layout.placement) else { return nil }
+        let bytes = try await hub.effects.files.read(hub.layout.placement, limit: 64 << 10)
+        return HubPlacement(json: (try? JSONValue(parsing: bytes)) ?? [:])?.role
     }
 }

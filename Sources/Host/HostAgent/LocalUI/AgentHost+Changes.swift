@@ -74,6 +74,7 @@ extension AgentHost {
         }
         guard edit.value == nil else { throw StatusError(.conflict, "First keep or undo the change of the network.") }
         try await firstBoot.pair(pairing, ca: ca)
+        try await AssignedHubStore(host: configuration, files: effects.files).remove()
         state.change { $0.restart = .agent }
     }
 

@@ -137,7 +137,7 @@ extension AgentHost {
 
     private func logUnits() async -> [String] {
         let distribution = (try? await effects.files.installedDistribution()) ?? Distributions.default
-        var units = ["corbel-agent"] + (configuration.isLocallyManaged ? HostReset.hubUnits : [])
+        var units = ["corbel-agent"] + (configuration.isLocallyManaged ? LocalHub.units : [])
         for case .unit(let unit, _) in distribution.logSources { units.append(unit) }
         return units + Self.systemUnits
     }

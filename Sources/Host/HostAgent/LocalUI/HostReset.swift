@@ -3,8 +3,8 @@ import Effects
 /// The reset that a user of the local UI requests. It runs at the agent's next start, when nothing else writes the
 /// files, and again if it is interrupted.
 struct HostReset: Sendable {
-    static let hubUnits = ["corbel-hub", "corbel-hub-store"]
-    /// What the data directory has from a hub or a cluster, after Kubernetes has been removed.
+    /// What the data directory has from a hub or a cluster, after Kubernetes has been removed. `identity` includes
+    /// the hub that the host has followed its cluster to.
     private static let files = [
         "identity", "journal", "site.json", "next-settings.json", "snapshots", "archives", "snapshot-destination",
         "snapshot-scratch", "restore", "drill", "local", "site-properties.json", "update-hold.json",
@@ -23,9 +23,7 @@ struct HostReset: Sendable {
         guard try await effects.files.exists(marker) else { return false }
         do {
             try await removingKubernetes()
-            for unit in Self.hubUnits where (try? await effects.services.state(of: unit)) != nil {
-                try await effects.services.stop(unit)
-            }
+            try await LocalHub(layout: LocalHubLayout(host: host.configuration), effects: effects).stop()
             for file in Self.files { try await effects.files.remove("\(directory)/\(file)") }
             try await host.firstBoot.unpair()
             try await effects.files.remove(marker)

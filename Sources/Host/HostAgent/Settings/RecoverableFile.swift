@@ -22,6 +22,11 @@ public struct RecoverableFile: Sendable {
         return try await files.exists(copyPath)
     }
 
+    /// Removes the copy first, since it would stand in for the file.
+    func remove() async throws {
+        for file in [copyPath, path] { try await files.remove(file) }
+    }
+
     /// Returns the content of the file. If that is missing or not valid, returns the copy, and logs why.
     ///
     /// If neither is valid, the content is returned as it is: the caller's own error says what is wrong with it.

@@ -7,15 +7,12 @@ import Logging
 import Registry
 import ResourceClient
 
-/// Serves the paths of ``HubPlacement``, and makes the changes that ``HubMembership`` decides.
+/// Serves the path of ``HubPlacement``, and makes the changes that ``HubMembership`` decides.
 struct PlacementHandler: RequestHandler {
     let replica: HubReplica
     let client: any ResourceClient
-    /// The hub's CA in PEM.
-    let ca: [UInt8]
 
     func handle(_ request: APIRequest) async -> APIResponse {
-        if request.path == HubPlacement.caPath { return .document(.init(contentType: "text/plain", body: ca)) }
         do {
             let host = try await self.host(of: request.user)
             guard let hasData = (try? JSONValue(parsing: request.body))?["hasData"]?.boolValue else {

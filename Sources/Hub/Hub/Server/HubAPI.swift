@@ -110,9 +110,8 @@ struct HubAPI: Sendable {
     /// What only a hub on its own hosts serves.
     private func replicaRoutes() -> Routes {
         guard let replica = hub.replica else { return [:] }
-        let placement = PlacementHandler(replica: replica, client: hub.client, ca: hub.keys.ca.certificate.bytes)
         return [
-            HubPlacement.path: placement, HubPlacement.caPath: placement,
+            HubPlacement.path: PlacementHandler(replica: replica, client: hub.client),
             BlobCopyHandler.path: BlobCopyHandler(storage: replica.storage),
         ]
     }
