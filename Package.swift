@@ -222,8 +222,8 @@ let package = Package(
             "Host/LocalUI",
             [
                 "CorbelAPI", "Digests", "Effects", "HTML", "PKI", "APIMachinery", "APIServer", "HTTPServer", "WebUI",
-                "OCI", "Revisions", logging,
-            ]),
+                "OCI", "HubSync", "Revisions", logging,
+            ], resources: [.embedInCode("Assets/upload.js")]),
 
         module("Hub/Accounts", ["CorbelAPI", "Effects", "APIMachinery", "ResourceClient"]),
         module("Hub/Administration", ["CorbelAPI", "Effects", "Audit"]),

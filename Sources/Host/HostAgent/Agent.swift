@@ -4,6 +4,7 @@ import ClusterControllers
 import CorbelAPI
 public import Effects
 import HostStateMachine
+import LocalUI
 public import Logging
 import Registry
 import ResourceClient
@@ -12,8 +13,8 @@ import ResourceClient
 ///
 /// Only the agent has side effects on a host.
 public struct Agent: Sendable {
-    /// What the local UI offers with `managementMode: local`; otherwise `nil`. It works while the agent runs.
-    public let localManagement: LocalManagement?
+    /// `nil` unless `managementMode` is `local`.
+    private let localManagement: LocalManagement?
     private let configuration: AgentConfiguration
     private let effects: HostEffects
     private let logger: Logger
@@ -43,7 +44,7 @@ public struct Agent: Sendable {
     /// Runs what needs no hub at once, and the rest when the host has registered.
     private func start(_ isStarted: Signal, until shutdown: Signal) async throws {
         let hub = HubLink(configuration, effects: effects, logger: logger)
-        let host = AgentHost(configuration: configuration, effects: effects, hub: hub, logger: logger)
+        let host = AgentHost(configuration: configuration, effects: effects, hub: hub, localHub: localManagement, logger: logger)
         if try await HostReset(host: host).performIfRequested(removingKubernetes: { try await leaveCluster(host) }) {
             logger.notice("rebooting after a reset")
             try await effects.power.reboot()

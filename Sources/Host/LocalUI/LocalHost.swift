@@ -18,6 +18,11 @@ public protocol LocalHost: Sendable {
     /// Returns a QR code as SVG; `nil` if the system cannot draw one.
     func qrCode(of text: String) async -> [UInt8]?
 
+    /// `nil` unless the host is managed locally.
+    var localHub: (any LocalHubControl)? { get }
+    /// Starts an empty hub that the host's cluster can move to, and returns an administrator's kubeconfig of it.
+    func startStandbyHub(for user: String) async throws -> String
+
     /// Makes a change. One that may end the connection starts a moment after the call has returned.
     func perform(_ change: LocalChange) async throws
 }

@@ -48,7 +48,7 @@ public struct LocalUIServer: Sendable {
             bodyLimit: 2 << 20)
         configuration.memoryBudget = 32 << 20
         configuration.connectionLimit = 128
-        let handler = LocalHandler(server: self, sections: LocalSection.all)
+        let handler = LocalHandler(server: self, sections: LocalSection.sections(with: host.localHub))
         let server = try HTTPServer(configuration, handler: handler, authenticator: handler, logger: logger) { _ in
             onListening(fingerprint)
         }

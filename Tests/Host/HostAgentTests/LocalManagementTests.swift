@@ -3,6 +3,7 @@ import CorbelAPI
 import Effects
 import EffectsLinux
 import HubSync
+import LocalUI
 import PKI
 import Registry
 import TestSupport
@@ -58,9 +59,9 @@ struct LocalManagementTests {
             .write(BundleContents(packs: [], profiles: [], platforms: []), images: [], since: nil, to: "/data/1.tar")
         let bytes = try await files.read("/data/1.tar", limit: 1 << 20)
         let (inbox, size) = (BundleInbox(dataDirectory: "/data", files: files), Int64(bytes.count))
-        for _ in 1...2 { #expect(try await inbox.append(Array(bytes[..<700]), at: 0, of: "1", size: size) == 700) }
-        #expect(try await inbox.append([], at: 0, of: "other", size: size) == 0)
-        let end = try? await inbox.append(Array(bytes[700...]), at: 700, of: "1", size: size)
+        for _ in 1...2 { #expect(try await inbox.append(UploadChunk(Array(bytes[..<700]), at: 0, of: "1", size: size)) == 700) }
+        #expect(try await inbox.append(UploadChunk([], at: 0, of: "other", size: size)) == 0)
+        let end = try? await inbox.append(UploadChunk(Array(bytes[700...]), at: 700, of: "1", size: size))
         #expect((end == size) == isTrusted)
         let kept = files.texts.keys.filter { $0.hasPrefix(inbox.directory + "/") }
         #expect(kept == (isTrusted ? [inbox.bundle] : []))

@@ -34,9 +34,43 @@ private final class FakeHost: LocalHost {
     func verify(password: String, of account: LocalAccount) -> Bool { password == "right" }
     func checkConnection(to url: String) -> [LocalStatus.Line] { [] }
     func log(of unit: String) -> String { "" }
+    var localHub: (any LocalHubControl)? { FakeHub() }
+    func startStandbyHub(for user: String) -> String { "" }
     func diagnostics() -> [String: String] { [:] }
     func qrCode(of text: String) -> [UInt8]? { [] }
     func perform(_ change: LocalChange) { performed.withLock { $0.append(change) } }
+}
+
+private struct FakeHub: LocalHubControl {
+    var status: LocalHubStatus {
+        var status = LocalHubStatus()
+        status.isReady = true
+        return status
+    }
+
+    func definition() throws -> ClusterDefinition? {
+        var profile = ClusterProfile(name: "shop")
+        profile.spec = ["version": "1.0.0", "variables": [["name": "pin", "sensitive": true], ["name": "city"]]]
+        var cluster = EdgeCluster(name: "shop")
+        cluster.spec = ["profiles": [["name": "shop", "version": "1.0.0"]], "pools": [["name": "main"]]]
+        return try ClusterDefinition(["cluster": cluster.json], profiles: [profile])
+    }
+
+    func createCluster(_ choices: ClusterDefinition.Choices) throws {
+        _ = try definition()?.objects(with: choices, on: "host-1")
+    }
+
+    func startHub() {}
+    func makeLinkCode() -> OneTimeCode { OneTimeCode(text: "hidden-word", expires: ManualClock.start) }
+    func link(code: String) {}
+    func hosts() -> [EdgeHost] { [] }
+    func recoverHub() {}
+    func uploadBundle(_ chunk: UploadChunk) -> Int64 { chunk.offset + Int64(chunk.bytes.count) }
+    func uploadDefinition(_ file: [UInt8]) {}
+    func cluster() -> EdgeCluster? { nil }
+    func makeConsoleCode() -> OneTimeCode { makeLinkCode() }
+    func hubKubeconfig(for user: String) -> String { "hidden-word" }
+    func clusterKubeconfig(for user: String) -> String { "hidden-word" }
 }
 
 @Suite struct LocalUITests {
@@ -45,6 +79,8 @@ private final class FakeHost: LocalHost {
     private let files = MemoryFiles()
     private let server: LocalUIServer
 
+    private var sections: [LocalSection] { LocalSection.sections(with: host.localHub) }
+
     init() {
         server = LocalUIServer(
             host: host, directory: "/ui", files: files, time: clock, random: CountedRandom(),
@@ -52,14 +88,16 @@ private final class FakeHost: LocalHost {
     }
 
     private func send(
-        _ path: String, _ form: String? = nil, as cookie: String = "", isCrossOrigin: Bool = false
+        _ path: String, _ form: String? = nil, as cookie: String = "", isCrossOrigin: Bool = false,
+        query: [(name: String, value: String)] = []
     ) async throws -> APIResponse.Document {
         var request = APIRequest(
             method: form == nil ? "GET" : "POST", path: path, contentType: "application/x-www-form-urlencoded",
             body: Array((form ?? "").utf8), user: .anonymous, source: "192.0.2.9")
         request.cookies = request.isForConsole ? [cookie] : []
+        request.query = query
         request.isCrossOrigin = isCrossOrigin
-        let response = await LocalHandler(server: server, sections: LocalSection.all).handle(request)
+        let response = await LocalHandler(server: server, sections: sections).handle(request)
         guard case .document(let document) = response else { throw StatusError(.internalError, "no document") }
         return document
     }
@@ -73,7 +111,7 @@ private final class FakeHost: LocalHost {
     @Test("Each page needs a session and hides the proxy's password; each change needs the origin and the right")
     func protectsRoutes() async throws {
         let (ada, bob) = (try await signIn(), try await signIn("bob"))
-        for path in LocalSection.all.flatMap(\.routes).map(\.path) {
+        for path in sections.flatMap(\.routes).map(\.path) {
             let page = try await send(path, as: ada)
             #expect(
                 page.status == 200 && !String(decoding: page.body, as: UTF8.self).contains("hidden-word"), "\(path)")
@@ -114,6 +152,7 @@ private final class FakeHost: LocalHost {
             ("updates", "reason=sale&hours=9999"), ("reset", "confirmation=other"), ("network/clock", "time=soon"),
             ("network/servers", "nameservers=a"), ("network/interface", "name=e0&mtu=1"),
             ("network/proxy", "http=http://other:1&user=u"), ("hub/pair", "url=https://hub&fingerprint=12"),
+            ("hosts/recover", "confirmation=other"), ("cluster/bundle", "file=a"),
         ])
     func refuses(page: String, form: String) async throws {
         let cookie = try await signIn()
@@ -127,6 +166,29 @@ private final class FakeHost: LocalHost {
         _ = try await send("/host/network/proxy", "http=http://p:1&user=u", as: cookie)
         _ = try await send("/host/network/servers", "ntpServers=a&nameservers=192.0.2.53", as: cookie)
         #expect(host.changes == [.tryProperties(SiteProperties(json: ["nameservers": ["192.0.2.53"]]))])
+    }
+
+    @Test("Only the start and the end of an upload are audited")
+    func auditsUpload() async throws {
+        let cookie = try await signIn()
+        for (offset, body) in [("0", ""), ("0", "a"), ("1", "b"), ("2", "c")] {
+            let query = [(name: "file", value: "f"), (name: "size", value: "3"), (name: "offset", value: offset)]
+            _ = try await send("/host/cluster/bundle", body, as: cookie, query: query)
+        }
+        let results = await server.audit.entries().compactMap { $0["result"]?.stringValue }
+        #expect(results == ["Received f.", "Receiving f from byte 0 of 3.", "Signed in."])
+    }
+
+    @Test("Codes and sensitive values are in no audit log, and a refused form does not repeat them")
+    func keepsSecrets() async throws {
+        let (cookie, values) = (try await signIn(), "variables.pin=hidden-word&variables.city=Oslo")
+        let refused = try await send("/host/cluster/create", values, as: cookie)
+        let text = String(decoding: refused.body, as: UTF8.self)
+        #expect(refused.status == 422 && text.contains("Oslo") && !text.contains("hidden-word"))
+        for page in ["cluster/create", "cluster/password", "cluster/kubeconfig", "hosts"] {
+            #expect(try await send("/host/\(page)", values + "&pools.main=host-1", as: cookie).status < 400)
+        }
+        #expect(files.texts["/ui/audit.log"]?.contains("hidden-word") == false)
     }
 
     @Test("The audit log drops its oldest entries")

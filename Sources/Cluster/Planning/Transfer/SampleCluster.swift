@@ -21,7 +21,7 @@ struct SampleCluster {
 
     /// Returns the variables that get made-up values.
     static func unsetVariables(of profiles: [ClusterProfile]) -> [String] {
-        Set(profiles.flatMap(\.variables).filter(\.needsValue).map(\.name)).sorted()
+        Set(profiles.flatMap(\.variables).filter(\.needsSample).map(\.name)).sorted()
     }
 
     private init(_ profiles: [ClusterProfile], in namespace: String) {
@@ -34,14 +34,14 @@ struct SampleCluster {
         self.cluster = cluster
         self.profiles = profiles.map { profile in
             var profile = profile
-            profile.variables = profile.variables.map { $0.needsValue ? $0.withSampleValue : $0 }
+            profile.variables = profile.variables.map { $0.needsSample ? $0.withSampleValue : $0 }
             return profile
         }
     }
 }
 
 extension ProfileVariable {
-    fileprivate var needsValue: Bool { self.isRequired && defaultValue == nil }
+    fileprivate var needsSample: Bool { self.isRequired && defaultValue == nil }
 
     fileprivate var withSampleValue: ProfileVariable {
         let value: JSONValue =

@@ -3,6 +3,7 @@ import CorbelAPI
 import Digests
 import Effects
 import HostDisk
+import LocalUI
 import PKI
 
 /// What a technician or the installer has brought to this host, until the hub has it.
@@ -29,14 +30,12 @@ struct BundleInbox: Sendable {
         }
     }
 
-    /// See ``LocalManagement/uploadBundle(_:at:of:size:)``.
-    func append(_ bytes: [UInt8], at offset: Int64, of id: String, size: Int64) async throws -> Int64 {
-        guard offset >= 0, size > 0, offset <= size - Int64(bytes.count) else {
-            throw StatusError(.invalid, "offset: \(bytes.count) bytes at \(offset) are not within \(size) bytes")
-        }
-        let part = "\(directory)/\(SHA256Digest.hexadecimal(of: Array("\(size) \(id)".utf8))).part"
+    /// Stores a chunk if it continues the upload, and returns the offset of the next one.
+    func append(_ chunk: UploadChunk) async throws -> Int64 {
+        let (bytes, size) = (chunk.bytes, chunk.size)
+        let part = "\(directory)/\(SHA256Digest.hexadecimal(of: Array("\(size) \(chunk.file)".utf8))).part"
         var stored = Int64(try await files.entry(at: part)?.size ?? 0)
-        if offset == stored, !bytes.isEmpty {
+        if chunk.offset == stored, !bytes.isEmpty {
             if stored == 0 { try await makeRoom(for: size) }
             try await files.append(part, bytes, mode: 0o600)
             stored += Int64(bytes.count)

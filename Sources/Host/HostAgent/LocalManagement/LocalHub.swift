@@ -115,6 +115,21 @@ struct LocalHub: Sendable {
         ).json
     }
 
+    /// Returns a cluster's kubeconfig, which is issued to the user, so that the audit logs name them.
+    func kubeconfig(ofCluster name: String, for user: String) async throws -> String {
+        let own = try await kubeconfig(for: user, server: LocalHubLayout.url(ofHubAt: layout.host.address))
+        let path = "/run/corbel/\(effects.random.uuid()).kubeconfig"
+        try await files.writeDurably(path, own.encoded, mode: 0o600)
+        do {
+            let output = try await corbel(["kubeconfig", name, "--kubeconfig=\(path)"], timeout: .seconds(100))
+            try await files.remove(path)
+            return String(decoding: output, as: UTF8.self)
+        } catch {
+            try? await files.remove(path)
+            throw error
+        }
+    }
+
     /// Runs a command of `corbel` as the hub's administrator, and returns its output.
     ///
     /// - Throws: `invalid`, with the command's errors and hints.

@@ -28,6 +28,13 @@ extension AgentHost {
         }
     }
 
+    func startStandbyHub(for user: String) async throws -> String {
+        guard await state.value.link?.machine?.role == .controlPlane else {
+            throw StatusError(.conflict, "Use the local UI of a control-plane host of the cluster.")
+        }
+        return try await StandbyHub(configuration, effects: effects, logger: logger).start(for: user)
+    }
+
     private func checkDowntime() async throws {
         do {
             try await effects.checkDowntime(of: configuration, task: await state.value.link?.report?.task)

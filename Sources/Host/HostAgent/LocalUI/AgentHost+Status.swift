@@ -2,6 +2,7 @@ import CorbelAPI
 import Distributions
 import Effects
 import HostStateMachine
+import HubSync
 import LocalUI
 import WebUI
 
@@ -71,6 +72,10 @@ extension AgentHost {
         if configuration.hubURL.isEmpty {
             let advice = "Pair the host in its local UI. A new host also reads the site's cidata at each boot."
             return DisplayStatus(.attention, "Not paired", detail: advice)
+        }
+        if let localHub, localHub.status.role == nil {
+            let advice = "Under Cluster in the local UI, start the hub or link this host."
+            return DisplayStatus(.attention, "Not linked", detail: advice)
         }
         guard state.value.link != nil else {
             let registration = state.value.registration

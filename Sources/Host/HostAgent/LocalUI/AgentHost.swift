@@ -32,6 +32,7 @@ struct AgentHost: LocalHost {
     let configuration: AgentConfiguration
     let effects: HostEffects
     let hub: HubLink
+    let localHub: (any LocalHubControl)?
     let logger: Logger
     let state = Observed(State())
     let edit = Observed<SitePropertyKeeper.Edit?>(nil)

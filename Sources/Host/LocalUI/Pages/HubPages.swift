@@ -18,12 +18,15 @@ enum HubPages {
             LocalRoute(
                 path: path + "/check", page: { await checkPage($0, steps: []) }, action: "Check the connection",
                 submit: check),
+            LocalRoute(path: path + "/standby", page: standbyPage, action: "Start a standby hub", submit: startStandby),
         ])
 
     private static func overview(_ context: LocalContext) async throws -> LocalResponse {
         let status = await context.host.status()
         let hasQRCode = await context.host.qrCode(of: qrText(status)) != nil
+        let canMove = context.host.localHub == nil && status.host.consumerCluster != nil
         let actions = HTML([
+            canMove ? context.administratorButton("Manage locally", path + "/standby", style: .normal) : HTML(),
             context.administratorButton("Check the connection", path + "/check", style: .normal),
             status.canPair ? context.administratorButton("Pair with a hub", path + "/pair", style: .primary) : HTML(),
         ])
@@ -96,6 +99,22 @@ enum HubPages {
             hostName: form["name"])
         try await context.host.perform(.pair(pairing))
         return .interruption("Pairing", "The agent restarts and registers with \(url), within a minute.", next: path)
+    }
+
+    private static func standbyPage(_ context: LocalContext) async throws -> LocalResponse {
+        let effects = [
+            "An empty hub runs on this host until it reboots. The data of a hub that the cluster has left is removed.",
+            "You get its kubeconfig. The cluster stays at its hub until an administrator of that runs "
+                + "`corbel cluster move NAME --to-kubeconfig local.kubeconfig`.",
+        ]
+        return .page("Manage the cluster locally") {
+            context.form.html(submit: "Start a standby hub", cancel: path) { HTML.consequences(effects) }
+        }
+    }
+
+    private static func startStandby(_ context: LocalContext) async throws -> LocalResponse {
+        let text = try await context.host.startStandbyHub(for: context.account.name)
+        return .kubeconfig(text, of: "local")
     }
 
     private static func checkPage(_ context: LocalContext, steps: [LocalStatus.Line]) async -> LocalResponse {

@@ -66,7 +66,7 @@ struct LocalHandler: RequestHandler, Authenticator {
         }
         do {
             let response = try await submit(context)
-            await record(route.action, context, result: response.notice)
+            if response.isAudited { await record(route.action, context, result: response.notice) }
             return response
         } catch {
             context.form.problems = (error as? FormError ?? FormError("\(error)")).problems

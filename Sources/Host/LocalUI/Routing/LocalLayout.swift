@@ -7,7 +7,7 @@ import WebUI
 struct LocalLayout {
     private static let frame = PageFrame(
         style: .stylesheet(adding: [Array(".qr-code { width: 12rem; height: 12rem }".utf8)]),
-        script: .module(adding: []))
+        script: .module(adding: [PackageResources.upload_js]))
     static let assets = [frame.style, frame.script, Asset.icon]
     /// Carries a notice across a redirect.
     private static let noticeCookie = HostCookie(name: "__Host-corbel-local-notice")

@@ -11,6 +11,14 @@ struct LocalSection: Sendable {
         DiagnosticPages.audit,
     ]
 
+    /// Returns the sections of a host, which has more of them if it is managed locally.
+    static func sections(with hub: (any LocalHubControl)?) -> [LocalSection] {
+        guard let hub else { return all }
+        var sections = all
+        sections.insert(contentsOf: [ClusterPages(hub: hub).section, LinkPages(hub: hub).section], at: 1)
+        return sections
+    }
+
     let title: String
     let icon: Icon
     let routes: [LocalRoute]
@@ -62,6 +70,8 @@ struct LocalResponse: Sendable {
     /// What has been done: the result in the audit log, and the notice after a redirect.
     var notice = ""
     var status = 200
+    /// The chunks of one upload would displace all other entries of the audit log.
+    var isAudited = true
     var fields: [(name: String, value: String)] = []
 
     static func page(
@@ -73,6 +83,13 @@ struct LocalResponse: Sendable {
 
     static func redirect(_ path: String, notice: String = "") -> LocalResponse {
         LocalResponse(body: .redirect(path), notice: notice, status: 303)
+    }
+
+    static func kubeconfig(_ text: String, of name: String) -> LocalResponse {
+        let file = name + ".kubeconfig"
+        return LocalResponse(
+            body: .file(name: file, type: "application/octet-stream", content: Array(text.utf8)),
+            notice: "Downloaded \(file).")
     }
 
     /// Returns the last page before the server goes away for a while.

@@ -18,8 +18,3 @@ extension [ClusterProfile] {
         return flatMap { $0.variables }.filter { seen.insert($0.name).inserted }
     }
 }
-
-extension JSONValue {
-    /// The value of a variable as a user would type it.
-    var variableText: String { isNull ? "" : stringValue ?? encodedText }
-}

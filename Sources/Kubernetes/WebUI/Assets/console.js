@@ -80,8 +80,7 @@
   // Only XMLHttpRequest reports the progress of an upload in all browsers.
   on("submit", "form[enctype='multipart/form-data']", (form, event) => {
     event.preventDefault()
-    const markup = "<label class=meter><span>Uploading</span><span class=muted></span><progress></progress></label>"
-    const meter = parsePage(markup).body.firstChild
+    const meter = addUploadMeter(form)
     const [label, share, bar] = meter.children
     const request = new XMLHttpRequest()
     request.upload.onprogress = ({ loaded, total }) => {
@@ -99,8 +98,6 @@
     request.setRequestHeader("accept", "text/html")
     request.send(new FormData(form, event.submitter))
     live.stop("")
-    form.append(meter)
-    form.ariaBusy = true
   })
 
   /** Shows the response to an upload. Loading its address again would lose the notice or the problems. */

@@ -12,6 +12,13 @@ function showStatus(text) {
   if (status.textContent !== text) status.textContent = text
 }
 
+/** Marks a form as busy, and returns its new meter: a label, the share in words, and a bar. */
+function addUploadMeter(form) {
+  const markup = "<label class=meter><span>Uploading</span><span class=muted></span><progress></progress></label>"
+  form.ariaBusy = true
+  return form.appendChild(parsePage(markup).body.firstChild)
+}
+
 /** Returns what an old node must have in common with a new one to be updated, and not replaced. */
 function identity(node) {
   if (!(node instanceof Element)) return node.nodeName

@@ -51,6 +51,14 @@ public struct ProfileVariable: NestedObject {
     /// The value for clusters that do not set one. A default of null counts as none.
     public var defaultValue: JSONValue? { self.declaredDefault == JSONValue.null ? nil : self.declaredDefault }
 
+    /// Whether a cluster has to provide a value.
+    public var needsValue: Bool { self.isRequired && (self.isSensitive || defaultValue == nil) }
+
     /// The values that a dropdown offers.
     public var options: [String] { self.choices.map { $0.value } }
+}
+
+extension JSONValue {
+    /// The value of a variable as a user would type it.
+    public var variableText: String { isNull ? "" : stringValue ?? encodedText }
 }

@@ -61,8 +61,7 @@ struct VariableStep: EditStep {
     }
 
     private func typed(for variable: ProfileVariable, _ form: FormState) -> String {
-        let name = prefix + variable.name
-        let text = variable.format == .string ? form.verbatim(name) : form[name]
+        let text = form.typed(prefix + variable.name, for: variable)
         return variable.isSensitive && text.isEmpty ? form.verbatim(keptField(variable)) : text
     }
 
@@ -70,24 +69,10 @@ struct VariableStep: EditStep {
     private func keptField(_ variable: ProfileVariable) -> String { "\(prefix)kept.\(variable.name)" }
 
     private func field(_ variable: ProfileVariable, _ edit: ClusterEdit, _ form: FormState) -> HTML {
-        let (name, label) = (prefix + variable.name, variable.displayName ?? variable.name)
-        let value = edit.cluster.variables[variable.name]?.variableText ?? ""
-        let fallback = variable.defaultValue?.variableText
-        let choices = variable.formChoices
-        guard choices.isEmpty else {
-            let unset = fallback.map { "Default (\($0))" } ?? (variable.isRequired ? "Choose a value" : "Not set")
-            return form.select(name, label, [Choice("", unset)] + choices, value: value, hint: variable.hint)
-        }
-        let hint = variable.hint + (fallback == nil ? "" : " Leave it empty for the default.")
-        let (placeholder, isRequired) = (fallback ?? "", variable.needsValue)
-        // A browser would drop the line breaks of a value in a field for one line, and so change it.
-        return variable.inputType == .multiline || value.contains(where: \.isNewline)
-            ? form.textArea(name, label, value: value, hint: hint, placeholder: placeholder, isRequired: isRequired)
-            : form.text(name, label, value: value, hint: hint, placeholder: placeholder, isRequired: isRequired)
+        form.variable(prefix + variable.name, variable, of: edit.cluster, hint: variable.hint)
     }
 
     private func sensitiveField(_ variable: ProfileVariable, _ edit: ClusterEdit, _ form: FormState) -> HTML {
-        let (name, label) = (prefix + variable.name, variable.displayName ?? variable.name)
         let text = typed(for: variable, form)
         var hint = variable.hint + " It is stored in a Secret, and never shown."
         if !text.isEmpty {
@@ -95,31 +80,14 @@ struct VariableStep: EditStep {
         } else if edit.original != nil {
             hint += " Leave it empty to keep the stored value."
         }
-        var blank = form
-        blank.fields = nil
-        let input =
-            variable.inputType == .multiline
-            ? blank.textArea(name, label, hint: hint)
-            : blank.text(name, label, kind: .password, hint: hint, autocomplete: "new-password")
+        let input = form.sensitiveVariable(prefix + variable.name, variable, hint: hint)
         return HTML([input, text.isEmpty ? HTML() : HTML.hidden(keptField(variable), text)])
     }
 }
 
 extension ProfileVariable {
-    fileprivate var needsValue: Bool { self.isRequired && (self.isSensitive || defaultValue == nil) }
-
-    /// The values to choose from; empty if the value is typed.
-    fileprivate var formChoices: [Console.Choice] {
-        guard self.inputType == .dropdown else {
-            return self.format == .boolean ? [Console.Choice("true"), Console.Choice("false")] : []
-        }
-        return self.choices.map { choice in
-            Console.Choice(choice.value, (choice.label ?? choice.value) + (choice.summary.map { ": \($0)" } ?? ""))
-        }
-    }
-
     fileprivate var hint: String {
-        let isTyped = formChoices.isEmpty && self.format != .string
+        let isTyped = FormState.choices(of: self).isEmpty && self.format != .string
         let parts = [
             self.summary, isTyped ? "Must be \(self.format.requirement)." : nil,
             self.regex.map { "Must match `\($0)`." }, self.isImmutable ? "Cannot be changed later." : nil,

@@ -9,7 +9,7 @@ public struct ClusterDefinition: Sendable {
         public var hosts: [String: [String]] = [:]
         /// The virtual IP or the DNS name of the cluster and its hub.
         public var endpoint: String?
-        /// The values of variables as they were typed, by name. Sensitive ones go into a Secret.
+        /// The values of variables as they were typed, by name; empty for no value. Sensitive ones go into a Secret.
         public var variables: [String: String] = [:]
 
         public init() {}
@@ -22,7 +22,7 @@ public struct ClusterDefinition: Sendable {
 
     /// - Parameter json: The output of `corbel cluster definition`.
     /// - Throws: `notFound` if a profile is missing.
-    init(_ json: JSONValue, profiles: [ClusterProfile]) throws {
+    public init(_ json: JSONValue, profiles: [ClusterProfile]) throws {
         let cluster = EdgeCluster(json: json["cluster"] ?? [:])
         var variables: [ProfileVariable] = []
         var names: Set<String> = []
@@ -42,7 +42,7 @@ public struct ClusterDefinition: Sendable {
     /// Returns the objects to apply, the cluster last. The hub checks the values and the pools.
     ///
     /// - Parameter host: A host that runs the hub.
-    func objects(with choices: Choices, on host: String) throws -> [JSONValue] {
+    public func objects(with choices: Choices, on host: String) throws -> [JSONValue] {
         var cluster = self.cluster
         var problems = Self.assign(choices.hosts, in: &cluster)
         if let endpoint = choices.endpoint {
@@ -70,7 +70,9 @@ public struct ClusterDefinition: Sendable {
     /// Returns the Secret with the sensitive values, if there are any.
     private func assign(_ values: [String: String], in cluster: inout EdgeCluster) -> [JSONValue] {
         let sensitive = values.filter { entry in variables.contains { $0.name == entry.key && $0.isSensitive } }
-        for (name, value) in values where sensitive[name] == nil { cluster.variables[name] = .string(value) }
+        for (name, value) in values where sensitive[name] == nil {
+            cluster.variables[name] = value.isEmpty ? nil : JSONValue.string(value)
+        }
         guard !sensitive.isEmpty else { return [] }
         let name = "\(cluster.name.prefix(48))-site-variables"
         var secret = Secret(namespace: HubPlacement.project, name: name)
