@@ -56,13 +56,15 @@ class Lab:
         self.hub.corbel("apply", "-f", PACKS)
 
     def add_host(self, system: systems.System | None = None, token: str | None = None,
-                 user_data: dict | None = None) -> Host:
+                 user_data: dict | None = None, trusted_key: Path | None = None) -> Host:
         """Switches on a new host, by default with the first system and a new token. It registers by itself.
 
         With `user_data`, it configures itself from that instead, as after an installation."""
         host = Host(len(self.hosts) + 1, self.directory, self._groups)
         self.hosts[host.name] = host
         files = {"user-data.json": json.dumps(user_data)} if user_data else self._files(host, token)
+        if trusted_key:
+            files["trusted-keys/lab.pem"] = trusted_key.read_text()
         files["machine/etc/hostname"] = f"{host.name}\n"
         files["machine/etc/systemd/network/10-static.network"] = network.networkd_configuration(host.address)
         host.disk.create(system or systems.system(FIRST_VERSION), files)

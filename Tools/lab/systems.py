@@ -14,8 +14,8 @@ from .shell import CORBEL, PROJECT, LabError, run
 
 # What this module, `roots`, `containers` and `programs` need on the machine.
 DEBIAN_PACKAGES = [
-    "binutils", "ca-certificates", "debian-archive-keyring", "gcc", "libc6-dev", "mmdebstrap", "squashfs-tools",
-    "systemd",
+    "binutils", "ca-certificates", "debian-archive-keyring", "gcc", "libc6-dev", "mmdebstrap", "openssl",
+    "squashfs-tools", "systemd",
 ]
 BUILDER = PROJECT / "Sources/Host/ImageBuilder"
 # What decides the content of an image. The program `corbel` itself changes far more often.
@@ -58,6 +58,15 @@ def system(version: str, broken: bool = False, recipe: str = "lab", hub: bool = 
 def kubernetes(version: str = KUBERNETES) -> Kubernetes:
     """Returns a Kubernetes image, and builds it if any of its inputs has changed."""
     return _kubernetes(version)
+
+
+def signing_key(name: str = "lab") -> Path:
+    """Returns a private key, whose public key has the suffix `.pub`. Local management needs signed content."""
+    def build(directory: Path):
+        run("openssl", "genpkey", "-algorithm", "ed25519", "-out", directory / "bundle.key")
+        run("openssl", "pkey", "-in", directory / "bundle.key", "-pubout", "-out", directory / "bundle.pub")
+
+    return cached(CACHE / "keys" / name, build) / "bundle.key"
 
 
 # A lab keeps the images that it started with, even if the programs are rebuilt meanwhile.
@@ -113,12 +122,12 @@ def _build(kind: str, version: str, prepare, inputs: list, values: str = "") -> 
     def build(directory: Path):
         with tempfile.TemporaryDirectory(dir=directory) as scratch:
             built = json.loads(run(CORBEL, "image", *prepare(Path(scratch)), "--version", version, "--no-push",
-                                   "--out", directory / "image.img", "--output", "json"))
+                                   "--key", signing_key(), "--out", directory / "image.img", "--output", "json"))
         built["pack"]["spec"]["values"] += values
         (directory / "pack.json").write_text(json.dumps(built["pack"]))
         (directory / "digest").write_text(built["image"].rpartition(":")[2])
 
-    key = fingerprint(*BUILDER_INPUTS, *inputs, values)
+    key = fingerprint(*BUILDER_INPUTS, *inputs, values, signing_key().with_suffix(".pub"))
     entry = cached(CACHE / kind / f"{version}_{key}", build, replaces=f"{version}_*")
     return version, entry / "image.img", (entry / "digest").read_text(), entry / "pack.json"
 

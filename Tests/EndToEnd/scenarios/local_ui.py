@@ -10,6 +10,7 @@ import ssl
 import sys
 import tarfile
 import time
+from contextlib import contextmanager
 
 from lab import network, systems
 from lab.api import name
@@ -25,21 +26,30 @@ PORT, PASSWORD = 5080, "kept-from-every-log"
 
 
 def run(test: Scenario):
-    # Only this scenario runs with the packages of the browser tests.
-    os.environ.setdefault("SCREENSHOTS", str(PROJECT / ".build/screenshots/local-ui"))
-    sys.path.append(str(PROJECT / "Tests/Browser"))
-    from console import Console
-
-    hashed = run_command("openssl", "passwd", "-6", "-stdin", input=PASSWORD).strip()
-    users = [{"name": user, "passwd": hashed, "lock_passwd": False} for user in ["ada", "bob", "eve"]]
-    users[0]["groups"] = ["corbel-admin"]
-    host = test.lab.add_host(user_data={"corbel": {"name": "host-1"}, "users": users})
-    page = Console(test.lab.directory)
-    page.url = f"https://{host.address}:{PORT}"
-    try:
+    host = test.lab.add_host(user_data={"corbel": {"name": "host-1"}, "users": users()})
+    with browser(test) as page:
+        page.url = f"https://{host.address}:{PORT}"
         for step in [access, settings, pairing, diagnostics, hold, reboot, *([] if QUICK else [update]), reset]:
             step(test, page, host)
             test.check(step.__doc__, True)
+
+
+def users() -> list[dict]:
+    hashed = run_command("openssl", "passwd", "-6", "-stdin", input=PASSWORD).strip()
+    ada, *others = [{"name": user, "passwd": hashed, "lock_passwd": False} for user in ["ada", "bob", "eve"]]
+    return [ada | {"groups": ["corbel-admin"]}, *others]
+
+
+@contextmanager
+def browser(test: Scenario):
+    # Only the scenarios with a browser run with the packages of the browser tests.
+    os.environ.setdefault("SCREENSHOTS", str(PROJECT / ".build/screenshots" / test.lab.directory.name))
+    sys.path.append(str(PROJECT / "Tests/Browser"))
+    from console import Console
+
+    page = Console(test.lab.directory)
+    try:
+        yield page
         problems = page.findings + page.errors()
         test.check("no page has a problem with its layout, labels or scripts", not problems, "\n".join(problems))
     finally:
