@@ -24,7 +24,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata: {name: sign, namespace: default}
 data:
-  city: "{{ .Values.city }}"
+  city: "{{ .corbel.pack.sign.city }}"
 """
 
 

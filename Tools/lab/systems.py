@@ -25,6 +25,11 @@ KUBERNETES_VALUES = Path(__file__).with_name("kubernetes-values.yaml")
 # An emulated processor is slow, and stands still whenever this machine is busy.
 EMULATOR_ARGUMENTS = "console=ttyS0 quiet mitigations=off cryptomgr.notests no_timer_check nosoftlockup"
 BROKEN_KUBELET = '[Service]\nEnvironment="KUBELET_EXTRA_ARGS=--no-such-flag"\n'
+# Like a migration that fails halfway: no version of the hub can serve from what it leaves.
+BROKEN_HUB = """\
+[Service]
+ExecStartPre=/bin/sh -c 'cd /var/lib/corbel/local && echo 99 > hub/VERSION && rm -rf store/data/member'
+"""
 
 
 @dataclass(frozen=True)
@@ -51,7 +56,8 @@ def system(version: str, broken: bool = False, recipe: str = "lab", hub: bool = 
     """Returns a system with the current agent, and builds it if any of its inputs has changed.
 
     In a `broken` system, kubelet does not start. Any other recipe than `lab` also boots on a virtual machine. A new
-    build deletes the previous one of the same version. With `hub`, it has the programs for local management."""
+    build deletes the previous one of the same version. With `hub`, it has the programs for local management,
+    and it is the hub that is broken."""
     return _system(version, broken, recipe, hub)
 
 
@@ -85,7 +91,9 @@ def _system(version: str, broken: bool, recipe: str, hub: bool) -> System:
             if file.is_file():
                 _replace(tree / file.relative_to(LAB_FILES), file.read_text())
         _replace(tree / "etc/containerd/config.toml", _containerd_configuration())
-        if broken:
+        if broken and hub:
+            _replace(tree / "usr/lib/systemd/system/corbel-hub.service.d/20-broken.conf", BROKEN_HUB)
+        elif broken:
             _replace(tree / "usr/lib/systemd/system/kubelet.service.d/20-broken.conf", BROKEN_KUBELET)
         if hub:
             run("strip", "-o", scratch / "corbel", CORBEL)

@@ -44,7 +44,8 @@ public struct Agent: Sendable {
     /// Runs what needs no hub at once, and the rest when the host has registered.
     private func start(_ isStarted: Signal, until shutdown: Signal) async throws {
         let hub = HubLink(configuration, effects: effects, logger: logger)
-        let host = AgentHost(configuration: configuration, effects: effects, hub: hub, localHub: localManagement, logger: logger)
+        let host = AgentHost(
+            configuration: configuration, effects: effects, hub: hub, localHub: localManagement, logger: logger)
         if try await HostReset(host: host).performIfRequested(removingKubernetes: { try await leaveCluster(host) }) {
             logger.notice("rebooting after a reset")
             try await effects.power.reboot()

@@ -16,7 +16,7 @@ public struct LocalUIServer: Sendable {
     /// Failed sign-ins have their own log, or anybody could push the other entries out.
     let failedSignIns: AuditLog
     private let directory: String
-    private let files: any FileStore
+    let files: any FileStore
     private let random: any RandomSource
     private let logger: Logger
 

@@ -38,6 +38,37 @@ struct LocalManagementTests {
         #expect((host.files.texts[unit] != nil) == (role == "first"))
     }
 
+    @Test(arguments: [1, 3], [Slot.a, Slot.b])
+    func aRollbackRestoresTheDataThatNoOtherHubShares(hubs: Int, committed: Slot) async throws {
+        try await ScratchDirectory.with { directory in
+            let (host, files) = (try TestHost(), LinuxFiles())
+            var (configuration, effects) = (host.configuration, host.effects)
+            configuration.dataDirectory = directory
+            effects.files = files
+            effects.commands = SubprocessRunner()
+            var layout = LocalHubLayout(host: configuration)
+            layout.runtime = directory
+            let checkpoint = HubCheckpoint(hub: LocalHub(layout: layout, effects: effects))
+            var placement = HubPlacement(role: .voter)
+            placement.hubs = (1...hubs).map { "192.0.2.\($0)" }
+            for path in [layout.hub, layout.storeData] { try await files.makeDirectory(path, mode: 0o700) }
+            let (version, store) = (layout.hub + "/VERSION", layout.storeData + "/db")
+            // The system on trial changes the data, and boots again.
+            for content: UInt8 in [1, 2] {
+                for path in [version, store] { try await files.writeDurably(path, [content], mode: 0o600) }
+                let trial = try await checkpoint.reconcile(placement, booted: .b, isGood: false)
+                #expect((trial == .closed) == (hubs == 1))
+            }
+            // A later fallback to the first slot restores nothing.
+            for slot in [committed, Slot.a] {
+                _ = try await checkpoint.reconcile(placement, booted: slot, isGood: true)
+            }
+            let found = try await files.read(version, limit: 1) + files.read(store, limit: 1)
+            let expected: [UInt8] = committed == .b ? [2, 2] : hubs == 1 ? [1, 1] : [1, 2]
+            #expect(found == expected)
+        }
+    }
+
     @Test func anImpostorGetsNoTokenAndChangesNothing() async throws {
         let ca = try CertificateAuthority.selfSigned(commonName: "a", now: ManualClock.start, random: SystemRandom())
         let offer: JSONValue = ["ca": .string(ca.certificate.text), "time": .string(ManualClock.start.rfc3339)]
@@ -59,7 +90,9 @@ struct LocalManagementTests {
             .write(BundleContents(packs: [], profiles: [], platforms: []), images: [], since: nil, to: "/data/1.tar")
         let bytes = try await files.read("/data/1.tar", limit: 1 << 20)
         let (inbox, size) = (BundleInbox(dataDirectory: "/data", files: files), Int64(bytes.count))
-        for _ in 1...2 { #expect(try await inbox.append(UploadChunk(Array(bytes[..<700]), at: 0, of: "1", size: size)) == 700) }
+        for _ in 1...2 {
+            #expect(try await inbox.append(UploadChunk(Array(bytes[..<700]), at: 0, of: "1", size: size)) == 700)
+        }
         #expect(try await inbox.append(UploadChunk([], at: 0, of: "other", size: size)) == 0)
         let end = try? await inbox.append(UploadChunk(Array(bytes[700...]), at: 700, of: "1", size: size))
         #expect((end == size) == isTrusted)

@@ -60,6 +60,9 @@ private struct FakeHub: LocalHubControl {
         _ = try definition()?.objects(with: choices, on: "host-1")
     }
 
+    var backupPath: String { "/backup.tar" }
+    func startBackup() {}
+    func uploadBackup(_ chunk: UploadChunk) -> Int64 { 0 }
     func startHub() {}
     func makeLinkCode() -> OneTimeCode { OneTimeCode(text: "hidden-word", expires: ManualClock.start) }
     func link(code: String) {}

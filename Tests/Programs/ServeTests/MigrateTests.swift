@@ -41,6 +41,11 @@ struct MigrateTests {
                 #expect(served.termination == .exited(0), "\(Corbel.CommandOutput(served).errors)")
 
                 let last = try await store.list("/").entries.filter { $0.key != "/.hub" }
+                let (backup, restored) = (directory + "/backup", directory + "/restored")
+                try await finish(["backup", "--data-dir", old, "--store", etcd.address, "--to", backup], in: directory)
+                try await finish(["restore", "--from", backup, "--data-dir", restored], in: directory)
+                expectSame(last, try await entries(of: restored))
+
                 let back = ["migrate", "--from", etcd.address, "--to", "sqlite:\(new)"]
                 for size in [1, 1 << 20, 1 << 20] {
                     try await kill(back, in: directory) {

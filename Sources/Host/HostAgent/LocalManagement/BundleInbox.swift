@@ -10,6 +10,7 @@ import PKI
 ///
 ///     ID.part        the one unfinished upload, whose length is its progress
 ///     bundle.tar     a complete bundle
+///     backup.tar     a complete ``HubArchive``
 ///     cluster.json   the definition of a cluster
 struct BundleInbox: Sendable {
     let dataDirectory: String
@@ -17,6 +18,7 @@ struct BundleInbox: Sendable {
 
     var directory: String { dataDirectory + "/local/inbox" }
     var bundle: String { "\(directory)/\(DiskContent.bundleFile)" }
+    var backup: String { directory + "/backup.tar" }
     var definition: String { "\(directory)/\(DiskContent.clusterFile)" }
 
     /// Copies the bundle and the definition from an installer's directory, if it has them.
@@ -31,7 +33,7 @@ struct BundleInbox: Sendable {
     }
 
     /// Stores a chunk if it continues the upload, and returns the offset of the next one.
-    func append(_ chunk: UploadChunk) async throws -> Int64 {
+    func append(_ chunk: UploadChunk, isBackup: Bool = false) async throws -> Int64 {
         let (bytes, size) = (chunk.bytes, chunk.size)
         let part = "\(directory)/\(SHA256Digest.hexadecimal(of: Array("\(size) \(chunk.file)".utf8))).part"
         var stored = Int64(try await files.entry(at: part)?.size ?? 0)
@@ -41,11 +43,13 @@ struct BundleInbox: Sendable {
             stored += Int64(bytes.count)
         }
         guard stored == size else { return stored }
-        do { _ = try await signer(of: part) } catch let error as StatusError {
+        do {
+            if !isBackup { _ = try await signer(of: part) }
+        } catch let error as StatusError {
             try await files.remove(part)
             throw error
         }
-        try await files.rename(part, to: bundle)
+        try await files.rename(part, to: isBackup ? backup : bundle)
         return size
     }
 
@@ -60,7 +64,8 @@ struct BundleInbox: Sendable {
         guard size > room else { return }
         throw StatusError(
             .requestEntityTooLarge,
-            "size: the bundle has \(size) bytes, and this host has room for \(room): create a smaller one with --since")
+            "size: the file has \(size) bytes, and this host has room for \(room): --since makes a smaller bundle"
+        )
     }
 
     /// Returns the file of the trusted key that has signed a bundle. Throws `invalid` if there is none.

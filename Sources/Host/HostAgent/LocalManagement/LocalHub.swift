@@ -20,8 +20,8 @@ struct LocalHub: Sendable {
     // MARK: Services
 
     /// Runs the services of a role, and removes the data that it must not keep.
-    func converge(to placement: HubPlacement) async throws {
-        let hub = layout.hubArguments(placement)
+    func converge(to placement: HubPlacement, isClosed: Bool = false) async throws {
+        let hub = layout.hubArguments(placement, isClosed: isClosed)
         if hub == nil { try await set(Self.hubUnit, nil) }
         if placement.role == .migrating, try await !files.exists(layout.store + "/member.pem") {
             try await installStoreCA(
@@ -43,14 +43,14 @@ struct LocalHub: Sendable {
 
     /// A unit runs only while its file exists, and with the arguments in it, so a new agent restarts nothing.
     private func set(_ unit: String, _ arguments: [String]?) async throws {
-        let path = "/run/corbel/\(unit).env"
+        let path = "\(layout.runtime)/\(unit).env"
         let wanted = arguments.map { Array("OPTIONS=\($0.joined(separator: " "))\n".utf8) }
         if try await files.exists(path), try await read(path) != wanted {
             try await effects.services.stop(unit)
             try await files.remove(path)
         }
         guard let wanted else { return }
-        try await files.makeDirectory("/run/corbel", mode: 0o700)
+        try await files.makeDirectory(layout.runtime, mode: 0o700)
         try await files.writeDurably(path, wanted, mode: 0o600)
         try await effects.services.start(unit)
     }
@@ -118,7 +118,7 @@ struct LocalHub: Sendable {
     /// Returns a cluster's kubeconfig, which is issued to the user, so that the audit logs name them.
     func kubeconfig(ofCluster name: String, for user: String) async throws -> String {
         let own = try await kubeconfig(for: user, server: LocalHubLayout.url(ofHubAt: layout.host.address))
-        let path = "/run/corbel/\(effects.random.uuid()).kubeconfig"
+        let path = "\(layout.runtime)/\(effects.random.uuid()).kubeconfig"
         try await files.writeDurably(path, own.encoded, mode: 0o600)
         do {
             let output = try await corbel(["kubeconfig", name, "--kubeconfig=\(path)"], timeout: .seconds(100))

@@ -7,6 +7,7 @@ import HubSync
 ///     local/placement.json   the host's role; missing until it is linked
 ///     local/hub/             the data directory of `corbel serve`
 ///     local/store/           the certificates of the hub's etcd, and its data
+///     local/checkpoint/      see ``HubCheckpoint``
 ///     local/inbox/           see ``BundleInbox``
 struct LocalHubLayout: Sendable {
     /// Where `corbel image build --hub` installs it.
@@ -15,6 +16,8 @@ struct LocalHubLayout: Sendable {
     private static let storeAddress = "etcd://127.0.0.1:\(HubPlacement.storePort)"
 
     let host: AgentConfiguration
+    /// Where the units find their options.
+    var runtime = "/run/corbel"
 
     var directory: String { host.dataDirectory + "/local" }
     var placement: String { directory + "/placement.json" }
@@ -32,18 +35,20 @@ struct LocalHubLayout: Sendable {
     }
 
     /// Returns the arguments of `corbel serve`; `nil` if the host runs no hub.
-    func hubArguments(_ placement: HubPlacement) -> [String]? {
+    ///
+    /// - Parameter isClosed: Whether only this host may reach the hub.
+    func hubArguments(_ placement: HubPlacement, isClosed: Bool) -> [String]? {
         guard placement.runsHub else { return nil }
-        let listener = SocketEndpoint(host: host.address.contains(":") ? "::" : "0.0.0.0", port: HubPlacement.hubPort)
-        // The administrator's kubeconfig gets the first name.
-        var words = [
-            "--data-dir=\(hub)", "--on-host=\(host.name)", "--listen=\(listener)", "--tls-san=\(host.address)",
-        ]
+        let wildcard = host.address.contains(":") ? "::" : "0.0.0.0"
+        let listener = SocketEndpoint(host: isClosed ? "127.0.0.1" : wildcard, port: HubPlacement.hubPort)
+        var words = ["--data-dir=\(hub)", "--on-host=\(host.name)", "--listen=\(listener)"]
+        // The hosts of other sites get the first name, and the administrator's kubeconfig the last.
         if let endpoint = placement.endpoint { words.append("--tls-san=\(endpoint)") }
+        words.append("--tls-san=\(host.address)")
         guard placement.role == .voter else { return words }
         let own = SocketEndpoint(host: host.address, port: HubPlacement.hubPort)
-        words += ["--store=\(Self.storeAddress)", "--store-ca-key=\(store)/ca.key", "--advertise-address=\(own)"]
-        return words + storeCredentials
+        words += ["--store-ca-key=\(store)/ca.key", "--advertise-address=\(own)"]
+        return words + storeOptions
     }
 
     /// Returns the arguments of etcd; `nil` if the host is no member.
@@ -65,6 +70,8 @@ struct LocalHubLayout: Sendable {
         }
         return placement.role == .recovering ? words + ["--force-new-cluster"] : words
     }
+
+    var storeOptions: [String] { ["--store=\(Self.storeAddress)"] + storeCredentials }
 
     var migration: [String] { ["migrate", "--from=sqlite:\(hub)", "--to=\(Self.storeAddress)"] + storeCredentials }
 

@@ -16,9 +16,12 @@ final class LocalManagement: LocalHubControl {
     private let inbox: BundleInbox
     private let logger: Logger
     private let bundleImport = Observed<LocalHubStatus.Job?>(nil)
+    private let backup = Observed<LocalHubStatus.Job?>(nil)
+    private let restore = Observed<LocalHubStatus.Job?>(nil)
     private let inboxLock = AsyncSemaphore(width: 1)
 
     private var effects: HostEffects { hub.effects }
+    private var archive: HubArchive { HubArchive(hub: hub, inbox: inbox) }
     private var address: String { hub.layout.host.address }
 
     init(_ configuration: AgentConfiguration, effects: HostEffects, logger: Logger) {
@@ -40,6 +43,8 @@ final class LocalManagement: LocalHubControl {
         status.clusterURL = placement?.endpoint.map(LocalHubLayout.url(ofHubAt:))
         status.wait = state.wait
         status.bundle = bundleImport.value
+        status.backup = backup.value
+        status.restore = restore.value
         return status
     }
 
@@ -47,6 +52,7 @@ final class LocalManagement: LocalHubControl {
 
     func startHub() async throws {
         try await requirePrograms()
+        try requireNoRestore()
         try await follower.startHub()
     }
 
@@ -57,6 +63,7 @@ final class LocalManagement: LocalHubControl {
     }
 
     func link(code: String) async throws {
+        try requireNoRestore()
         try await follower.link(LinkCode(code))
         // What this host has from its installer may be older than what the hub has by now.
         if status.role == .client { try await effects.files.remove(inbox.directory) }
@@ -114,6 +121,31 @@ final class LocalManagement: LocalHubControl {
         return cluster.members.contains(name) || cluster.pools.contains { $0.hosts.contains(name) }
     }
 
+    // MARK: Backups
+
+    var backupPath: String { archive.path }
+
+    func startBackup() throws {
+        try requireOwnHub()
+        backup.change { $0 = .running }
+    }
+
+    func uploadBackup(_ chunk: UploadChunk) async throws -> Int64 {
+        try await requirePrograms()
+        await inboxLock.enter()
+        defer { inboxLock.leave() }
+        try requireNoRestore()
+        guard status.role == nil else { throw PlacementFollower.alreadyLinked }
+        let stored = try await inbox.append(chunk, isBackup: true)
+        if stored == chunk.size { restore.change { $0 = .running } }
+        return stored
+    }
+
+    private func requireNoRestore() throws {
+        guard restore.value == .running else { return }
+        throw StatusError(.conflict, "this host is restoring a backup: wait until it has finished")
+    }
+
     // MARK: Access
 
     func makeConsoleCode() async throws -> OneTimeCode {
@@ -138,7 +170,9 @@ final class LocalManagement: LocalHubControl {
         return try await hub.kubeconfig(ofCluster: name, for: user)
     }
 
-    private func isReady(_ state: PlacementFollower.State) -> Bool { state.current == address }
+    private func isReady(_ state: PlacementFollower.State) -> Bool {
+        state.current == address && state.trial != .closed
+    }
 
     private func list<Kind: TypedResource>(_ kind: Kind.Type) async throws -> [Kind] {
         try requireOwnHub()
@@ -149,7 +183,7 @@ final class LocalManagement: LocalHubControl {
         let state = follower.state.value
         guard !isReady(state) else { return }
         let next = state.placement == nil ? "start one, or link this host" : state.wait ?? "it is starting"
-        let advice = state.current.map { "use the local UI of \($0)" } ?? next
+        let advice = state.current.map { $0 == address ? next : "use the local UI of \($0)" } ?? next
         throw StatusError(.serviceUnavailable, "no hub is ready on this host: \(advice)")
     }
 
@@ -165,10 +199,13 @@ final class LocalManagement: LocalHubControl {
 extension LocalManagement {
     /// Runs until it is cancelled. The hub outlives it.
     func run() async throws {
+        try? await archive.cleanUp()
         try await runTogether([
             { try await self.supervise("local hub", self.follow) },
             { try await self.supervise("hub balancer", self.balance) },
             { try await self.supervise("bundle import", self.importBundles) },
+            { try await self.supervise("hub backup") { try await self.perform(self.backup, self.createBackup) } },
+            { try await self.supervise("hub restore") { try await self.perform(self.restore, self.restoreBackup) } },
         ])
     }
 
@@ -176,6 +213,11 @@ extension LocalManagement {
     func failureOfSystem() async -> String? {
         if (try? await effects.files.exists(LocalHubLayout.program)) == false { return Self.missingHub }
         let state = follower.state.value
+        if let placement = state.placement, placement.role == .voter, placement.hubs.count <= 1, state.trial != .over,
+            state.current == nil
+        {
+            return "the hub on this host is unavailable: \(state.wait ?? "it is starting")"
+        }
         guard state.placement?.runsHub == true, let current = state.current, current != address else { return nil }
         return "the hub on \(current) is available, but not the one on this host"
     }
@@ -196,6 +238,20 @@ extension LocalManagement {
             from: SocketEndpoint(host: "127.0.0.1", port: AgentConfiguration.localHubPort),
             to: { [follower] in follower.backends }, onListening: { _ in })
     }
+
+    /// Waits until a user starts a job, and records its result.
+    private func perform(_ job: Observed<LocalHubStatus.Job?>, _ body: () async throws -> Void) async throws {
+        await job.wait { $0 == .running }
+        try Task.checkCancellation()
+        var result = LocalHubStatus.Job.done
+        do { try await body() } catch { result = .failed("\(error)") }
+        defer { job.change { $0 = result } }
+        try await archive.cleanUp()
+    }
+
+    private func createBackup() async throws { try await archive.create(role: status.role, cluster: cluster()) }
+
+    private func restoreBackup() async throws { try await follower.startHub(fill: archive.restore) }
 
     private func importBundles() async throws {
         while true {

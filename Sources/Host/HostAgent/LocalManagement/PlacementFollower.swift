@@ -17,6 +17,8 @@ final class PlacementFollower: Sendable {
         /// The address of the hub that has responded last; `nil` if none does.
         var current: String?
         var wait: String?
+        /// `nil` until the agent has checked.
+        var trial: HubCheckpoint.Trial?
     }
 
     let state = Observed(State())
@@ -40,7 +42,13 @@ final class PlacementFollower: Sendable {
     var backends: [SocketEndpoint] {
         let state = self.state.value
         let all = state.placement?.candidates(own: host.address, current: nil) ?? []
-        return (state.current.map { [$0] } ?? all).map { SocketEndpoint(host: $0, port: HubPlacement.hubPort) }
+        return (state.current.map { [$0] } ?? all).map {
+            SocketEndpoint(host: route(to: $0), port: HubPlacement.hubPort)
+        }
+    }
+
+    private func route(to address: String) -> String {
+        state.value.trial == .closed && address == host.address ? "127.0.0.1" : address
     }
 
     /// Runs `body` with the saved placement, while nothing else changes that.
@@ -74,6 +82,7 @@ final class PlacementFollower: Sendable {
         do {
             try await exclusively { saved in
                 guard let saved else { return }
+                try await followTrial(saved)
                 try await converge(to: saved)
                 let next = try await successor(of: saved)
                 try await save(next)
@@ -85,10 +94,20 @@ final class PlacementFollower: Sendable {
         }
     }
 
+    /// A trial starts only with a boot, and so with the agent.
+    private func followTrial(_ placement: HubPlacement) async throws {
+        guard state.value.trial != .over else { return }
+        let trial = try await HubCheckpoint(hub: hub).reconcile(placement)
+        state.change { state in
+            if state.trial != trial { state.converged = nil }
+            state.trial = trial
+        }
+    }
+
     private func converge(to placement: HubPlacement) async throws {
         guard placement != state.value.converged else { return }
         state.change { $0.converged = nil }
-        try await hub.converge(to: placement)
+        try await hub.converge(to: placement, isClosed: state.value.trial == .closed)
         state.change { $0.converged = placement }
     }
 
@@ -127,14 +146,14 @@ final class PlacementFollower: Sendable {
         var failures: [String] = []
         for address in placement.candidates(own: host.address, current: state.value.current) {
             let body: JSONValue = ["hasData": .bool(try await hub.hasStoreData())]
-            let url = LocalHubLayout.url(ofHubAt: address) + HubPlacement.path
+            let url = LocalHubLayout.url(ofHubAt: route(to: address)) + HubPlacement.path
             do {
                 let request = HTTPRequest("POST", url, body: body.encoded, timeout: .seconds(15))
                 let json = try await http.send(request, limit: 1 << 20).document(from: url)
                 let response = HubPlacement(json: json) ?? placement
                 state.change { state in
                     state.current = address
-                    state.wait = response.wait
+                    state.wait = state.trial == .closed ? Self.closedWait : response.wait
                 }
                 return response
             } catch let error as StatusError {
@@ -156,9 +175,13 @@ final class PlacementFollower: Sendable {
 
     // MARK: A user's decisions
 
-    func startHub() async throws {
+    /// - Parameter fill: Puts data into the hub's directory, which is empty otherwise.
+    func startHub(fill: () async throws -> Void = {}) async throws {
         try await exclusively { saved in
             guard saved == nil, !registered.isSent else { throw Self.alreadyLinked }
+            // A restore may have been interrupted.
+            try await files.remove(hub.layout.hub)
+            try await fill()
             try await save(HubPlacement(role: .first))
         }
     }
@@ -168,7 +191,9 @@ final class PlacementFollower: Sendable {
         try await exclusively { saved in
             if registered.isSent {
                 let known = PEM(bytes: try await files.read(host.caFile, limit: 64 << 10))
-                guard code.fingerprint.matches(try CertificateInfo(pem: known).fingerprint) else { throw Self.alreadyLinked }
+                guard code.fingerprint.matches(try CertificateInfo(pem: known).fingerprint) else {
+                    throw Self.alreadyLinked
+                }
             } else {
                 guard saved == nil else { throw Self.alreadyLinked }
                 try await register(with: code, ca: Array(ca.utf8))
@@ -193,7 +218,8 @@ final class PlacementFollower: Sendable {
         }
     }
 
-    private static let alreadyLinked = StatusError(
+    private static let closedWait = "a new system is on trial; the hub serves users and other hosts when that has ended"
+    static let alreadyLinked = StatusError(
         .conflict, "this host belongs to a hub already: install it again to use it with another")
 
     /// The request has no secret, and the code vouches for the response.

@@ -47,6 +47,9 @@ struct ClusterPages: Sendable {
     private func overview(_ context: LocalContext) async throws -> LocalResponse {
         let status = hub.status
         var cards = [context.form.summary, status.role == nil ? firstStep : hubCard(status)]
+        if status.role == nil, let job = status.restore {
+            cards.insert(HTML.card("Restore") { HTML.lines([LocalStatus.Line("State", job.display)]) }, at: 1)
+        }
         if status.isReady {
             cards.append(contentCard(status))
             cards.append(await clusterCard())
@@ -61,6 +64,7 @@ struct ClusterPages: Sendable {
             HTML.row {
                 HTML.button("Start the hub", post: Self.path, style: .primary)
                 HTML.button("Link this host", link: LinkPages.linkPath)
+                HTML.button("Restore a backup", link: BackupPages.restorePath)
             }
         }
     }

@@ -25,7 +25,8 @@ struct CreationPage: Sendable {
         let free = try await hub.hosts().filter { $0.consumerCluster == nil && !$0.isRevoked }
         let hosts: [Choice] = free.map { Choice($0.name, detail: $0.address ?? "") }
         let pools: [HTML] = cluster.pools.map { pool in
-            form.checkboxes("pools.\(pool.name)", pool.name, hosts, values: pool.hosts, hint: "Role: \(pool.role.rawValue)")
+            form.checkboxes(
+                "pools.\(pool.name)", pool.name, hosts, values: pool.hosts, hint: "Role: \(pool.role.rawValue)")
         }
         let address: String = cluster.network?.controlPlaneEndpoint?.host ?? ""
         let endpoint = form.text(

@@ -35,6 +35,14 @@ public protocol LocalHubControl: Sendable {
     /// Returns the cluster that has this host. The hub may manage others too.
     func cluster() async throws -> EdgeCluster?
 
+    /// Where the last complete backup is, if there is one.
+    var backupPath: String { get }
+    /// Starts to replace that backup, which ``status`` shows.
+    func startBackup() throws
+    /// Stores a chunk like ``uploadBundle(_:)``, on a host without a hub. After the last one, it restores the backup
+    /// and starts its hub.
+    func uploadBackup(_ chunk: UploadChunk) async throws -> Int64
+
     /// Returns a code that sets the password of `admin` at `/setup` of the console, and signs the user in.
     func makeConsoleCode() async throws -> OneTimeCode
     /// Returns a kubeconfig of the hub that is valid for a day. The hub's audit log names `corbel:local:USER`.

@@ -24,6 +24,8 @@ public struct LocalHubStatus: Sendable, Hashable {
     public var wait: String?
     /// The import of a bundle; `nil` if there has been none since the agent started.
     public var bundle: Job?
+    /// The same for a backup of the hub, and for its restore.
+    public var backup: Job?, restore: Job?
 
     public init() {}
 

@@ -32,6 +32,10 @@ struct LocalLayout {
             let notice = PercentEncoding.encode(String(decoding: response.notice.utf8.prefix(1000), as: UTF8.self))
             document.fields.append(("location", path))
             document.fields.append(("set-cookie", Self.noticeCookie.field(holding: notice, lifetime: 60)))
+        case .largeFile(let name, var content):
+            content.fields = document.fields
+            content.fields.append(("content-disposition", "attachment; filename=\"\(name)\""))
+            return .content(content)
         case .file(let name, let type, let content):
             (document.contentType, document.body) = (type, content)
             if let name { document.fields.append(("content-disposition", "attachment; filename=\"\(name)\"")) }

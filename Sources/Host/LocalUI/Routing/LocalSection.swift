@@ -15,7 +15,8 @@ struct LocalSection: Sendable {
     static func sections(with hub: (any LocalHubControl)?) -> [LocalSection] {
         guard let hub else { return all }
         var sections = all
-        sections.insert(contentsOf: [ClusterPages(hub: hub).section, LinkPages(hub: hub).section], at: 1)
+        let own = [ClusterPages(hub: hub).section, LinkPages(hub: hub).section, BackupPages(hub: hub).section]
+        sections.insert(contentsOf: own, at: 1)
         return sections
     }
 
@@ -64,6 +65,7 @@ struct LocalResponse: Sendable {
         case redirect(String)
         /// The browser saves a file that has a name.
         case file(name: String?, type: String, content: [UInt8])
+        case largeFile(name: String, content: APIResponse.Content)
     }
 
     let body: Body

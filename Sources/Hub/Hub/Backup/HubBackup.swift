@@ -8,6 +8,8 @@ import Revisions
 public struct HubBackup: Sendable {
     let files: any FileStore
     private let store = StoreArchive()
+    /// Takes the place of the store in the data directory, for a hub over etcd.
+    public var sharedStore: SharedStoreExport?
     let report: @Sendable (String) -> Void
 
     /// - Parameter report: A closure that receives a human-readable message for every step.
@@ -24,7 +26,8 @@ public struct HubBackup: Sendable {
     public func create(
         of dataDirectory: String, to target: String, withRegistry: Bool, version: String, at now: Timestamp
     ) async throws -> BackupManifest {
-        guard try await files.entry(at: "\(dataDirectory)/\(BackupManifest.store)") != nil else {
+        let hasOwnStore = try await files.exists("\(dataDirectory)/\(BackupManifest.store)")
+        guard hasOwnStore || sharedStore != nil else {
             throw StatusError(.notFound, "\(dataDirectory) contains no store: no hub has served from it")
         }
         let isNew = try await !files.exists(target)
@@ -83,7 +86,14 @@ public struct HubBackup: Sendable {
         let path = "\(target)/\(BackupManifest.store)"
         // Writing to an existing file does not change its mode.
         try await files.writeDurably(path, [], mode: 0o600)
-        try await store.copyStore(of: dataDirectory, to: path)
+        if let sharedStore {
+            let scratch = target + "/export"
+            try await sharedStore.write(to: scratch, for: dataDirectory, files: files)
+            try await store.copyStore(of: scratch, to: path)
+            try await files.remove(scratch)
+        } else {
+            try await store.copyStore(of: dataDirectory, to: path)
+        }
         try await files.synchronize(path)
         let file = try await FileCopier(files: files).describe(path, as: BackupManifest.store)
         let archived = try await store.check(path)

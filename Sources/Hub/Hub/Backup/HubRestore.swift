@@ -19,6 +19,9 @@ public struct HubRestore: Sendable {
     static let staging = "restoring"
     static let finished = BackupManifest.store + ".restored"
 
+    /// The cluster that a local hub has run on. The restore leaves it out, with its hosts, since new ones replace them.
+    public var formerCluster: String?
+
     private let files: any FileStore
     private let store = StoreArchive()
     private let time: any TimeSource
@@ -120,6 +123,7 @@ public struct HubRestore: Sendable {
         for mutation in RestoredStore.mutations(in: backup, backedUpAt: time) { try await writer.write(mutation) }
         let marked = try await Self.snapshot(of: client)
         for mutation in RestoredStore.statuses(in: marked, now: self.time.now) { try await writer.write(mutation) }
+        if let formerCluster { try await discard(formerCluster, through: client) }
         report("clusters waiting for a report from their site: \(marked.list(EdgeCluster.self).count)")
     }
 
@@ -129,6 +133,18 @@ public struct HubRestore: Sendable {
             for object in try await client.list(kind, ListOptions()).items { snapshot.insert(object) }
         }
         return snapshot
+    }
+
+    /// Deletes a cluster like one that has left for another hub, which waits for no site.
+    private func discard(_ name: String, through client: any ResourceClient) async throws {
+        let project = HubPlacement.project
+        guard var cluster = try await client.find(EdgeCluster.self, namespace: project, name: name) else { return }
+        cluster.move = MoveState().at(.left)
+        _ = try await client.update(cluster, by: "corbel-restore")
+        try await client.delete(cluster.key)
+        // A new host may register under the same name before any controller runs.
+        let hosts = try await client.list(EdgeHost.self, namespace: project)
+        for host in hosts where host.consumerCluster == name && !host.isRevoked { try await client.delete(host.key) }
     }
 
     private func revoke(_ key: ObjectKey, through client: any ResourceClient) async throws {

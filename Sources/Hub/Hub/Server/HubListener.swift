@@ -70,6 +70,8 @@ struct HubListener: Sendable {
     private func reachableHost() async throws -> String {
         let host = hub.environment.configuration.host
         guard Self.wildcards.contains(host) else { return host }
-        return try await hub.identity.externalNames().first { !$0.hasPrefix("*") } ?? "127.0.0.1"
+        let names = try await hub.identity.externalNames().filter { !$0.hasPrefix("*") }
+        // The first name of a hub on its own hosts is a virtual IP, on which its agent must not depend.
+        return (hub.environment.configuration.ownHost == nil ? names.first : names.last) ?? "127.0.0.1"
     }
 }

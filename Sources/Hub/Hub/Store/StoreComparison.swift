@@ -15,6 +15,8 @@ struct StoreComparison: Sendable {
 
     let source: any ResourceStore
     let target: any ResourceStore
+    /// The revision at which the source is read; `nil` for the newest of each page.
+    var sourceRevision: StoreRevision?
 
     /// The result of one pass.
     struct Result: Sendable, Hashable {
@@ -22,11 +24,11 @@ struct StoreComparison: Sendable {
         var differences = 0
     }
 
-    /// Compares every key and value, and changes the target where it differs. Neither store is read at a single
-    /// revision, so they are known to be equal only if a pass finds no difference while nothing else writes.
+    /// Compares every key and value, and changes the target where it differs. Without a `sourceRevision`, the stores
+    /// are known to be equal only if a pass finds no difference while nothing else writes.
     func synchronize(_ progress: (Int) -> Void) async throws -> Result {
         var result = Result()
-        var (sourceCursor, targetCursor) = (Cursor(source), Cursor(target))
+        var (sourceCursor, targetCursor) = (Cursor(source, at: sourceRevision), Cursor(target, at: nil))
         var pending: [Difference] = []
         while true {
             let (sourceEntry, targetEntry) = (try await sourceCursor.peek(), try await targetCursor.peek())
@@ -78,15 +80,19 @@ struct StoreComparison: Sendable {
     /// The entries of a store without its record, read a page at a time.
     private struct Cursor {
         private let store: any ResourceStore
+        private let revision: StoreRevision?
         private var page: ArraySlice<StoreEntry> = []
         private var last: StoreKey?
         private var isAtEnd = false
 
-        init(_ store: any ResourceStore) { self.store = store }
+        init(_ store: any ResourceStore, at revision: StoreRevision?) {
+            self.store = store
+            self.revision = revision
+        }
 
         mutating func peek() async throws -> StoreEntry? {
             while page.isEmpty, !isAtEnd {
-                let next = try await store.list("/", at: nil, limit: pageSize, after: last)
+                let next = try await store.list("/", at: revision, limit: pageSize, after: last)
                 last = next.entries.last?.key
                 isAtEnd = next.remaining == 0 || next.entries.isEmpty
                 page = next.entries.filter { $0.key != HubRecord.key }[...]

@@ -55,7 +55,7 @@ extension StoreMigration {
     }
 
     /// Opens the SQLite store in a directory. If it is empty, its revisions start `revisionGap` after `revision`.
-    private static func open(_ path: String, after revision: StoreRevision) async throws -> SQLiteStore {
+    static func open(_ path: String, after revision: StoreRevision) async throws -> SQLiteStore {
         if try await isEmpty(path) {
             _ = try SQLiteArchive.resetHistory(storeIn: path, ahead: revision.rawValue + revisionGap)
         }

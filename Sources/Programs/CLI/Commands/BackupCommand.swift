@@ -47,6 +47,11 @@ struct BackupCommand: ParsableCommand {
         @Option(help: ArgumentHelp("How many backups to keep, including the new one.", valueName: "number"))
         var keep: Int?
 
+        @Option(help: "The hub's shared store, as for `serve`.", transform: { try EtcdAddress(argument: $0) })
+        var store: EtcdAddress?
+
+        @OptionGroup var etcd: EtcdOptions
+
         @Flag(name: .customLong("without-registry"), help: "Exclude DIR/registry, to copy it in another way.")
         var excludesRegistry = false
 
@@ -54,13 +59,21 @@ struct BackupCommand: ParsableCommand {
         var output = OutputFormat.table
 
         func validate() throws {
+            if let store { try etcd.validate(store, option: "--store") }
+            guard store != nil || etcd.caFile == nil && etcd.certificate == nil else {
+                throw ValidationError("--store-ca and --store-cert: can only be used with --store")
+            }
             if let keep, keep < 1 { throw ValidationError("--keep: must be at least 1, not \(keep)") }
         }
 
         func run(in context: CommandContext) async throws -> Int32 {
             let (directory, now) = (context.absolute(target), context.time.now)
             let path = keep == nil ? directory : "\(directory)/\(HubBackup.name(at: now))"
-            let manifest = try await context.backup.create(
+            var backup = context.backup
+            backup.sharedStore = store.map {
+                SharedStoreExport(etcd.configuration(of: $0, in: context), time: context.time)
+            }
+            let manifest = try await backup.create(
                 of: context.absolute(dataDirectory), to: path, withRegistry: !excludesRegistry,
                 version: CorbelVersion.current, at: now)
             context.terminal.writeResult(

@@ -37,15 +37,20 @@ struct Restore: TerminalCommand {
         help: "A host that was revoked after the backup, as NAME or NAMESPACE/NAME. May be repeated.")
     var revoked: [String] = []
 
+    // The agent passes it; see docs/decisions/appliance.md.
+    @Option(name: .customLong("without-cluster"), help: .private)
+    var formerCluster: String?
+
     @Option(name: [.short, .long], help: "The output format.")
     var output = OutputFormat.table
 
     func run(in context: CommandContext) async throws -> Int32 {
         let target = context.absolute(dataDirectory)
-        let restore = HubRestore(
+        var restore = HubRestore(
             files: context.files, time: context.time, random: context.random,
             version: CorbelVersion.current
         ) { [progress = context.progress] in progress.event($0) }
+        restore.formerCluster = formerCluster
         let manifest = try await restore.restore(
             from: context.absolute(backup), to: target, revoking: revoked.map(Self.host))
         let json: JSONValue = ["dataDirectory": .string(target), "backup": manifest.json]

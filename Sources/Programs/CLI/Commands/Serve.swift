@@ -152,7 +152,7 @@ struct Serve: AsyncParsableCommand, Sendable {
         _ = try advertisedEndpoint()
         _ = try ListenAddress(listen)
         guard store == nil || backupDirectory == nil else {
-            throw ValidationError("--backup-dir: cannot be used with --store; back up etcd with its own tools")
+            throw ValidationError("--backup-dir: cannot be used with --store; run `corbel backup --store`")
         }
         guard (storeCAKey != nil) == (ownHost != nil && store != nil) else {
             throw ValidationError("--store-ca-key: is required with both --on-host and --store, and only then")

@@ -86,6 +86,11 @@ public final class ReplicatedStorage: RegistryStorage {
     /// How many blobs this server lacks that another has or may have; `nil` until ``synchronize()`` has counted them.
     public var missingBlobs: Int? { missing.withLock { $0 } }
 
+    /// Returns the blobs that a store lists, as paths in the directory of each server.
+    public static func blobPaths(in store: any ResourceStore) async throws -> [String] {
+        try await FileIndex(store: store).files(below: StorageKey.blobs).filter { !$0.isTemporary }.map(\.key)
+    }
+
     /// Copies the blobs that this server lacks, and removes its copies of collected ones that are a day old.
     public func synchronize() async throws {
         let listed = try await index.files(below: StorageKey.blobs).filter { !$0.isTemporary }
