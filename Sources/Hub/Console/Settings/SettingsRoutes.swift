@@ -1,3 +1,5 @@
+import WebUI
+
 /// The settings of a tenant, and the user's own account.
 enum SettingsRoutes {
     static let all: [Route] = [

@@ -1,3 +1,4 @@
+import ControlLoop
 import CorbelAPI
 
 /// Users at a site who bypass the hub and use the site's own API server.
