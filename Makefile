@@ -238,7 +238,6 @@ release:
 	@changes=$$(git status --porcelain); [ -z "$$changes" ] || { \
 	    printf 'A release is made from a commit. Commit or remove these changes first:\n%s\n' "$$changes" >&2; exit 1; }
 	$(MAKE) build
-	@$(MAKE) install-packages PACKAGES='debian-archive-keyring dpkg-dev mmdebstrap umoci'
 	export LC_ALL=C; shopt -s globstar; \
 	tail -n +1 packaging/licenses/* .build/tools/helm-LICENSE \
 	    .build/checkouts/**/{LICENSE,NOTICE}* > .build/THIRD-PARTY-LICENSES
@@ -249,11 +248,18 @@ release:
 	git -c tar.umask=0022 archive --output "dist/$$name.tar.gz" \
 	    --prefix "$$name/bin/" $(addprefix --add-file bin/,$(PROGRAMS) helm) \
 	    --prefix "$$name/" --add-file .build/THIRD-PARTY-LICENSES --add-file Package.resolved \
-	    HEAD LICENSE $(wildcard *.md) docs examples packaging; \
+	    HEAD LICENSE $(wildcard *.md) docs examples packaging
+	$(MAKE) hub-packages
+	cd dist; sha256sum corbel* | tee SHA256SUMS
+
+# The part of a release that needs root and Debian's archive.
+.PHONY: hub-packages
+hub-packages:
+	@$(MAKE) install-packages PACKAGES='debian-archive-keyring dpkg-dev mmdebstrap umoci'
+	version=$$(bin/corbel version --client); \
 	SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct) \
 	    packaging/build-deb bin .build/THIRD-PARTY-LICENSES "$${version##* }" dist; \
-	$(AS_ROOT) packaging/build-image dist/*.deb > "dist/$$name.oci.tar"; \
-	cd dist; sha256sum corbel* | tee SHA256SUMS
+	$(AS_ROOT) packaging/build-image dist/*.deb > "dist/$$(basename dist/*.tar.gz .tar.gz).oci.tar"
 
 .PHONY: release-test
 release-test: release
