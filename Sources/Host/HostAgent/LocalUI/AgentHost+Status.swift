@@ -161,7 +161,8 @@ extension AgentHost {
         var files = ["logs.txt": await logs.text(ofLast: 86_400)]
         files["state.txt"] = CredentialMask.mask(
             lines.map { "\($0.name): \($0.status.label). \($0.status.detail)\n" }.joined())
-        for unit in Self.systemUnits { files["\(unit).txt"] = await log(of: unit) }
+        let hubUnits: [String] = configuration.isLocallyManaged ? LocalHub.units : []
+        for unit in Self.systemUnits + hubUnits { files["\(unit).txt"] = await log(of: unit) }
         if await state.value.link?.machine?.role == .controlPlane {
             files["site.txt"] = await SiteState(effects: effects).text()
         }
