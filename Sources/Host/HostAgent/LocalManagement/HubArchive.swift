@@ -17,11 +17,10 @@ struct HubArchive: Sendable {
     private var scratch: String { hub.layout.hub + "/scratch" }
     private var definition: String { "\(scratch)/\(DiskContent.clusterFile)" }
 
-    /// Replaces the last backup.
+    /// Replaces the last backup, once the new one is complete.
     ///
     /// - Parameter cluster: The cluster that the hub runs on.
     func create(role: HubPlacement.Role?, cluster: EdgeCluster?) async throws {
-        try await files.remove(path)
         try await requireRoom()
         let store: [String] = role == .voter ? hub.layout.storeOptions : []
         let arguments = ["backup", "create", "--data-dir=\(hub.layout.hub)", "--to=\(scratch)"]
@@ -71,7 +70,8 @@ struct HubArchive: Sendable {
 
     /// A full disk would stop both etcds.
     private func requireRoom() async throws {
-        let usage = try await hub.effects.commands.run(Command("du", ["--summarize", "--bytes", hub.layout.directory]))
+        let arguments = ["--summarize", "--bytes", "--exclude=*.tar", hub.layout.directory]
+        let usage = try await hub.effects.commands.run(Command("du", arguments))
         let size = Int64(String(decoding: usage.output, as: UTF8.self).prefix { $0.isNumber }) ?? 0
         let (needed, free) = (2 * size + HostRecordFiles.reserve, try await files.freeBytes(at: hub.layout.hub))
         guard needed > free else { return }
