@@ -87,8 +87,7 @@ class Technician:
     def expect(self, *texts: str, path: str = OVERVIEW, seconds: float = SOON):
         """Reloads a page until it has all texts, or tells of a failed job."""
         def shows():
-            self.page.open(path)
-            seen = self.page.text()
+            seen = self.page.wait(f"{path} loads", lambda: self.page.open(path) or self.page.text())
             assert not any(f"{job} Failed" in seen for job in ["Import", "State"]), seen
             return all(text in seen for text in texts), seen
 
@@ -109,7 +108,8 @@ class Technician:
         page = self.page
         self.start_upload(button, file)
         page.wait("the upload ends", lambda: page.path == OVERVIEW or "did not work" in page.text(), PROVISIONING)
-        assert error in page.text() and (page.path == OVERVIEW) != bool(error), page.text()
+        assert (page.path == OVERVIEW) != bool(error), page.text()
+        page.see(error)
 
     def import_bundle(self, bundle: Path):
         self.upload("Upload a bundle", bundle)
@@ -144,6 +144,8 @@ class Technician:
         server = json.loads(hub.kubeconfig.read_text())["clusters"][0]["cluster"]
         hub.ca.write_bytes(base64.b64decode(server["certificate-authority-data"]))
         self.lab.hub = hub
+        # The hub has just restarted, and the browser would not wait until the site has reconnected.
+        self.test.expect("the site issues kubeconfigs", lambda: (bool(hub.corbel("kubeconfig", CLUSTER)), ""))
         self.lab.site = API(self.page.download("Kubeconfig of the cluster", "cluster.kubeconfig"))
 
     def propose(self, release: dict) -> dict:

@@ -13,7 +13,7 @@ import time
 from contextlib import contextmanager
 
 from lab import network, systems
-from lab.api import name
+from lab.api import field, name
 from lab.host import Host
 from lab.lab import control_plane, first_wait
 from lab.shell import PROJECT, LabError, run as run_command
@@ -77,7 +77,8 @@ def expect_start(test: Scenario, host: Host, boots: int):
 
 def sign_in(page, user: str = "ada", password: str = PASSWORD):
     page.forget()
-    page.open("/")
+    # Chromium drops its requests when the lab's network changes, as it does with each boot of a host.
+    page.wait("the sign-in page loads", lambda: page.open("/") or page.offers("Sign in"), 120)
     page.submit({"User": user, "Password": password}, "Sign in")
 
 
@@ -219,7 +220,7 @@ def update(test: Scenario, page, host: Host):
     test.expect("the update waits", lambda: ("Stocktaking" in (wait := first_wait(test.current(change))), wait))
     assert "Stocktaking" in test.lab.hub.corbel("explain", "clusterupdate", name(change))
     test.expect("the host prepares",
-                lambda: (test.host_machines()[host.name]["status"]["task"]["phase"] == "Prepared", ""), 600)
+                lambda: (field(test.host_machines(), host.name, "status", "task", "phase") == "Prepared", ""), 600)
     test.lab.hub.kill()
     time.sleep(45)
     sign_in(page)
