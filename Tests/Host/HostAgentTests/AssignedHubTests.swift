@@ -18,7 +18,7 @@ struct AssignedHubTests {
         let store = AssignedHubStore(host: host.configuration, files: host.files)
         var hub = HubAssignment()
         hub.url = "https://192.0.2.12:7443"
-        await #expect(throws: StatusError.self) { [hub] in try await store.save(hub) }
+        await #expect(throws: StatusError.self) { try await store.save(hub) }
         let ca = try CertificateAuthority.selfSigned(commonName: "new", now: SystemClock().now, random: SystemRandom())
         hub.ca = ca.certificate.text
         hub.hostCA = ca.certificate.text

@@ -14,8 +14,9 @@ struct MoveScenarioTests {
         var run = TwoHubs(seed: UInt64(seed))
         for _ in 0..<300 { run.stepWithFaults() }
         for _ in 0..<300 where !run.hasArrived { run.stepTowardsSecondHub() }
-        #expect(run.violations == [])
-        #expect(run.hasArrived, "\(run.nextStep(from: 0)), \(run.nextStep(from: 1))")
+        let (violations, hasArrived) = (run.violations, run.hasArrived)
+        #expect(violations == [])
+        #expect(hasArrived, "\(run.nextStep(from: 0)), \(run.nextStep(from: 1))")
     }
 
     @Test("The invariant finds a source that resumes the cluster after the commit")

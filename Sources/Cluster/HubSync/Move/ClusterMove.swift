@@ -66,7 +66,7 @@ public struct ClusterMove: Sendable {
 
     /// The next step of an abort. Those at the source come first, and need no objects of the target.
     public var abortStep: Step {
-        guard let move = cluster.move else { return tellHosts(nil, "telling the hosts") ?? removeLeftover ?? .done }
+        guard let move = cluster.move else { return tellHosts(nil, "telling the hosts") ?? removeAborted ?? .done }
         if move.phase == .leaving { return set(nil, on: cluster, at: .source, "resuming the cluster") }
         return .blocked([move.phase == .left ? "the move is committed: finish it, and move back" : Self.isArriving])
     }
@@ -113,6 +113,9 @@ public struct ClusterMove: Sendable {
         if move.phase == .left { return remove(copy, at: .target) }
         return set(move.at(.left), on: copy, at: .target, "discarding the copy of an aborted move")
     }
+
+    /// Leaves the record of the move that has brought the cluster here, since hosts may have yet to read it.
+    private var removeAborted: Step? { (namesake?.move?.hub.epoch ?? 0) > cluster.epoch ? removeLeftover : nil }
 
     private func remove(_ object: EdgeCluster, at side: Side) -> Step {
         let text = "removing what is left of the cluster at the \(side) hub"
