@@ -89,7 +89,8 @@ class Technician:
         def shows():
             seen = self.page.wait(f"{path} loads", lambda: self.page.open(path) or self.page.text())
             assert not any(f"{job} Failed" in seen for job in ["Import", "State"]), seen
-            return all(text in seen for text in texts), seen
+            holds = all(text in seen for text in texts)
+            return holds, "" if holds else seen.partition("Signed in as ada")[2]
 
         self.test.expect(f"{self.page.url}{path} says: {'; '.join(texts)}", shows, seconds)
 

@@ -49,7 +49,7 @@ def link(user: Technician, first: Host, second: Host, third: Host):
     page.inspect("link-code")
     impostor = f"{codes[0].rpartition('/')[0]}/{20 * '0'}"
     # The third host tries the code that the second has used.
-    mistakes = [{"nonsense": "copy all of it", impostor: "has not issued it"}, {codes[0]: "That did not work"}]
+    mistakes = [{"nonsense": "copy all of it", impostor: "has not issued it"}, {codes[0]: "get a new one"}]
     for host, code, wrong in zip([second, third], codes, mistakes):
         user.visit(host)
         page.click("Link this host")

@@ -239,8 +239,12 @@ final class PlacementFollower: Sendable {
         let site = SiteStore(directory: host.dataDirectory, files: files, logger: logger)
         // Until the host has registered, nothing else reads this file.
         try await files.writeDurably(host.caFile, ca, mode: 0o600)
-        try await HubLink(direct, effects: hub.effects, logger: logger)
-            .registerOnce(token: code.token.text, labels: site.userData()?.registration.labels ?? [:])
+        do {
+            try await HubLink(direct, effects: hub.effects, logger: logger)
+                .registerOnce(token: code.token.text, labels: site.userData()?.registration.labels ?? [:])
+        } catch let error as StatusError where error.message.hasPrefix("token:") {
+            throw StatusError(.invalid, "code: is used, expired or mistyped; get a new one under Linked hosts")
+        }
         registered.send()
     }
 }
