@@ -81,7 +81,8 @@ class Technician:
 
     def visit(self, host: Host):
         self.page.url = f"https://{host.address}:{PORT}"
-        sign_in(self.page)
+        # Chromium drops a request when the lab adds the network interface of a host.
+        self.page.wait("ada is signed in", lambda: sign_in(self.page) or "Signed in as" in self.page.text(), 90)
         self.page.click("Cluster")
 
     def expect(self, *texts: str, path: str = OVERVIEW, seconds: float = SOON):
