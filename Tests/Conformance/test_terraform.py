@@ -142,7 +142,7 @@ VERSIONS = {
 def test_fields_are_added_and_removed_in_place(configured, new_kubectl, module):
     kind, specs = VERSIONS[module]
     results = [stored(new_kubectl, kind, spec) for spec in specs]
-    for spec, expected, labels in zip(specs, results, [{}, {"a": "1"}, {"b": "2"}, {}]):
+    for spec, expected, labels in zip(specs, results, [{}, {"a": "1"}, {"b": "2"}, {}, {}]):
         tofu = configured(module, name="a", spec=spec, labels=labels)
         assert " 0 destroyed" in tofu.apply()
         found = new_kubectl.json("get", kind, "a")

@@ -51,13 +51,19 @@ locals {
       { for name, zone in policy : "timeZoneRule" => zone if name == "timeZone" && zone != null },
     ) if key == "update" && policy != null
   }
+
+  # Another placeholder: the hub records who made approvals automatic.
+  approver = {
+    for key, policy in local.update : "annotations" => { "corbel.dev/approved-by" = "" }
+    if try(policy.approval, null) == "Automatic"
+  }
 }
 
 resource "kubernetes_manifest" "this" {
   manifest = {
     apiVersion = "corbel.dev/v1alpha1"
     kind       = "EdgeCluster"
-    metadata   = { name = var.name, namespace = var.namespace, labels = var.labels }
+    metadata   = merge({ name = var.name, namespace = var.namespace, labels = var.labels }, local.approver)
     spec       = merge(var.spec, local.variables, local.update)
   }
   computed_fields = ["metadata.annotations", "metadata.labels", "metadata.finalizers", "spec.update.timeZoneRule"]
