@@ -103,9 +103,9 @@ extension Mistake {
         ) { $0.infra = $0.infra.replacing("edge-k8s", with: "edge-k3s") },
         Mistake(
             "a Kubernetes version that no host installs", .invalidVersion,
-            #"\#(infra), layer k8s: must be 1.31 or later, which kubeadm's v1beta4 requires: "1.30.14""#,
+            #"\#(infra), layer k8s: must be 1.26 or later: "1.25.16""#,
             field: "spec.layers[1].pack.version"
-        ) { $0.infra = $0.infra.replacing("1.33.6", with: "1.30.14") },
+        ) { $0.infra = $0.infra.replacing("1.33.6", with: "1.25.16") },
         Mistake(
             "no pack for an infrastructure layer", .packMissing,
             "\(infra), layer csi: a storage (CSI) layer must have a pack",

@@ -20,6 +20,8 @@ public struct Kubeadm: KubernetesDistribution {
     static let kubeletService = "kubelet"
     /// The static pods of the control plane, apart from etcd.
     static let components = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"]
+    /// The keys of kubeadm's documents that have the arguments of a program.
+    static let argumentKeys = ["extraArgs", "kubeletExtraArgs"]
     static let stepTimeout: Duration = .seconds(300)
     static let imagePullTimeout: Duration = .seconds(900)
 
@@ -28,7 +30,8 @@ public struct Kubeadm: KubernetesDistribution {
     /// - Throws: ``StatusError`` (`Invalid`) that names the invalid fields.
     public func configuration(_ node: NodeSpecification) throws -> HostFile {
         let values = try KubeadmValues(node)
-        let documents = KubeadmConfiguration(node: node, values: values).documents
+        var documents = KubeadmConfiguration(node: node, values: values).documents
+        if KubeadmV1beta3.applies(to: node.kubernetesVersion) { documents = KubeadmV1beta3.converted(documents) }
         // kubeadm reads JSON as YAML, with `---` between documents.
         let text = documents.map(\.prettyText).joined(separator: "\n---\n") + "\n"
         return HostFile(path: Self.configurationPath, text: text, mode: 0o600)

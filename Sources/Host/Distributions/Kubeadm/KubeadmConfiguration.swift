@@ -8,7 +8,7 @@ struct KubeadmConfiguration {
     var node: NodeSpecification
     var values: KubeadmValues
 
-    private static let apiVersion: JSONValue = "kubeadm.k8s.io/v1beta4"
+    static let apiVersion: JSONValue = "kubeadm.k8s.io/v1beta4"
     /// The API server's argument for the CAs whose client certificates it accepts.
     static let clientCAFlag = "client-ca-file"
     /// The API server's argument that lets the agent listen on the same port at the site's address.

@@ -26,16 +26,14 @@ struct KubeadmValues {
 
     /// Returns the problems that would affect every node.
     static func problems(kubernetesVersion: String, values: JSONValue) -> [FieldError] {
-        oldVersion(kubernetesVersion) + problems(values["cluster", "config"] ?? [:])
+        let config = values["cluster", "config"] ?? [:]
+        let inexpressible = KubeadmV1beta3.applies(to: kubernetesVersion) ? KubeadmV1beta3.problems(in: config) : []
+        return oldVersion(kubernetesVersion) + problems(config) + inexpressible
     }
 
     private static func oldVersion(_ text: String) -> [FieldError] {
-        guard let version = SemanticVersion(text), (version.major, version.minor) < (1, 31) else { return [] }
-        return [
-            .invalid(
-                "kubernetesVersion", .string(text),
-                "must be 1.31 or later, which kubeadm's v1beta4 requires")
-        ]
+        guard let version = SemanticVersion(text), (version.major, version.minor) < (1, 26) else { return [] }
+        return [.invalid("kubernetesVersion", .string(text), "must be 1.26 or later")]
     }
 
     /// Returns what is invalid, and what would contradict the cluster's own fields.

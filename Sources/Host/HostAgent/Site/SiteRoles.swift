@@ -1,13 +1,18 @@
 import CorbelAPI
 import ResourceClient
 
-/// The permissions at a site of users with read access from `corbel kubeconfig`. Administrators are in a group that
-/// the distribution itself binds.
+/// The permissions at a site of users with a certificate from `corbel kubeconfig`.
 enum SiteRoles {
     private static let viewers = CertificateSigningRequest.SiteRole.view.rawValue
     private static let reading = ["get", "list", "watch"]
 
-    static let objects = [Unstructured(kinds), Unstructured(cluster)] + [cluster.name, "view"].map(binding)
+    static let objects = [Unstructured(kinds), Unstructured(cluster)] + bindings
+
+    /// Only kubeadm binds the administrators' group itself, and only from 1.29 on.
+    private static let bindings = [
+        binding(cluster.name, to: viewers), binding("view", to: viewers),
+        binding("cluster-admin", to: CertificateSigningRequest.SiteRole.admin.rawValue),
+    ]
 
     /// Read access to Corbel's kinds and Cluster API's, for everyone who may view workloads: Kubernetes aggregates
     /// the role into `view`.
@@ -36,10 +41,10 @@ enum SiteRoles {
         return role
     }()
 
-    private static func binding(_ role: String) -> Unstructured {
-        var binding = ClusterRoleBinding(name: "\(viewers):\(role)")
+    private static func binding(_ role: String, to group: String) -> Unstructured {
+        var binding = ClusterRoleBinding(name: "\(group):\(role)")
         binding.role = RoleReference(kind: ClusterRole.definition.kind, name: role)
-        binding.subjects = [RoleSubject(.group, viewers)]
+        binding.subjects = [RoleSubject(.group, group)]
         return Unstructured(binding)
     }
 
