@@ -99,6 +99,7 @@ public struct Simulation: Sendable {
         switch configuration.clusters {
         case SimulationConfiguration.one.clusters: return Self.one
         case SimulationConfiguration.mixed.clusters: return Self.mixed
+        case SimulationConfiguration.dqlite.clusters: return Self.dqlite
         default: return nil
         }
     }
@@ -106,6 +107,7 @@ public struct Simulation: Sendable {
     // A world is a value type, so runs can share these.
     private static let one = running(.one)
     private static let mixed = running(.mixed)
+    private static let dqlite = running(.dqlite)
 
     private static func running(_ configuration: SimulationConfiguration) -> SimulatedWorld {
         var world = SimulatedWorld(seed: 0, configuration: configuration)

@@ -12,6 +12,8 @@ public struct SimulationConfiguration: Sendable {
         public var controlPlane: [String]
         public var workers: [String]
         public var spares: [String]
+        /// Whether the datastore is dqlite instead of etcd.
+        var usesDqlite = false
 
         public init(_ name: String, controlPlane: [String], workers: [String] = [], spares: [String] = []) {
             self.name = name
@@ -75,4 +77,12 @@ public struct SimulationConfiguration: Sendable {
         Cluster("office", controlPlane: ["o1"], workers: ["o2", "o3"], spares: ["o4"]),
         Cluster("shop", controlPlane: ["s1", "s2", "s3"], workers: ["s4", "s5", "s6"], spares: ["s7"]),
     ])
+
+    /// The clusters of ``mixed``, with dqlite.
+    public static let dqlite = SimulationConfiguration(
+        clusters: mixed.clusters.map { cluster in
+            var cluster = cluster
+            cluster.usesDqlite = true
+            return cluster
+        })
 }

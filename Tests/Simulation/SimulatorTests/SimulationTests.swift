@@ -44,6 +44,22 @@ struct SimulationTests {
         #expect(result.trace.contains { $0.contains(" Reverted (") && $0.contains(cause) })
     }
 
+    @Test(
+        "With dqlite, the leader of two hands over before it leaves, and stand-bys take part in updates",
+        arguments: [
+            (1, "at 900s replace a by f", "a hands over the only vote"),
+            (5, "at 1800s power-cut b for 200s\nat 2400s set os 2.0.0\nat 2460s approve", "e reboots"),
+        ])
+    func runsWithDqlite(size: Int, events: String, expected: String) throws {
+        let hosts = Array(["a", "b", "c", "d", "e"].prefix(size))
+        var cluster = SimulationConfiguration.Cluster("edge", controlPlane: hosts, spares: ["f"])
+        cluster.usesDqlite = true
+        let script = try Script(parsing: "start bare\n\(events)")
+        let result = Simulation(script, configuration: .init(clusters: [cluster]), keepsTrace: true).run()
+        #expect(result.violations.isEmpty, "\(result.violations)")
+        #expect(result.trace.contains { $0.hasSuffix(expected) })
+    }
+
     @Test("A spare takes over from a lost host, even if its first attempts to join leave a learner in etcd")
     func spareReplacesLostHost() throws {
         let text = """

@@ -28,7 +28,7 @@ struct DatastoreMemberRemoval {
 
     func advance(_ decision: inout Decision) -> State {
         if scope.awaitsPivot { return .waiting(pivotWait) }
-        let healthy = scope.quorum.healthyHosts
+        let healthy = scope.quorum.healthyHosts + scope.quorum.healthyReserves
         let others = scope.hostMachines.filter { $0.hostName != host.hostName && healthy.contains($0.hostName) }
         let attempts = (others + [host]).compactMap { host in
             host.task.flatMap { removal.attempt(in: $0.id) }.map { (host, number: $0) }

@@ -18,7 +18,9 @@ extension ClusterScope {
             member.slots = host.slots?.withoutDigests
             member.resources = host.resources
             if let datastore = host.datastoreMember {
-                member.datastore = datastore.isLearner ? .learner : .voter
+                let role = datastoreRole(of: datastore)
+                member.datastoreRole = role
+                member.datastore = datastore.isLearner || (role ?? .voter) != .voter ? .learner : .voter
                 if unhealthy.contains(host.hostName) { member.datastore = .unhealthy }
             }
             return member

@@ -6,14 +6,26 @@ import Disruption
 extension ClusterScope {
     /// The cluster's voters. Members on unreachable Nodes count as unhealthy, because their last reports may be stale.
     var quorum: DatastoreQuorum {
-        DatastoreQuorum(
-            voters: hostMachines.compactMap { host in
-                guard host.role == .controlPlane, let member = host.datastoreMember, !member.isLearner else {
-                    return nil
-                }
-                let isHealthy = member.isHealthy && node(ofHost: host.hostName)?.isUnreachable != true
-                return DatastoreQuorum.Voter(host: host.hostName, isHealthy: isHealthy)
-            })
+        var voters: [DatastoreQuorum.Voter] = []
+        var reserves: [DatastoreQuorum.Voter] = []
+        for host in hostMachines where host.role == .controlPlane {
+            guard let member = host.datastoreMember, !member.isLearner else { continue }
+            let entry = DatastoreQuorum.Voter(host: host.hostName, isHealthy: hasHealthyMember(host))
+            if (datastoreRole(of: member) ?? .voter) == .voter { voters.append(entry) } else { reserves.append(entry) }
+        }
+        return DatastoreQuorum(voters: voters, reserves: reserves)
+    }
+
+    /// Returns a member's role, as the leader lists it: a host that is down cannot report that it has lost its vote.
+    func datastoreRole(of member: DatastoreStatus) -> DatastoreStatus.Role? {
+        guard let own = member.role else { return nil }
+        let leader = hostMachines.first { $0.datastoreMember?.isLeader == true && hasHealthyMember($0) }
+        let listed = leader?.datastore?.members ?? []
+        return listed.first { $0.id == member.id }?.role ?? own
+    }
+
+    private func hasHealthyMember(_ host: HostMachine) -> Bool {
+        host.datastoreMember?.isHealthy == true && node(ofHost: host.hostName)?.isUnreachable != true
     }
 
     func controlPlaneBudget(now: Timestamp) -> PoolBudget {

@@ -1,11 +1,12 @@
 /// The worlds that `corbel sim` knows by name.
 public enum SimulationWorld: String, Sendable, CaseIterable {
-    case one, mixed
+    case one, mixed, dqlite
 
     public var configuration: SimulationConfiguration {
         switch self {
         case .one: .one
         case .mixed: .mixed
+        case .dqlite: .dqlite
         }
     }
 }

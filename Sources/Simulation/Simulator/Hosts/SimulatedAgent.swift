@@ -35,7 +35,8 @@ struct SimulatedAgent: Sendable {
         var isEtcdLeader: Bool
         var isEtcdHealthy: Bool
         /// The members of the site's etcd.
-        var voters: [Int]
+        var members: [Int]
+        var reserves: [Int]
         var learners: [Int]
         var numbers: [Int: Int]
     }

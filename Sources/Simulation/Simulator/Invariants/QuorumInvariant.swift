@@ -53,7 +53,7 @@ struct QuorumInvariant: Invariant {
         let isApproved = site.apiServer.snapshot.list(ClusterUpdate.self).contains {
             $0.approval.allowsDowntime && $0.issued(taskID: task)
         }
-        guard site.etcd.members.count > (isApproved ? 2 : 1), site.etcd.members.contains(host),
+        guard site.etcd.voters.count > (isApproved ? 2 : 1), site.etcd.members.contains(host),
             site.etcd.hasQuorum(where: world.memberIsAlive),
             !site.etcd.hasQuorum(where: { $0 != host && world.memberIsAlive($0) })
         else { return [] }

@@ -36,9 +36,10 @@ public struct Rehearsal: Sendable {
     public init(of change: ProposedChange) throws {
         let (cluster, from) = (change.cluster, change.from)
         let hosts = change.plan.hosts
-        let subject = SimulationConfiguration.Cluster(
+        var subject = SimulationConfiguration.Cluster(
             cluster.name, controlPlane: hosts.filter { $0.role == .controlPlane }.map(\.name),
             workers: hosts.filter { $0.role == .worker }.map(\.name))
+        subject.usesDqlite = cluster.memberDetails.contains { $0.datastoreRole != nil }
         var configuration = SimulationConfiguration(clusters: [subject])
         let revisions = ([from] + change.origins + [change.to]).map(change.withoutStorageWaits)
         configuration.resolver = RehearsedRevisions(revisions: revisions)
@@ -222,7 +223,7 @@ extension SimulatedWorld {
     /// the rollout order are updated too. Returns `false` on failure.
     fileprivate mutating func partiallyUpdate(_ hosts: [String], to number: Int, within timeout: Duration) -> Bool {
         // The leader's host comes last in its pool.
-        if let other = sites[0].etcd.members.first(where: { !hosts.contains(machines[$0].name) }) {
+        if let other = sites[0].etcd.voters.first(where: { !hosts.contains(machines[$0].name) }) {
             moveDatastoreLeader(to: other)
         }
         requestRevision(number)

@@ -7,7 +7,7 @@ struct SimulatedSite {
     /// The indices of its machines in the world, including spares.
     let hosts: Range<Int>
     var apiServer: SimulatedAPIServer
-    var etcd = SimulatedEtcd()
+    var etcd = SimulatedEtcd(hasRoles: false)
     var linkIsCutUntil = SimulatedWorld.start
     /// Until `linkIsIntermittentUntil`, the link is up only for the first two minutes of each `linkPeriod`.
     var linkPeriod = Duration.zero
@@ -70,7 +70,7 @@ struct SimulatedSite {
     mutating func loseEtcd() {
         incarnation += 1
         apiServer = SimulatedAPIServer("\(cluster).\(incarnation)")
-        etcd = SimulatedEtcd()
+        etcd = SimulatedEtcd(hasRoles: etcd.hasRoles)
         isPivoting = false
         linkIsIdleAt = nil
         starts = [:]

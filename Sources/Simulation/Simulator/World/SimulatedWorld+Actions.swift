@@ -136,7 +136,8 @@ extension SimulatedWorld {
     }
 
     private func etcdDowntimeCheck(of host: Int) -> DatastoreDowntimeCheck {
-        let members = sites[machines[host].site].etcd.members
+        let etcd = sites[machines[host].site].etcd
+        let members = etcd.reserves.contains(host) ? [] : etcd.voters
         return DatastoreDowntimeCheck(
             datastore: "etcd", isHealthy: canReachSite(host) && memberIsAlive(host), uptime: uptime(of: host),
             voters: members.count,
@@ -197,6 +198,7 @@ extension SimulatedWorld {
         case .restartServices: stopServices(of: host, for: .seconds(2))
         case .removeDatastoreMember(let id, _):
             guard let member = member(of: id) else { return }
+            handOverVote(of: member)
             observe(.removesMember(member))
             log("\(machines[host].name) removes the member of \(machines[member].name)")
             sites[site].etcd.remove(member)

@@ -71,7 +71,7 @@ extension SimulatedWorld {
         var delivery = SimulatedAgent.Delivery(
             server: server, version: seen.resourceVersion, report: machines[host].agent.reports,
             isEtcdLeader: sites[site].etcd.leader == host, isEtcdHealthy: isUp(site: site) && memberIsAlive(host),
-            voters: sites[site].etcd.members, learners: sites[site].etcd.learners, numbers: sites[site].etcd.numbers)
+            members: sites[site].etcd.members, reserves: sites[site].etcd.reserves, learners: sites[site].etcd.learners, numbers: sites[site].etcd.numbers)
         guard machines[host].agent.delivered != delivery else { return }
         var updated = seen
         updated.isProvisioned = true
@@ -102,13 +102,15 @@ extension SimulatedWorld {
     private static func address(of host: Int) -> String { "10.0.0.\(host + 1)" }
 
     private func etcdStatus(of host: Int, _ delivery: SimulatedAgent.Delivery) -> DatastoreStatus {
+        let etcd = sites[machines[host].site].etcd
         var status = DatastoreStatus()
+        status.role = etcd.role(of: host)
         status.id = memberID(of: host)
         status.name = machines[host].name
         status.isLeader = delivery.isEtcdLeader
         status.isHealthy = delivery.isEtcdHealthy
         status.isLearner = false
-        status.members = (delivery.voters + delivery.learners).map { index in
+        status.members = (delivery.members + delivery.learners).map { index in
             let isLearner = delivery.learners.contains(index)
             var member = DatastoreStatus.Member()
             member.id = memberID(of: index)
@@ -116,6 +118,7 @@ extension SimulatedWorld {
             member.name = isLearner ? "" : machines[index].name
             member.address = Self.address(of: index)
             member.isLearner = isLearner
+            member.role = etcd.role(of: index)
             return member
         }
         return status
@@ -155,7 +158,7 @@ extension SimulatedWorld {
                 canReachSite && isAvailable(host) && certificatesAreValid(on: host)
                 ? .healthy : .failing("it is unreachable")
             report.quorum = canReachSite ? .healthy : .failing("etcd has no quorum")
-            report.datastoreMembers = sites[site].etcd.members.count
+            report.datastoreMembers = sites[site].etcd.voters == [host] ? 1 : sites[site].etcd.members.count
         }
         return report
     }

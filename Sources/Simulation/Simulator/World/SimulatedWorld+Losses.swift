@@ -55,7 +55,7 @@ extension SimulatedWorld {
 
     /// Whether a site's etcd is gone, or has lost its quorum permanently.
     func isLost(_ site: Int) -> Bool {
-        let members = sites[site].etcd.members
+        let members = sites[site].etcd.voters
         return members.count { !machines[$0].isLost && machines[$0].disk.hasDatastoreMember } <= members.count / 2
     }
 

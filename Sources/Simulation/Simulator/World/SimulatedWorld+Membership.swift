@@ -75,11 +75,22 @@ extension SimulatedWorld {
         sites[site].etcd.addLearner(host)
     }
 
+    mutating func handOverVote(of host: Int) {
+        let site = machines[host].site
+        var etcd = sites[site].etcd
+        etcd.handOver(from: host, where: memberIsAlive)
+        if etcd.leader != sites[site].etcd.leader { log("\(machines[host].name) hands over the only vote") }
+        sites[site].etcd = etcd
+    }
+
     mutating func leaveCluster(_ host: Int) {
         let site = machines[host].site
         observe(.resets(host: host))
         log("\(machines[host].name) is reset")
-        if canReachSite(host) { sites[site].etcd.remove(host) }
+        if canReachSite(host) {
+            handOverVote(of: host)
+            sites[site].etcd.remove(host)
+        }
         machines[host].disk.wipeKubernetes()
         machines[host].networkedBoot = nil
         machines[host].availableFrom = nil

@@ -31,6 +31,7 @@ extension SimulatedWorld {
     private func settledEtcd(of site: Int) -> SimulatedEtcd {
         var etcd = sites[site].etcd
         etcd.electLeader { memberIsAlive($0) }
+        etcd.adjustRoles { memberIsAlive($0) }
         return etcd
     }
 

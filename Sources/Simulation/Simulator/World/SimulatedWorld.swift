@@ -85,6 +85,7 @@ struct SimulatedWorld: Sendable {
                 SimulatedMachine(name: name, site: site, cluster: cluster.name, image: configuration.image))
         }
         sites.append(SimulatedSite(cluster: cluster.name, hosts: first..<machines.count))
+        sites[site].etcd = SimulatedEtcd(hasRoles: cluster.usesDqlite)
         eventQueue.schedule(.kubernetes(site: site), at: now + .seconds(10))
         eventQueue.schedule(.link(site: site), at: now + .seconds(5))
         for host in first..<machines.count {

@@ -26,11 +26,15 @@ struct HostDiagram {
         }
     }
 
+    private var datastoreName: String {
+        cluster.object.memberDetails.contains { $0.datastoreRole != nil } ? "dqlite" : "etcd"
+    }
+
     private var datastoreSummary: String {
         let states = cluster.object.memberDetails.compactMap { $0.datastore }.filter { $0 != .learner }
         guard !states.isEmpty else { return "" }
         let verb = cluster.site.isUnreachable ? "were" : "are"
-        return "; \(states.count { $0 == .voter }) of \(states.count) etcd members \(verb) healthy"
+        return "; \(states.count { $0 == .voter }) of \(states.count) \(datastoreName) members \(verb) healthy"
     }
 
     private func tile(_ name: String, role: String) -> HTML {
@@ -53,11 +57,12 @@ struct HostDiagram {
 
     private func datastore(of member: MemberStatus) -> HTML {
         guard let state = member.datastore else { return HTML() }
-        if state == .unhealthy { return .badge("etcd unhealthy", .warning) }
+        if state == .unhealthy { return .badge("\(datastoreName) unhealthy", .warning) }
         guard cluster.object.datastoreLeader == member.name else {
-            return .tags([state == .learner ? "etcd learner" : "etcd member"])
+            let role = member.datastoreRole?.rawValue.lowercased() ?? (state == .learner ? "learner" : "member")
+            return .tags(["\(datastoreName) \(role)"])
         }
-        return HTML("span", .class("tag etcd-leader")) { HTML.caption("etcd leader", .star) }
+        return HTML("span", .class("tag etcd-leader")) { HTML.caption("\(datastoreName) leader", .star) }
     }
 
     private func slot(_ slot: Slot, _ slots: SlotStatus) -> HTML {

@@ -4,6 +4,7 @@ public struct MemberStatus: NestedObject {
         public let name = Field<String>("name", "The host's name.", .length(0...253))
         public let isReady = Field<Bool>("ready", "Whether the host's Machine is ready.")
         public let slots = Field<SlotStatus?>("slots", "The operating-system slots, without their digests.")
+        public let datastoreRole = Field<DatastoreStatus.Role?>("datastoreRole", "The member's role in dqlite.")
         public let datastore = Field<DatastoreState?>("datastore", "The state of the host's member of the datastore.")
         public let resources = Field<ResourceUsage>(
             "resources", "The usage of the host over the last five minutes, in steps of ten per cent.", .omitEmpty)
@@ -19,6 +20,7 @@ public struct MemberStatus: NestedObject {
     /// The states of a member of the datastore. Which member leads is in `status.datastoreLeader`.
     public enum DatastoreState: String, CaseIterable, FieldValue {
         case voter = "Voter"
+        /// Any healthy member without a vote.
         case learner = "Learner"
         case unhealthy = "Unhealthy"
     }

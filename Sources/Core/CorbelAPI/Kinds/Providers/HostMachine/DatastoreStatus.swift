@@ -4,6 +4,7 @@ public struct DatastoreStatus: NestedObject {
         public let id = Field<String>("id", "The member's ID.")
         public let name = Field<String>("name", "The member's name.")
         public let isLearner = Field<Bool>("learner", "Whether the member is a learner, which does not vote.")
+        public let role = Field<Role?>("role", "The member's role, in a datastore that assigns roles itself.")
         public let isLeader = Field<Bool>("leader", "Whether the member is the leader.")
         public let isHealthy = Field<Bool>("healthy", "Whether the member is healthy.")
         public let members = Field<[Member]>("members", "All members that this member knows.")
@@ -13,6 +14,16 @@ public struct DatastoreStatus: NestedObject {
     public var json: JSONValue
     public init(json: JSONValue) { self.json = json }
 
+    /// The roles in dqlite, which has one voter among fewer than three members, and otherwise three. Unlike a learner,
+    /// a member without a vote has finished joining.
+    public enum Role: String, CaseIterable, FieldValue {
+        case voter = "Voter"
+        /// Has a copy of the data, and no vote.
+        case standBy = "StandBy"
+        /// Has neither.
+        case spare = "Spare"
+    }
+
     /// An entry of the datastore's member list.
     public struct Member: NestedObject {
         public final class Fields: Sendable {
@@ -20,6 +31,7 @@ public struct DatastoreStatus: NestedObject {
             public let name = Field<String>("name", "The member's name; empty until the member has started.")
             public let address = Field<String?>("address", "The address of the member's host.")
             public let isLearner = Field<Bool>("learner", "Whether the member is a learner, which does not vote.")
+            public let role = Field<Role?>("role", "The member's role, in a datastore that assigns roles itself.")
         }
 
         public static let fields = Fields()
