@@ -59,6 +59,7 @@ public protocol Datastore: Sendable {
     ) async throws
     /// Gives this host the data of the only member of a new datastore with the snapshot's content. Clients that resume
     /// a watch from before are told to list again. Does nothing if the restore with this ID has done so already.
+    /// If the distribution loads snapshots itself, this only puts the file where it expects it.
     ///
     /// - Throws: As `serve` does, and `invalid` if the host has a member with other data.
     func restore(snapshot path: String, as name: String, id: String) async throws
@@ -69,6 +70,26 @@ public protocol Datastore: Sendable {
 }
 
 extension Datastore {
+    /// Adds the health of the named member and of the other voters to a check.
+    func complete(
+        _ given: DatastoreDowntimeCheck, of name: String,
+        isHealthyAt: @escaping @Sendable (_ address: String) async throws -> Bool
+    ) async throws -> DatastoreDowntimeCheck {
+        var check = given
+        check.isHealthy = try await isHealthy()
+        guard check.isHealthy else { return check }
+        let voters = try await members().filter(\.isVoter)
+        guard voters.contains(where: { $0.name == name }) else { return check }
+        check.voters = voters.count
+        check.healthyOthers = await withTaskGroup(of: Bool.self) { group in
+            for other in voters where other.name != name {
+                group.addTask { (try? await isHealthyAt(other.address)) ?? false }
+            }
+            return await group.reduce(0) { $0 + ($1 ? 1 : 0) }
+        }
+        return check
+    }
+
     /// Runs `body`, which restarts this host's member.
     ///
     /// That may take minutes, in which the datastore may lose another member, so that the distribution refuses the

@@ -5,6 +5,7 @@ extension DatastoreConfiguration {
     public func client(at address: String, effects: DatastoreEffects) -> any Datastore {
         switch self {
         case .etcd(let layout): EtcdClient(layout: layout, effects: effects, address: address)
+        case .dqlite(let layout): DqliteClient(layout: layout, effects: effects, address: address)
         }
     }
 }

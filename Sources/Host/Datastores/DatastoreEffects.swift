@@ -1,4 +1,5 @@
 public import Effects
+import HostStateMachine
 
 /// The side effects that a ``Datastore`` needs.
 public struct DatastoreEffects: Sendable {
@@ -15,5 +16,21 @@ public struct DatastoreEffects: Sendable {
         self.commands = commands
         self.time = time
         self.httpClient = httpClient
+    }
+
+    /// Runs a client of the datastore, and returns the lines of its output.
+    ///
+    /// - Throws: ``HostFailure`` (`unavailable`) if it fails.
+    @discardableResult
+    func lines(of command: Command, named name: String) async throws -> [String] {
+        let result = try await commands.run(command)
+        guard result.isSuccess else { throw HostFailure(.unavailable, "\(name): \(result.failureReason)") }
+        return result.output.split(separator: UInt8(ascii: "\n")).map { String(decoding: $0, as: UTF8.self) }
+    }
+
+    /// Copies a snapshot to where a distribution loads it from.
+    func stage(snapshot path: String, at target: String) async throws {
+        let copy = Command("install", ["-D", "--mode=600", path, target], timeout: .seconds(3600))
+        try await lines(of: copy, named: "copy the snapshot")
     }
 }

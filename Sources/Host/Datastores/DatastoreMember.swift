@@ -1,3 +1,5 @@
+public import CorbelAPI
+
 /// A member of a datastore.
 public struct DatastoreMember: Sendable, Hashable {
     /// The ID as the datastore's own tools display it.
@@ -8,4 +10,8 @@ public struct DatastoreMember: Sendable, Hashable {
     public var address: String
     /// Whether the member counts towards the quorum. A learner does not.
     public var isVoter: Bool
+    /// `nil` in a datastore without roles.
+    public var role: DatastoreStatus.Role?
+
+    var isLearner: Bool { !isVoter && role == nil }
 }

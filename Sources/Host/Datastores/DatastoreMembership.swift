@@ -6,13 +6,20 @@ public struct DatastoreMembership: Sendable, Hashable {
     /// The leader's ID; `nil` if there is no leader.
     public var leader: String?
 
+    /// Returns the number of members that share the datastore's availability with the named one. dqlite's only voter
+    /// shares it with none.
+    public func count(for name: String) -> Int {
+        members.filter { $0.role == .voter }.map(\.name) == [name] ? 1 : members.count
+    }
+
     /// Returns the value of `HostMachine.status.datastore` for a host's member.
     public func status(of name: String, isHealthy: Bool) -> DatastoreStatus? {
         guard let own = members.first(where: { $0.name == name }) else { return nil }
         var status = DatastoreStatus()
         status.id = own.id
         status.name = own.name
-        status.isLearner = !own.isVoter
+        status.isLearner = own.isLearner
+        status.role = own.role
         status.isLeader = leader == own.id
         status.isHealthy = isHealthy
         status.members = members.map { member in
@@ -20,7 +27,8 @@ public struct DatastoreMembership: Sendable, Hashable {
                 $0.id = member.id
                 $0.name = member.name
                 $0.address = member.address
-                $0.isLearner = !member.isVoter
+                $0.isLearner = member.isLearner
+                $0.role = member.role
             }
         }
         return status

@@ -3,11 +3,14 @@
 public enum DatastoreConfiguration: Sendable, Hashable {
     /// etcd, with one member on each control-plane host.
     case etcd(EtcdLayout)
+    /// Canonical's k8s-dqlite, with one member on each control-plane host.
+    case dqlite(DqliteLayout)
 
     /// The name in messages for users.
     public var name: String {
         switch self {
         case .etcd: "etcd"
+        case .dqlite: "dqlite"
         }
     }
 
@@ -15,6 +18,7 @@ public enum DatastoreConfiguration: Sendable, Hashable {
     public var programs: Set<String> {
         switch self {
         case .etcd: ["etcd", "etcdctl", "etcdutl"]
+        case .dqlite: []
         }
     }
 }
@@ -28,4 +32,35 @@ public struct EtcdLayout: Sendable, Hashable {
     /// A client certificate that all members accept, PEM.
     public var clientCertificate: String
     public var clientKey: String
+    /// Whether the client port serves the JSON gateway, and not only gRPC.
+    public var hasGateway = true
+    /// Whether a member's name is that of its host, a hyphen and a random word.
+    public var hasNameSuffix = false
+    /// Where a restore puts the snapshot for the distribution to load; `nil` if it has to create the member's data.
+    public var restoredSnapshot: String?
+    /// Where a restore keeps the former data, if a reset removes what is beside ``dataDirectory``.
+    public var keptDirectory: String?
+}
+
+/// The absolute paths of the files and programs of a host's dqlite member.
+public struct DqliteLayout: Sendable, Hashable {
+    /// The member's `--storage-dir`.
+    public var dataDirectory: String
+    /// k8sd's directory with a file `NAME.yaml` for each control-plane host. dqlite itself knows only addresses.
+    public var trustStore: String
+    /// The directory with `dqlite`, `k8s-dqlite` and `k8s`.
+    public var programDirectory: String
+    /// A program and its arguments that restart the member.
+    public var restartCommand: [String]
+    /// Where a restore puts the snapshot for the distribution to load.
+    public var restoredSnapshot: String
+    /// Where a restore keeps the former data.
+    public var keptDirectory: String
+
+    /// Returns the arguments of `k8s-dqlite` that copy all keys to or from a directory.
+    ///
+    /// - Parameter mode: `backup-dqlite` or `restore-dqlite`.
+    public func migration(_ mode: String, directory: String) -> [String] {
+        ["migrator", "--mode=\(mode)", "--endpoint=unix://\(dataDirectory)/k8s-dqlite.sock", "--db-dir=\(directory)"]
+    }
 }

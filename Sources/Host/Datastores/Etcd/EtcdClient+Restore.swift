@@ -8,16 +8,17 @@ extension EtcdClient {
     /// keep its cache. This is more than a month of 300 writes a second.
     private static let revisionBump = 1_000_000_000
 
-    private var keptDirectory: String { layout.dataDirectory + "-before-restore" }
+    private var keptDirectory: String { layout.keptDirectory ?? layout.dataDirectory + "-before-restore" }
 
     func serve(
         snapshot path: String, in directory: String,
         while body: @escaping @Sendable (any ScratchDatastore) async throws -> Void
     ) async throws {
-        try await ScratchEtcd(tools: EtcdTools(for: path, in: directory, effects: effects)).serve(path, body)
+        try await ScratchEtcd(tools: SnapshotTools(for: path, in: directory, effects: effects)).serve(path, body)
     }
 
     func restore(snapshot path: String, as name: String, id: String) async throws {
+        if let target = layout.restoredSnapshot { return try await effects.stage(snapshot: path, at: target) }
         let record = "member/restore-\(id)"
         let scratch = layout.dataDirectory + "/restoring"
         if try await !effects.files.exists("\(layout.dataDirectory)/\(record)") {
@@ -25,7 +26,7 @@ extension EtcdClient {
                 throw HostFailure(.invalid, "\(layout.dataDirectory) has data that is not from the snapshot")
             }
             try await effects.files.makeDirectory(layout.dataDirectory, mode: 0o700)
-            let tools = try await EtcdTools(for: path, in: scratch, effects: effects)
+            let tools = try await SnapshotTools(for: path, in: scratch, effects: effects)
             try await tools.restore(path, into: "data", options: restoreOptions(name: name, id: id))
             try await effects.files.writeDurably("\(scratch)/data/\(record)", [], mode: 0o600)
             // etcdutl does not sync all that it writes. The member appears at once, and complete.
@@ -49,7 +50,7 @@ extension EtcdClient {
         let (database, kept) = (layout.dataDirectory + "/member/snap/db", "\(keptDirectory)/\(id).db")
         // After an interrupted reset, etcd may have started again with an empty database.
         guard try await effects.files.exists(database), try await !effects.files.exists(kept) else { return }
-        let tools = try await EtcdTools(for: database, in: keptDirectory, effects: effects)
+        let tools = try await SnapshotTools(for: database, in: keptDirectory, effects: effects)
         // The data directory may be a file system of its own.
         let script = #"{ ln "$1" new || cp "$1" new; } && sync new && mv new "$2" && sync ."#
         try await tools.run("sh", ["-c", script, "sh", database, kept])

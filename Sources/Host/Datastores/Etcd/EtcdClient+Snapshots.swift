@@ -33,12 +33,13 @@ extension EtcdClient {
         }
     }
 
+    /// The options with which etcdctl reaches the member.
+    var connectionOptions: [String] {
+        ["--endpoints=\(url)", "--cacert=\(layout.ca)", "--cert=\(layout.clientCertificate)", "--key=\(layout.clientKey)"]
+    }
+
     private func etcdctl(_ words: [String]) async throws -> [UInt8] {
-        let identity = [
-            "--endpoints=\(url)", "--cacert=\(layout.ca)", "--cert=\(layout.clientCertificate)",
-            "--key=\(layout.clientKey)", "--write-out=json",
-        ]
-        return try await run("etcdctl", identity + words)
+        try await run("etcdctl", connectionOptions + ["--write-out=json"] + words)
     }
 
     private func run(_ program: String, _ arguments: [String]) async throws -> [UInt8] {

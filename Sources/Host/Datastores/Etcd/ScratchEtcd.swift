@@ -11,7 +11,7 @@ struct ScratchEtcd: ScratchDatastore {
     /// The largest quota that etcd recommends, in bytes. With the default, a large database would be read-only.
     private static let quota = 8 << 30
 
-    let tools: EtcdTools
+    let tools: SnapshotTools
 
     /// Restores a snapshot into the directory of ``tools``, and serves it while `body` runs.
     func serve(_ snapshot: String, _ body: @escaping @Sendable (any ScratchDatastore) async throws -> Void) async throws

@@ -137,7 +137,7 @@ struct HealthReader: Sendable {
         async let membership = withTimeout { try await datastore.membership() }
         observation.isHealthy = await health ?? false
         observation.membership = await membership
-        observation.count = await memberCount(observation.membership?.members.count)
+        observation.count = await memberCount(observation.membership?.count(for: hostName))
         observation.name = hostName
         return observation
     }

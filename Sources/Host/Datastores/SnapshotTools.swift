@@ -1,9 +1,9 @@
 import Effects
 import HostStateMachine
 
-/// Runs etcd's programs on a snapshot, in one working directory.
-struct EtcdTools: Sendable {
-    /// The throughput of a slow disk that etcd also uses, from which the timeout follows.
+/// Runs programs on a snapshot, in one working directory.
+struct SnapshotTools: Sendable {
+    /// The throughput of a slow disk that the datastore also uses, from which the timeout follows.
     private static let minimumBytesPerSecond = 1 << 20
     /// Enough for the keys of a million objects.
     private static let outputLimit = 128 << 20
@@ -21,7 +21,7 @@ struct EtcdTools: Sendable {
         try await effects.files.makeDirectory(directory, mode: 0o700)
     }
 
-    /// Checks the snapshot's hash, and makes a data directory of it.
+    /// Checks the hash of a snapshot of etcd, and makes a data directory of it.
     func restore(_ snapshot: String, into data: String, options: [String] = []) async throws {
         try await run("etcdutl", ["snapshot", "restore", snapshot, "--data-dir=\(data)"] + options)
     }
