@@ -206,6 +206,12 @@ format:
 reference: packages
 	UPDATE_REFERENCE=1 swift test --filter '^CLITests\.ReferenceTests'
 
+# The configuration that each distribution gives its hosts.
+.PHONY: golden
+golden: packages
+	mkdir -p Tests/Host/Golden
+	UPDATE_GOLDEN=1 swift test --filter '^DistributionsTests\.ContractTests'
+
 # The schemas of Kubernetes' built-in kinds, against which plans check objects. Run it when TEST_KUBERNETES changes.
 .PHONY: kubernetes-schemas
 kubernetes-schemas: kubernetes

@@ -198,7 +198,10 @@ let package = Package(
         module("Host/HostStateMachine", ["CorbelAPI", "Disruption"], settings: optimised),
         module(
             "Host/ImageBuilder",
-            ["CorbelAPI", "Digests", "Effects", "PKI", "ImageFormat", "OCI", "CloudConfig", "HostDisk"],
+            [
+                "CorbelAPI", "Digests", "Effects", "PKI", "ImageFormat", "OCI", "CloudConfig", "Distributions",
+                "HostDisk", "HostStateMachine",
+            ],
             resources: [
                 .embedInCode("Assets/container-scope.conf"), .embedInCode("Assets/containerd-config.toml"),
                 .embedInCode("Assets/containerd-hosts.toml"), .embedInCode("Assets/corbel-agent.service"),
@@ -285,7 +288,8 @@ let package = Package(
                 "CorbelAPI", "Daemon", "Effects", "EffectsLinux", "Networking", "PKI", "YAML", "APIMachinery",
                 "KubeClient", "ResourceClient", "Bundles", "ContentStore", "Helm", "ImageFormat", "OCI", "Packs",
                 "Registry", "RegistryClient", "Snapshots", "ClusterControllers", "Planning", "Profiles", "Reports",
-                "Revisions", "CloudConfig", "HostDisk", "ImageBuilder", "Accounts", "Administration", "Audit",
+                "Revisions", "CloudConfig", "Distributions", "HostDisk", "ImageBuilder", "Accounts", "Administration",
+                "Audit",
                 "Diagnostics", "HostRegistration", "Hub", "Identity", "SimulationRunner", "Simulator", "Kubeconfig",
                 argumentParser, logging,
             ]),

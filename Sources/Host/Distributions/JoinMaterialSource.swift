@@ -8,12 +8,32 @@ public struct JoinMaterialSource: Sendable, Hashable {
         public var mode: Int
     }
 
-    /// A program and its arguments. It prints a kubeconfig with a short-lived client certificate for joining hosts.
-    public var credentialCommand: [String]
-    /// The path at which a joining host saves that kubeconfig.
-    public var discoveryKubeconfig: String
+    /// What a joining host presents.
+    public enum Credential: Sendable, Hashable {
+        /// The command prints a kubeconfig with a short-lived client certificate, which a joining host saves at `path`.
+        case kubeconfig(command: [String], path: String)
+        case token(Token)
+    }
+
+    /// A token that a program prints, and that lasts for a day.
+    public struct Token: Sendable, Hashable {
+        /// A program and its arguments.
+        public var command: [String]
+        /// Further arguments for the token of a worker.
+        public var workerArguments: [String] = []
+        /// Whether a token admits one host, once. The host's name is then the last argument.
+        public var isPerHost = false
+        /// Where a joining host saves the token.
+        public var path: String
+
+        /// Where it saves the address of the host that has issued the token, as it is written in a URL.
+        public var issuerPath: String { path + ".issuer" }
+    }
+
+    public var credential: Credential
     /// The directory of ``controlPlaneFiles``.
     public var directory: String
     /// The files that all control-plane hosts share, such as the keys of the CAs. Missing files are skipped.
+    /// The first is the cluster's CA, or what unlocks it.
     public var controlPlaneFiles: [File]
 }

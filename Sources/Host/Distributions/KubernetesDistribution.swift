@@ -4,11 +4,17 @@ public import HostStateMachine
 /// A Kubernetes distribution: where its files are, which values it accepts, and the steps with which an agent sets up,
 /// upgrades and resets Kubernetes on its host.
 ///
+/// To add one, give it a folder and an entry in ``Distributions/all`` (docs/decisions/distributions.md).
+///
 /// Every list of steps is idempotent. After a crash it runs again from the start: a completed step is skipped by its
 /// own condition, or has no effect the second time.
 public protocol KubernetesDistribution: Sendable {
     /// The name that profiles use, such as `kubeadm`.
     var name: String { get }
+    /// The pack of the Kubernetes layer that selects it, such as `edge-k8s`.
+    var packName: String { get }
+    /// What its Kubernetes image consists of.
+    var image: ImageRecipe { get }
 
     // MARK: What is on a host
 
@@ -30,6 +36,10 @@ public protocol KubernetesDistribution: Sendable {
 
     // MARK: Values
 
+    /// Converts `cluster.config` as Palette's packs write it to what hosts read, without what the cluster determines.
+    func normalized(_ config: JSONValue, version: String, network: NetworkSpec) -> NormalizedConfig
+    /// Returns the settings of a cluster that the distribution does not support.
+    func problems(cluster: EdgeCluster) -> [FieldError]
     /// Returns the problems that every host would report, so that they are known before the first one starts. The
     /// fields are `kubernetesVersion` and those of the Kubernetes layer below `values`.
     func problems(kubernetesVersion: String, values: JSONValue) -> [FieldError]
@@ -87,4 +97,8 @@ public protocol KubernetesDistribution: Sendable {
     func renewCertificates(_ node: NodeSpecification) throws -> [HostStep]
     /// Stops Kubernetes and wipes its data. The host keeps its own identity.
     func reset(_ node: NodeSpecification) -> [HostStep]
+}
+
+extension KubernetesDistribution {
+    public func problems(cluster: EdgeCluster) -> [FieldError] { [] }
 }

@@ -5,7 +5,9 @@ public struct NodeLayout: Sendable, Hashable {
     public var marker: String
     /// The certificate of the CA that signs the API servers' certificates, PEM.
     public var clusterCA: String
-    /// That CA and the hosts' CA, whose client certificates the host's API server accepts, PEM.
+    /// The CAs that sign the cluster's own client certificates, PEM.
+    public var clientCAs: [String]
+    /// Those and the hosts' CA, whose client certificates the host's API server accepts, PEM.
     public var clientCABundle: String
     /// The certificate and the key of the host's API server, PEM. They exist only on control-plane hosts.
     public var serverCertificate: String

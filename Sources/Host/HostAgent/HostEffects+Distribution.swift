@@ -14,6 +14,13 @@ extension FileStore {
 
     /// Returns the paths of the installed distribution.
     func nodeLayout() async throws -> NodeLayout { try await installedDistribution().layout }
+
+    /// Returns the CAs of the cluster's own client certificates, PEM.
+    func clientCAs(of layout: NodeLayout) async throws -> [UInt8] {
+        var bundle: [UInt8] = []
+        for path in layout.clientCAs { bundle += try await read(path, limit: 256 << 10) }
+        return bundle
+    }
 }
 
 extension HostEffects {
@@ -21,7 +28,12 @@ extension HostEffects {
     ///
     /// - Parameter address: The host's address within its site.
     func datastore(at address: String) async throws -> any Datastore {
+        datastore(of: try await files.installedDistribution(), at: address)
+    }
+
+    /// Returns a client of the datastore of a distribution that need not be installed.
+    func datastore(of distribution: any KubernetesDistribution, at address: String) -> any Datastore {
         let effects = DatastoreEffects(files: files, commands: commands, time: time, httpClient: httpClient)
-        return try await files.installedDistribution().datastore.client(at: address, effects: effects)
+        return distribution.datastore.client(at: address, effects: effects)
     }
 }

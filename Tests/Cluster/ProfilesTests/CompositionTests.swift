@@ -98,9 +98,10 @@ extension Mistake {
         ) { $0.infra = $0.infra.replacing("edge-k8s", with: "edge-k0s") },
         Mistake(
             "a distribution that no host installs", .unknownDistribution,
-            #"\#(infra), layer k8s: must be edge-k8s: hosts cannot install any other Kubernetes: "edge-k3s""#,
+            #"\#(infra), layer k8s: must be edge-k8s or edge-k3s or edge-rke2 or edge-canonical: "#
+                + #"hosts cannot install any other Kubernetes: "edge-k0s""#,
             field: "spec.layers[1].pack.name"
-        ) { $0.infra = $0.infra.replacing("edge-k8s", with: "edge-k3s") },
+        ) { $0.infra = $0.infra.replacing("edge-k8s", with: "edge-k0s") },
         Mistake(
             "a Kubernetes version that no host installs", .invalidVersion,
             #"\#(infra), layer k8s: must be 1.26 or later: "1.25.16""#,

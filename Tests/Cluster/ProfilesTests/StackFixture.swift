@@ -111,6 +111,7 @@ struct StackFixture: CustomTestStringConvertible {
         let versions = [
             ("edge-native-byoi", "2.1.0", "os"), ("edge-k8s", "1.33.6", "k8s"), ("edge-k8s", "1.34.0", "k8s"),
             ("edge-k8s", "1.35.0", "k8s"), ("edge-k8s", "1.33.5", "k8s"), ("edge-k8s", "1.32.9", "k8s"),
+            ("edge-k3s", "1.33.6", "k8s"), ("edge-rke2", "1.33.6", "k8s"), ("edge-canonical", "1.33.6", "k8s"),
             ("cni-calico", "3.30.0", "cni"),
             ("cni-flannel", "1.0.0", "cni"), ("csi-rook", "1.18.0", "csi"), ("csi-longhorn", "1.0.0", "csi"),
             ("web", "1.0.0", "addon"),

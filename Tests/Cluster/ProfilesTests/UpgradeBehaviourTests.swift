@@ -14,7 +14,8 @@ struct UpgradeBehaviourTests {
         /// The layer's changed values. `X` is 1 before the change, and 2 after it.
         var values: String
         var impact: Impact
-        var testDescription: String { "\(layer.rawValue): \(values)" }
+        var pack = "edge-k8s"
+        var testDescription: String { "\(pack) \(layer.rawValue): \(values)" }
     }
 
     private static let image = "options: {system: {uri: 'r/a:1\(StackFixture.pin)'}}"
@@ -56,7 +57,26 @@ struct UpgradeBehaviourTests {
                 cells.append(Cell(layer: .os, values: values, impact: impact))
             }
         }
-        return cells
+        return cells + otherDistributions
+    }
+
+    /// The tables of K3s and RKE2 equal that of PXK-E, which Canonical Kubernetes follows too.
+    private static var otherDistributions: [Cell] {
+        let configs = [
+            ("edge-k3s", "kubelet-arg: [v=X]"), ("edge-rke2", "kubelet-arg: [v=X]"),
+            ("edge-canonical", "extra-node-kubelet-args: {'--v': X}"),
+        ]
+        return configs.flatMap { pack, config -> [Cell] in
+            var rows: [(String, Impact)] = [
+                ("cluster: {config: {\(config)}}", .serviceRestart), ("clientConfig: {a: X}", .noOp),
+                ("pack: {a: X}", .noOp),
+            ]
+            for stage in stages {
+                rows.append(
+                    ("stages: {\(stage): [{commands: [echo X]}]}", stage == "reconcile" ? .configReload : .reboot))
+            }
+            return rows.map { Cell(layer: .k8s, values: $0.0, impact: $0.1, pack: pack) }
+        }
     }
 
     private static let steps: [Impact: [TaskProgress.Step]] = [
@@ -69,6 +89,7 @@ struct UpgradeBehaviourTests {
     private func revision(_ cell: Cell, _ digit: String) throws -> ClusterRevision {
         let values = cell.values.replacing("X", with: digit)
         let fixture = StackFixture().with {
+            $0.infra = $0.infra.replacing("edge-k8s", with: cell.pack)
             if cell.layer == .os { $0.osValues = values } else { $0.kubernetesValues = values }
             $0.respond = { _ in .text("sha256:\(Self.digestPrefix)\(digit)") }
         }

@@ -127,6 +127,28 @@ struct ValuesTests {
         #expect(revision.kubernetesValues["cluster", "config"] == expected)
     }
 
+    @Test("Palette's example for K3s loads, with warnings about its obsolete and its misspelt key")
+    func loadsK3sExample() throws {
+        let fixture = StackFixture().with {
+            $0.infra = $0.infra.replacing("edge-k8s", with: "edge-k3s")
+            $0.kubernetesValues = """
+                cluster:
+                  config:
+                    flannel-backend: none
+                    no-flannel: true
+                    disable-network-policy: true
+                    Disable:
+                      - metrics-server
+                """
+        }
+        let resolved = try #require(fixture.resolved, "\(fixture.problems)")
+        let warnings = resolved.warnings.map { $0.message }.filter { $0.contains("cluster.config") }
+        try #require(warnings.count == 2)
+        #expect(warnings[0].hasSuffix("the nearest valid name is disable"))
+        #expect(warnings[1].contains("no-flannel has no effect: it is obsolete"))
+        #expect(fixture.revision?.distribution == .k3s)
+    }
+
     @Test("The cluster overrides what it determines, with a warning, and hosts get the Kubernetes layer's stages")
     func loadsPaletteKubernetesLayer() throws {
         let fixture = StackFixture().with {

@@ -24,11 +24,38 @@ struct JoinPublisherTests {
         }
         let site = KubeClient(
             server: "https://127.0.0.1:6444", httpClient: host.httpClient, registry: .site, userAgent: "test")
-        let publisher = JoinPublisher(namespace: "default", effects: host.effects, site: site, logger: host.logger)
+        let publisher = JoinPublisher(
+            namespace: "default", address: "192.0.2.11", effects: host.effects, site: site, logger: host.logger)
         try await runTogether([publisher.run, { [time = host.time] in await time.waitForSleeper() }])
         let text = held.withLock { $0["data", "worker"]?.stringValue }
         let bytes = try #require(text.flatMap(Base64.decode))
         #expect(try JoinMaterial(json: try JSONValue(parsing: bytes)).certificate == [2])
+    }
+
+    @Test("A worker of K3s gets a bootstrap token, and never the servers' token")
+    func publishesTokens() async throws {
+        let cluster = EdgeCluster(namespace: "default", name: "edge").json
+        let held = Mutex(Secret(namespace: "default", name: ObjectName.joinSecret("edge")).json)
+        let files = ["/etc/kubernetes/k3s/role": "", "/var/lib/rancher/k3s/server/token": "secret"]
+        let host = try TestHost(files: files, commands: RecordedCommands(.exited(0), output: "K10a\n")) { request in
+            if request.method == "PUT" {
+                let update = try JSONValue(parsing: request.body)
+                held.withLock { $0 = update }
+            }
+            return HTTPResponse(request.url.contains("/secrets/") ? held.withLock { $0 } : ["items": [cluster]])
+        }
+        let site = KubeClient(
+            server: "https://127.0.0.1:6444", httpClient: host.httpClient, registry: .site, userAgent: "test")
+        let publisher = JoinPublisher(
+            namespace: "default", address: "192.0.2.11", effects: host.effects, site: site, logger: host.logger)
+        try await runTogether([publisher.run, { [time = host.time] in await time.advance(by: .seconds(2)) }])
+        #expect(host.commands.lines.count == 2)
+        for (role, count) in [("worker", 0), ("control-plane", 1)] {
+            let text = held.withLock { $0["data", role]?.stringValue }
+            let material = try JoinMaterial(json: try JSONValue(parsing: text.flatMap(Base64.decode) ?? []))
+            #expect(material.tokens?.byHost == ["*": "K10a"])
+            #expect(material.files.count == count)
+        }
     }
 
     @Test("A wrong mode of a file is an error, and does not end the agent", arguments: [-1, 70_000])
@@ -49,7 +76,8 @@ struct JoinPublisherTests {
         let site = KubeClient(
             server: "https://127.0.0.1:6444", httpClient: host.httpClient, registry: .site, userAgent: "test")
         let log = RecordedLog()
-        let publisher = JoinPublisher(namespace: "default", effects: host.effects, site: site, logger: log.logger)
+        let publisher = JoinPublisher(
+            namespace: "default", address: "192.0.2.11", effects: host.effects, site: site, logger: log.logger)
         try await runTogether([
             publisher.run, { [time = host.time] in for _ in 0..<3 { await time.advance(by: .seconds(2)) } },
         ])

@@ -135,9 +135,9 @@ struct ProfileValidation {
             return
         }
         guard layer.type == .k8s else { return }
-        let installer = KubernetesPacks.installer(ofPack: pack.name)
+        let installer = Distributions.ofPack(pack.name)
         if installer == nil {
-            let known = KubernetesPacks.installablePacks.joined(separator: " or ")
+            let known = Distributions.all.map { $0.packName }.joined(separator: " or ")
             report(
                 .unknownDistribution, layer: layer, value: .string(pack.name), field: "\(field).name",
                 "must be \(known): hosts cannot install any other Kubernetes")

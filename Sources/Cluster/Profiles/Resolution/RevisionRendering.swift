@@ -35,11 +35,11 @@ struct RevisionRendering {
             rendered.append(layer(index, values: values[index].masked))
         }
         let kubernetes = layers.first { $0.layer.type == .k8s }?.layer.pack
-        let distribution = kubernetes.flatMap { KubernetesPacks.distribution(ofPack: $0.name) } ?? .kubeadm
+        let distribution = Distributions.ofPack(kubernetes?.name ?? "") ?? Distributions.default
         // Every field that is set here is hashed. Empty lists are stored too.
         var content = ClusterRevision(json: [:])
         content.clusterName = input.cluster.name
-        content.distribution = distribution
+        content.json[path: ClusterRevision.fields.distribution.path] = .string(distribution.name)
         content.kubernetesVersion = kubernetes?.version ?? ""
         content.profiles = profiles.map { RevisionProfile(name: $0.name, version: $0.version, type: $0.type) }
         content.variables = variables
@@ -82,11 +82,14 @@ struct RevisionRendering {
         layer.valuesText = source.layer.values
         layer.values = values
         checkValues(values, at: index)
-        if layer.type == .k8s, let config = values["cluster", "config"] {
-            let converted = PaletteValues.kubeadmConfiguration(
+        if layer.type == .k8s, let config = values["cluster", "config"],
+            let distribution = Distributions.ofPack(layer.pack ?? "")
+        {
+            let converted = distribution.normalized(
                 config, version: layer.packVersion ?? "", network: input.cluster.network ?? NetworkSpec())
             layer.values["cluster", "config"] = converted.config
-            warnings += converted.warnings.map { source.warning("OverriddenValue", $0) }
+            warnings += converted.overridden.map { source.warning("OverriddenValue", $0) }
+            warnings += converted.unread.prefix(10).map { source.warning("UnreadValue", $0) }
         }
         checkStages(of: layer, at: index)
         checkSecrets(of: layer, at: index)
@@ -145,8 +148,12 @@ struct RevisionRendering {
     /// values are then missing.
     private mutating func checkInstallation(of layer: RevisionLayer, at index: Int) {
         guard layer.type == .k8s, macros.problems.isEmpty,
-            let installer = KubernetesPacks.installer(ofPack: layer.pack ?? "")
+            let installer = Distributions.ofPack(layer.pack ?? "")
         else { return }
+        for error in installer.problems(cluster: input.cluster) {
+            ownProblems.append(
+                ProfileProblem(.invalidConfiguration, value: error.value, field: error.field, error.detail))
+        }
         let changes = input.running.map { installer.problems(changing: $0.kubernetesValues, to: layer.values) } ?? []
         for error in installer.problems(kubernetesVersion: layer.packVersion ?? "", values: layer.values) + changes {
             let path = String(error.field.trimmingPrefix("values."))

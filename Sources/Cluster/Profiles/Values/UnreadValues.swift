@@ -20,7 +20,7 @@ struct UnreadValues {
         switch source.layer.type {
         case .os: readers += [["stages"], ["options", "system", "uri"]]
         case .k8s:
-            let uses = KubernetesPacks.installer(ofPack: source.pack?.packName ?? "")?.valueUses ?? []
+            let uses = Distributions.ofPack(source.pack?.packName ?? "")?.valueUses ?? []
             readers += [
                 ["stages"], ["options", "kubernetes", "uri"], MetricsServer.enabledPath, MetricsServer.imagePath,
             ]

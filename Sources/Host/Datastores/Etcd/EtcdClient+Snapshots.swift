@@ -35,7 +35,10 @@ extension EtcdClient {
 
     /// The options with which etcdctl reaches the member.
     var connectionOptions: [String] {
-        ["--endpoints=\(url)", "--cacert=\(layout.ca)", "--cert=\(layout.clientCertificate)", "--key=\(layout.clientKey)"]
+        [
+            "--endpoints=\(url)", "--cacert=\(layout.ca)", "--cert=\(layout.clientCertificate)",
+            "--key=\(layout.clientKey)",
+        ]
     }
 
     private func etcdctl(_ words: [String]) async throws -> [UInt8] {

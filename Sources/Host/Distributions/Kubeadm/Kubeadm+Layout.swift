@@ -19,9 +19,16 @@ extension Kubeadm {
     /// Returns the path of the manifest of a static pod, such as `kube-apiserver`.
     static func manifest(of component: String) -> String { "/etc/kubernetes/manifests/\(component).yaml" }
 
+    /// The builder adds kubelet's own unit.
+    public var image: ImageRecipe {
+        ImageRecipe(
+            programs: ["etcd", "etcdctl", "etcdutl", "kubeadm", "kubectl", "kubelet"], versionProgram: "kubelet")
+    }
+
     public var layout: NodeLayout {
         NodeLayout(
-            marker: Self.stateDirectory, clusterCA: Self.clusterCA, clientCABundle: Self.clientCABundle,
+            marker: Self.stateDirectory, clusterCA: Self.clusterCA, clientCAs: [Self.clusterCA],
+            clientCABundle: Self.clientCABundle,
             serverCertificate: Self.certificateDirectory + "/apiserver.crt",
             serverKey: Self.certificateDirectory + "/apiserver.key", adminKubeconfig: "/etc/kubernetes/admin.conf",
             nodeKubeconfig: Self.kubeletKubeconfig)
@@ -41,12 +48,13 @@ extension Kubeadm {
             ("ca.crt", 0o644), ("ca.key", 0o600), ("sa.pub", 0o644), ("sa.key", 0o600), ("front-proxy-ca.crt", 0o644),
             ("front-proxy-ca.key", 0o600), ("etcd/ca.crt", 0o644), ("etcd/ca.key", 0o600),
         ]
+        let command = [
+            "kubeadm", "kubeconfig", "user", "--client-name=system:bootstrap:corbel", "--org=\(Self.bootstrappers)",
+            "--validity-period=24h", "--config=\(Self.configurationPath)",
+        ]
         return JoinMaterialSource(
-            credentialCommand: [
-                "kubeadm", "kubeconfig", "user", "--client-name=system:bootstrap:corbel",
-                "--org=\(Self.bootstrappers)", "--validity-period=24h", "--config=\(Self.configurationPath)",
-            ],
-            discoveryKubeconfig: Self.discoveryKubeconfig, directory: Self.certificateDirectory,
+            credential: .kubeconfig(command: command, path: Self.discoveryKubeconfig),
+            directory: Self.certificateDirectory,
             controlPlaneFiles: files.map { JoinMaterialSource.File(path: $0.0, mode: $0.1) })
     }
 

@@ -9,6 +9,7 @@ public struct Kubeadm: KubernetesDistribution {
     public init() {}
 
     public var name: String { "kubeadm" }
+    public var packName: String { "edge-k8s" }
     public var nodeService: String { Self.kubeletService }
     public var programs: Set<String> { ["kubeadm", "kubelet"] }
 
@@ -94,46 +95,7 @@ public struct Kubeadm: KubernetesDistribution {
         return [
             HostStep("stop kubelet", .stopService(Self.kubeletService), mayFail: true),
             HostStep("reset", .run(["kubeadm", "reset", "--force"], timeout: Self.stepTimeout), mayFail: true),
-        ] + directories.map { HostStep("remove \($0)", .remove(path: $0)) } + removePodRoutes(node) + resetNetwork
-    }
-
-    /// A host may get another host's range of pod addresses when it joins again. The former route to that range would
-    /// hide its own pods.
-    private func removePodRoutes(_ node: NodeSpecification) -> [HostStep] {
-        node.podCIDR.split(separator: ",").map { range in
-            let family = range.contains(":") ? "-6" : "-4"
-            let flush = ["ip", family, "route", "flush", "root", String(range), "scope", "global"]
-            return HostStep(
-                "remove the routes to \(range)", .run(flush, timeout: HostStep.commandTimeout), mayFail: true)
-        }
-    }
-
-    /// The next cluster has its own network, and other addresses for the bridge of its pods.
-    private var resetNetwork: [HostStep] {
-        let timeout = HostStep.commandTimeout
-        let links = ["cni0", "flannel.1", "kube-ipvs0"].map { link in
-            HostStep("delete the link \(link)", .run(["ip", "link", "delete", link], timeout: timeout), mayFail: true)
-        }
-        // kubeadm leaves kube-proxy's rules. Unless the next cluster has a kube-proxy that replaces them, they send
-        // requests for its services to pods of the former one.
-        let rules = ["iptables", "ip6tables"].map { program in
-            HostStep(
-                "remove kube-proxy's rules from \(program)",
-                .shell("\(program)-save | grep -v KUBE- | \(program)-restore", timeout: timeout), mayFail: true)
-        }
-        let tables = ["ip", "ip6"].map { family in
-            HostStep(
-                "remove kube-proxy's nftables for \(family)",
-                .run(["nft", "delete", "table", family, "kube-proxy"], timeout: timeout), mayFail: true)
-        }
-        // containerd watches the directory that it found at startup, and would miss changes in a new one.
-        let networks = "/etc/cni/net.d"
-        return links + rules + tables + [
-            HostStep(
-                "empty \(networks)",
-                .run(["find", networks, "-mindepth", "1", "-delete"], timeout: timeout),
-                onlyIf: [.fileExists(networks)])
-        ]
+        ] + directories.map { HostStep("remove \($0)", .remove(path: $0)) } + PodNetwork.reset(node)
     }
 }
 

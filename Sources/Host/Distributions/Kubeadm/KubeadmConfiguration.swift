@@ -100,7 +100,7 @@ struct KubeadmConfiguration {
         return (usual + ["\(WellKnown.uninitializedNode):NoSchedule"]).joined(separator: ",")
     }
 
-    private static func text(ofTaint taint: JSONValue) -> String {
+    static func text(ofTaint taint: JSONValue) -> String {
         let value = taint["value"]?.stringValue ?? ""
         return (taint["key"]?.stringValue ?? "") + (value.isEmpty ? "" : "=\(value)")
             + ":\(taint["effect"]?.stringValue ?? "")"
@@ -130,6 +130,9 @@ struct KubeadmConfiguration {
 }
 
 extension JSONValue {
+    /// A string, a number or a Boolean as the value of a program's argument.
+    var argumentText: String? { isNull || arrayValue != nil || objectValue != nil ? nil : stringValue ?? encodedText }
+
     /// Merges `over` into this tree: objects merge, everything else is replaced.
     func overlaid(with over: JSONValue) -> JSONValue {
         guard case .object(let fields) = over, objectValue != nil else { return over }

@@ -136,27 +136,15 @@ extension Kubeadm {
         KubeadmValues.problems(kubernetesVersion: kubernetesVersion, values: values)
     }
 
-    /// With another domain, the API server would reject the tokens of all running pods, since it is a part of their
-    /// issuer, and the cluster's DNS would still serve the former one.
     public func problems(changing old: JSONValue, to new: JSONValue) -> [FieldError] {
-        let path = ["cluster", "config", "clusterConfiguration", "networking", "dnsDomain"]
-        let defaultValue: JSONValue = "cluster.local"
-        let (running, wanted) = (old[path: path] ?? defaultValue, new[path: path] ?? defaultValue)
-        if wanted == running { return [] }
-        let message = "the domain of an existing cluster cannot change: it is \(running.encodedText)"
-        return [.invalid("values.\(path.joined(separator: "."))", wanted, message)]
+        domainProblems(at: ["clusterConfiguration", "networking", "dnsDomain"], changing: old, to: new)
     }
 
-    /// Kubernetes' controller manager allocates a range to each node, and can number at most 2^16 of them (kubeadm's
-    /// `ValidatePodSubnetNodeMask`).
     public func podPrefixes(isIPv6: Bool, values: JSONValue) -> ClosedRange<Int> {
         let manager = values["cluster", "config", "clusterConfiguration"]?["controllerManager", "extraArgs"]?.arrayValue
         func argument(_ name: String) -> String? {
             manager?.last { $0["name"]?.stringValue == name }?["value"]?.stringValue
         }
-        if argument("allocate-node-cidrs") == "false" { return 0...128 }
-        let given = argument(isIPv6 ? "node-cidr-mask-size-ipv6" : "node-cidr-mask-size-ipv4").flatMap { Int($0) }
-        let size = min(max(given ?? (isIPv6 ? 64 : 24), 16), 128)
-        return size - 16...size
+        return PodNetwork.prefixes(isIPv6: isIPv6, argument: argument)
     }
 }

@@ -95,9 +95,10 @@ struct ActionExecutor: Sendable {
                 try await exclusively { try await renewCertificates(of: state, within: time) }
                 return HostResult(certificates: try? await certificates.check())
             case .resetHost:
+                let installed = try await datastore
                 try await exclusively { try await reset(isLeavingCluster: isLeavingCluster) }
                 // Not in the rollback of a bootstrap, which may be that of a restore.
-                if isLeavingCluster { try await datastore.removeKeptData() }
+                if isLeavingCluster { try await installed.removeKeptData() }
             case .resetHostForRestore(let id):
                 try await datastore.keepData(id: id.filter { $0 != "/" })
                 try await exclusively { try await reset(isLeavingCluster: true) }
@@ -297,7 +298,9 @@ struct ActionExecutor: Sendable {
             throw HostFailure(.unavailable, "the site has not provided a credential for requesting a certificate")
         }
         let material =
-            isWorker ? node.join?.steps(for: node.distribution.joinMaterial, balancer: site.balancer) ?? [] : []
+            isWorker
+            ? node.join?.steps(for: node.distribution.joinMaterial, host: configuration.name, balancer: site.balancer)
+                ?? [] : []
         let list = material + (try node.distribution.renewCertificates(node.specification))
         try await effects.files.writeDurably(record.renewalMarker, [], mode: 0o600)
         try await steps.run(list)
@@ -349,10 +352,10 @@ struct ActionExecutor: Sendable {
     }
 
     private func join(_ node: NodeSettings) throws -> [HostStep] {
-        guard let material = node.join else {
+        guard let material = node.join, material.admits(configuration.name) else {
             throw HostFailure(.unavailable, "the bootstrap Secret does not contain join material yet")
         }
-        return material.steps(for: node.distribution.joinMaterial, balancer: site.balancer)
+        return material.steps(for: node.distribution.joinMaterial, host: configuration.name, balancer: site.balancer)
             + (try node.distribution.join(node.specification))
     }
 

@@ -56,7 +56,7 @@ struct ConditionChecker: Sendable {
             try await effects.datastore(at: address).members().contains { $0.name == name && $0.isVoter }
         case .datastoreKeepsQuorum(let name):
             try await effects.datastore(at: address).downtimeCheck(of: name).blocker == nil
-        case .hasVersion(let program, let expected): try await version(of: program) == expected
+        case .hasVersion(let program, let expected): Self.isBuild(try await version(of: program), of: expected)
         case .certificateIsValid(let paths, let time):
             await CertificateReader(files: effects.files).expiry(ofFirstIn: paths)
                 .map { $0 > effects.time.now + time } ?? false
@@ -73,6 +73,11 @@ struct ConditionChecker: Sendable {
     }
 
     private func node(_ name: String) async throws -> Node? { try await site.node()?.find(Node.self, name: name) }
+
+    /// Whether a program's version is the expected one. A distribution may add its own release, as in `1.33.6+k3s1`.
+    static func isBuild(_ found: String, of expected: String) -> Bool {
+        found == expected || found.hasPrefix(expected + "+")
+    }
 
     /// Returns the version that a program prints, as in `Kubernetes v1.33.6`, without the leading `v`.
     func version(of program: String) async throws -> String {

@@ -73,7 +73,7 @@ struct ContentServers: Sendable {
         let (files, limit) = (effects.files, 256 << 10)
         let layout = try await files.nodeLayout()
         guard try await files.exists(layout.adminKubeconfig) else { return nil }
-        let cas = [try await files.read(layout.clusterCA, limit: limit), registration.caBundle.bytes]
+        let cas = [try await files.clientCAs(of: layout), registration.caBundle.bytes]
         let certificate = try await files.read(layout.serverCertificate, limit: limit)
         // After a power cut the file may be empty, and a server without a certificate would have no TLS.
         guard !certificate.isEmpty else { return nil }

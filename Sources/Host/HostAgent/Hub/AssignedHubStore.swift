@@ -64,7 +64,7 @@ struct AssignedHubStore: Sendable {
     private func admitHosts(of hub: HubAssignment) async throws {
         let layout = try await files.nodeLayout()
         guard try await files.exists(layout.clientCABundle) else { return }
-        let clusterCA = try await files.read(layout.clusterCA, limit: Self.limit)
+        let clusterCA = try await files.clientCAs(of: layout)
         try await files.writeDurably(layout.clientCABundle, clusterCA + Array(hub.hostCA.utf8), mode: 0o644)
     }
 

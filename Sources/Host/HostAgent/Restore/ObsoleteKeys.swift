@@ -31,6 +31,8 @@ struct ObsoleteKeys {
             case "leases": return ["kube-node-lease", "kube-system"].contains(parts[1])
             // A joining host looks for the datastore's members among the mirror pods.
             case "pods": return parts[1] == "kube-system" && hosts.contains { name.hasSuffix("-\($0)") }
+            // K3s and RKE2 would refuse a new host that has the name of a former one.
+            case "secrets" where parts[1] == "kube-system" && name.contains(".node-password."): return true
             case "secrets": return parts[1] == namespace && secrets.contains(name)
             default:
                 return Self.clusterAPIGroups.contains(first) && parts.count == 4 && parts[2] == namespace

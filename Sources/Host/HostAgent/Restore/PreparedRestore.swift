@@ -83,7 +83,7 @@ struct PreparedRestore: Sendable {
             steps.append(HostStep("write \(path)", .writeFile(HostFile(path: path, content: content, mode: file.mode))))
         }
         steps += try node.distribution.restore(node.specification)
-        try await effects.datastore(at: trial.address).restore(
+        try await effects.datastore(of: node.distribution, at: trial.address).restore(
             snapshot: snapshot, as: node.specification.nodeName, id: id)
         return steps
     }

@@ -127,7 +127,7 @@ struct RestorePreparer: Sendable {
         try await executor.kubernetes.add(digest, keeping: await machine.machine?.task?.target?.kubernetesDigest)
         var routed = effects
         routed.commands = RoutedCommands(
-            programs: try await effects.files.installedDistribution().datastore.programs,
+            programs: Set(Distributions.all.flatMap { $0.datastore.programs }),
             runner: try await executor.kubernetes.mount(digest), others: effects.commands)
         return routed
     }

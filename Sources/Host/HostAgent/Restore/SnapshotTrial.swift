@@ -39,8 +39,8 @@ struct SnapshotTrial: Sendable {
             guard snapshot.clusterName == cluster else {
                 throw HostFailure(.invalid, "the archive is of the cluster \(snapshot.clusterName), not of \(cluster)")
             }
-            try await requireCA()
-            try await effects.datastore(at: address).serve(snapshot: database, in: scratch) { datastore in
+            let client = effects.datastore(of: try await distribution(), at: address)
+            try await client.serve(snapshot: database, in: scratch) { datastore in
                 guard try await datastore.keys(below: Self.systemNamespace).contains(Self.systemNamespace) else {
                     throw HostFailure(.invalid, "the snapshot lacks the namespace kube-system")
                 }
@@ -67,12 +67,19 @@ struct SnapshotTrial: Sendable {
         }
     }
 
-    /// Without it, the distribution would create another CA, which no kubeconfig trusts.
-    private func requireCA() async throws {
-        let distribution = try await effects.files.installedDistribution()
-        let relative = String(distribution.layout.clusterCA.dropFirst(distribution.joinMaterial.directory.count))
-        guard try await effects.files.exists(credentials + relative) else {
-            throw HostFailure(.invalid, "the archive lacks the cluster's CA")
+    /// Returns the distribution that the archive has the most credentials of, since a new host has none installed.
+    /// Without the first of them, it would create another CA, which no kubeconfig trusts.
+    private func distribution() async throws -> any KubernetesDistribution {
+        var best: (distribution: any KubernetesDistribution, count: Int)?
+        for candidate in Distributions.all {
+            var present: [Bool] = []
+            for file in candidate.joinMaterial.controlPlaneFiles {
+                present.append(try await effects.files.exists("\(credentials)/\(file.path)"))
+            }
+            let count = present.count { $0 }
+            if present.first == true, count > (best?.count ?? 0) { best = (candidate, count) }
         }
+        guard let best else { throw HostFailure(.invalid, "the archive lacks the cluster's CA") }
+        return best.distribution
     }
 }

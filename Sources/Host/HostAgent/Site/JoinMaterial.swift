@@ -4,7 +4,7 @@ import Effects
 import HostStateMachine
 import KubeClient
 
-/// The credentials for joining a cluster: a short-lived certificate, and for a control-plane host the CAs'
+/// The credentials for joining a cluster: a short-lived certificate or token, and for a control-plane host the CAs'
 /// keys.
 struct JoinMaterial: Sendable, Hashable {
     struct File: Sendable, Hashable {
@@ -14,11 +14,32 @@ struct JoinMaterial: Sendable, Hashable {
         var mode: Int
     }
 
+    /// The tokens of a distribution that admits hosts by these.
+    struct Tokens: Sendable, Hashable {
+        /// The key of a token that admits every host.
+        static let anyHost = "*"
+
+        var byHost: [String: String]
+        /// The address of the host that has issued them.
+        var issuer: String
+        var issuedAt: Timestamp
+    }
+
     /// PEM, like the certificate and the key.
     var caBundle: [UInt8]
     var certificate: [UInt8]
     var privateKey: [UInt8]
     var files: [File]
+    /// If there are tokens, the certificate and its key are empty.
+    var tokens: Tokens?
+
+    init(_ tokens: Tokens, files: [File]) {
+        caBundle = []
+        certificate = []
+        privateKey = []
+        self.files = files
+        self.tokens = tokens
+    }
 
     init(_ kubeconfig: Kubeconfig, files: [File]) {
         caBundle = kubeconfig.caBundle
@@ -49,10 +70,14 @@ struct JoinMaterial: Sendable, Hashable {
             }
             return File(path: path, content: try bytes(file["content"], "files[\(index)].content"), mode: mode)
         }
+        if let issuer = json["issuer"]?.stringValue, let time = Timestamp(rfc3339: json["issuedAt"]?.stringValue ?? "")
+        {
+            tokens = Tokens(byHost: json["tokens"]?.stringMap ?? [:], issuer: issuer, issuedAt: time)
+        }
     }
 
     var json: JSONValue {
-        [
+        var json: JSONValue = [
             "caBundle": .string(Base64.encode(caBundle)), "certificate": .string(Base64.encode(certificate)),
             "key": .string(Base64.encode(privateKey)),
             "files": .array(
@@ -63,19 +88,36 @@ struct JoinMaterial: Sendable, Hashable {
                     ]
                 }),
         ]
+        if let tokens {
+            json["tokens"] = JSONValue(tokens.byHost)
+            json["issuer"] = .string(tokens.issuer)
+            json["issuedAt"] = .string(tokens.issuedAt.rfc3339)
+        }
+        return json
     }
 
     /// Returns the steps that write everything to where the distribution expects it. The API server is reached
     /// through the host's balancer.
-    func steps(for source: JoinMaterialSource, balancer: SocketEndpoint) -> [HostStep] {
-        let kubeconfig = Kubeconfig(
-            name: "discovery", server: "https://\(balancer)", caBundle: caBundle, userName: "bootstrap",
-            certificate: certificate, privateKey: privateKey)
-        let keys = files.map { file in
+    func steps(for source: JoinMaterialSource, host: String, balancer: SocketEndpoint) -> [HostStep] {
+        var written = files.map { file in
             HostFile(path: "\(source.directory)/\(file.path)", content: file.content, mode: file.mode)
         }
-        let discovery = HostFile(
-            path: source.discoveryKubeconfig, text: kubeconfig.json.encodedText, mode: 0o600)
-        return (keys + [discovery]).map { HostStep("write \($0.path)", .writeFile($0)) }
+        switch source.credential {
+        case .kubeconfig(_, let path):
+            let kubeconfig = Kubeconfig(
+                name: "discovery", server: "https://\(balancer)", caBundle: caBundle, userName: "bootstrap",
+                certificate: certificate, privateKey: privateKey)
+            written.append(HostFile(path: path, text: kubeconfig.json.encodedText, mode: 0o600))
+        case .token(let place):
+            guard let issuer = tokens?.issuer, let text = token(of: host) else { break }
+            written.append(HostFile(path: place.path, text: text, mode: 0o600))
+            written.append(HostFile(path: place.issuerPath, text: issuer.contains(":") ? "[\(issuer)]" : issuer))
+        }
+        return written.map { HostStep("write \($0.path)", .writeFile($0)) }
     }
+
+    /// Whether the material has a credential for this host.
+    func admits(_ host: String) -> Bool { tokens == nil || token(of: host) != nil }
+
+    private func token(of host: String) -> String? { tokens?.byHost[host] ?? tokens?.byHost[Tokens.anyHost] }
 }

@@ -24,7 +24,7 @@ actor SiteDirectory {
     }
 
     private var path: String { configuration.dataDirectory + "/site.json" }
-    private var ownServer: SocketEndpoint {
+    nonisolated var ownServer: SocketEndpoint {
         SocketEndpoint(host: configuration.address, port: NodeSpecification.apiServerPort)
     }
 

@@ -69,7 +69,9 @@ struct SiteLeader: Sendable {
             client: site, reconcilers: Reconcilers.site(term: term), time: effects.time, random: effects.random,
             name: "corbel-site", logger: logger, reading: Reconcilers.siteQueries,
             layerContent: layerContent)
-        let publisher = JoinPublisher(namespace: registration.namespace, effects: effects, site: site, logger: logger)
+        let publisher = JoinPublisher(
+            namespace: registration.namespace, address: access.directory.ownServer.host, effects: effects, site: site,
+            logger: logger)
         let policy = EditPolicyPublisher(namespace: registration.namespace, site: site, access: access, logger: logger)
         let endpoint = EndpointPublisher(
             host: registration.key, site: site,

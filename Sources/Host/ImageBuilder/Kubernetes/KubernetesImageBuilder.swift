@@ -1,24 +1,34 @@
+import CorbelAPI
+public import Distributions
 import Effects
+import HostStateMachine
 import ImageFormat
 import OCI
 
-/// Builds a Kubernetes image of the upstream programs (`docs/decisions/kubernetes-images.md`).
+/// Builds a Kubernetes image of a distribution's programs (`docs/decisions/kubernetes-images.md`).
 public struct KubernetesImageBuilder: Sendable {
-    /// The name of the image and of its pack, which selects the distribution.
-    public static let packName = "edge-k8s"
+    /// The programs that a system links to its active image, and those that it links unless it has its own.
+    static let programs = Distributions.default.image.programs
+    static let optionalPrograms = Set(Distributions.all.flatMap { $0.image.programs } + [crictl]).subtracting(programs)
+        .sorted()
 
-    static let programs = ["etcd", "etcdctl", "etcdutl", "kubeadm", "kubectl", "kubelet"]
-    static let optionalPrograms = ["crictl"]
+    private static let crictl = "crictl"
+    /// The image with which pods start, unless kubeadm names another.
+    private static let pauseImage = "registry.k8s.io/pause:3.10"
     private static let units = [
         SystemFile("/usr/lib/systemd/system/kubelet.service", PackageResources.kubelet_service),
         SystemFile("/usr/lib/systemd/system/kubelet.service.d/10-kubeadm.conf", PackageResources.kubelet_kubeadm_conf),
     ]
 
     private let writer: ImageWriter
+    private let recipe: ImageRecipe
 
-    public init(writer: ImageWriter) { self.writer = writer }
+    public init(writer: ImageWriter, recipe: ImageRecipe) {
+        self.writer = writer
+        self.recipe = recipe
+    }
 
-    /// Writes the image. It needs no root, and runs the given `kubeadm`.
+    /// Writes the image. It needs no root, and runs the given programs.
     ///
     /// - Parameters:
     ///   - source: The absolute path of the directory with the programs.
@@ -31,12 +41,11 @@ public struct KubernetesImageBuilder: Sendable {
         return try await writer.withTree { tree, _ in
             writer.progress("copying \(programs.joined(separator: ", "))")
             for name in programs { try await tree.install("\(source)/\(name)", as: "/usr/bin/\(name)", mode: "755") }
-            let kubeadm = try await checkedRelease(in: tree)
-            for unit in Self.units { try await tree.write(unit) }
+            let named = try await complete(tree, from: source)
             try await tree.write("ID=_any\n", to: "/usr/lib/extension-release.d/extension-release.kubernetes")
-            try await tree.write("\(kubeadm.pauseImage)\n", to: "/usr/share/corbel/pause-image")
+            try await tree.write("\(named.pause)\n", to: "/usr/share/corbel/pause-image")
             for archive in archives { try await add(archive, to: tree) }
-            let absent = kubeadm.images.filter { name in archives.allSatisfy { $0.images[name] == nil } }
+            let absent = named.needed.filter { name in archives.allSatisfy { $0.images[name] == nil } }
             if !absent.isEmpty { writer.progress("hosts will have to pull \(absent.joined(separator: ", "))") }
             // Without the time of the build, the same programs yield the same image.
             return try await writer.write(tree, options: ["-all-root", "-all-time", "0"])
@@ -45,14 +54,48 @@ public struct KubernetesImageBuilder: Sendable {
 
     private func programs(in source: String) async throws -> [String] {
         let present = try await writer.files.list(source).map(\.name)
-        let missing = Self.programs.filter { !present.contains($0) }
+        let missing = (recipe.programs + [recipe.snap?.file].compactMap { $0 }).filter { !present.contains($0) }
         guard missing.isEmpty else {
             throw EffectError(
                 .invalid,
-                "--from \(source) lacks \(missing.joined(separator: ", ")): add them from the releases of Kubernetes "
-                    + "and etcd")
+                "--from \(source) lacks \(missing.joined(separator: ", ")): add them from their projects' releases")
         }
-        return Self.programs + Self.optionalPrograms.filter { present.contains($0) }
+        return recipe.programs + [Self.crictl].filter { present.contains($0) }
+    }
+
+    /// Adds the units and scripts, checks the version, and returns the container images that hosts are known to need.
+    private func complete(_ tree: RootTree, from source: String) async throws -> (pause: String, needed: [String]) {
+        guard recipe.programs.contains("kubeadm") else {
+            try await addRecipe(to: tree, from: source)
+            try await checkVersion(in: tree)
+            return (Self.pauseImage, [Self.pauseImage])
+        }
+        let kubeadm = try await checkedRelease(in: tree)
+        for unit in Self.units { try await tree.write(unit) }
+        if let version = SemanticVersion(kubeadm.version), version.minor < 31, try await !tree.hasProgram(Self.crictl) {
+            writer.progress("kubeadm \(version) needs crictl: add it to \(source), unless the system has it")
+        }
+        return (kubeadm.pauseImage, kubeadm.images)
+    }
+
+    private func addRecipe(to tree: RootTree, from source: String) async throws {
+        if let snap = recipe.snap {
+            let options = ["-no-xattrs", "-dest", try await tree.vacate(snap.directory), "\(source)/\(snap.file)"]
+            _ = try await writer.tools.run("unsquashfs", options + snap.members)
+        }
+        for file in recipe.files { try await tree.write(SystemFile(file.path, file.content, mode: UInt16(file.mode))) }
+        for (path, target) in recipe.links { try await tree.link(path, to: target) }
+    }
+
+    private func checkVersion(in tree: RootTree) async throws {
+        let (name, version) = (recipe.versionProgram, writer.header.version)
+        // A link is not resolved, since a program may act on the name by which it is called.
+        let output = try await writer.tools.run(tree.resolve("/usr/bin") + "/\(name)", ["--version"])
+        guard output.split(whereSeparator: { $0.isWhitespace || $0 == "+" }).contains(where: { $0 == "v\(version)" })
+        else {
+            let line = output.prefix { !$0.isNewline }
+            throw EffectError(.invalid, "--version is \(version), but \(name) prints \"\(line)\"")
+        }
     }
 
     private func checkedRelease(in tree: RootTree) async throws -> KubeadmRelease {

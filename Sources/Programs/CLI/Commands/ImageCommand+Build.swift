@@ -1,4 +1,5 @@
 import ArgumentParser
+import Distributions
 import Effects
 import EffectsLinux
 import Glibc
@@ -87,9 +88,9 @@ extension ImageCommand {
     /// `corbel image kubernetes`.
     struct Kubernetes: TerminalCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Make a Kubernetes image of the upstream programs, push it, and create its pack.",
+            abstract: "Make a Kubernetes image of a distribution's programs, push it, and create its pack.",
             discussion: """
-                The pack is edge-k8s, in the version of Kubernetes.
+                The pack is edge-k8s for kubeadm, and otherwise edge-DISTRIBUTION, in the version of Kubernetes.
 
                   corbel image kubernetes --from bin/ --version 1.33.6 --key bundle.key
                 """)
@@ -98,9 +99,15 @@ extension ImageCommand {
 
         @Option(
             help: ArgumentHelp(
-                "The directory with kubeadm, kubelet, kubectl, etcd, etcdctl and etcdutl, and optionally crictl.",
+                "The directory with the programs. For kubeadm: kubeadm, kubelet, kubectl, etcd, etcdctl, etcdutl, "
+                    + "and before 1.31 crictl.",
                 valueName: "directory"), completion: .directory)
         var from: String
+
+        private static let distributions = Distributions.all.map { $0.name }.joined(separator: ", ")
+
+        @Option(help: "One of \(Kubernetes.distributions).")
+        var distribution = Distributions.default.name
 
         @Option(help: "The version of Kubernetes, such as 1.33.6.")
         var version: String
@@ -114,10 +121,14 @@ extension ImageCommand {
         @OptionGroup var build: ImageBuildOptions
 
         func run(in context: CommandContext) async throws -> Int32 {
+            guard let chosen = Distributions.named(distribution) else {
+                throw UserFacingError(
+                    "there is no distribution \(distribution)", hint: "use one of \(Self.distributions)")
+            }
             let version = String(version.trimmingPrefix("v"))
-            let header = ImageHeader(kind: .kubernetes, name: KubernetesImageBuilder.packName, version: version)
+            let header = ImageHeader(kind: .kubernetes, name: chosen.packName, version: version)
             return try await context.buildImage(header, as: build, for: options) { writer in
-                try await KubernetesImageBuilder(writer: writer)
+                try await KubernetesImageBuilder(writer: writer, recipe: chosen.image)
                     .build(from: context.absolute(from), images: images.map { context.absolute($0) })
             }
         }

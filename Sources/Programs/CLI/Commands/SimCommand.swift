@@ -32,7 +32,8 @@ struct SimCommand: TerminalCommand {
         transform: { try DurationArgument($0) })
     var limit: DurationArgument?
 
-    @Option(help: "one: a cluster of five hosts. mixed: five clusters of one to seven hosts. dqlite: those, with dqlite.")
+    @Option(
+        help: "one: a cluster of five hosts. mixed: five clusters of one to seven hosts. dqlite: those, with dqlite.")
     var world = SimulationWorld.one
 
     @Flag(help: "Run each seed twice, and check that both runs have the same trace.")

@@ -17,7 +17,7 @@ struct SimulatedEtcd {
     /// The number of voters in dqlite, once it has as many members.
     private static let votes = 3
 
-    init(hasRoles: Bool) { self.hasRoles = hasRoles }
+    init(hasRoles: Bool = false) { self.hasRoles = hasRoles }
 
     var voters: [Int] { reserves.isEmpty ? members : members.filter { !reserves.contains($0) } }
     var majority: Int { voters.count / 2 + 1 }

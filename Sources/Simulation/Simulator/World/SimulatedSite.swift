@@ -7,7 +7,7 @@ struct SimulatedSite {
     /// The indices of its machines in the world, including spares.
     let hosts: Range<Int>
     var apiServer: SimulatedAPIServer
-    var etcd = SimulatedEtcd(hasRoles: false)
+    var etcd = SimulatedEtcd()
     var linkIsCutUntil = SimulatedWorld.start
     /// Until `linkIsIntermittentUntil`, the link is up only for the first two minutes of each `linkPeriod`.
     var linkPeriod = Duration.zero

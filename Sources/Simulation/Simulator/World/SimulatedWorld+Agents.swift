@@ -71,7 +71,8 @@ extension SimulatedWorld {
         var delivery = SimulatedAgent.Delivery(
             server: server, version: seen.resourceVersion, report: machines[host].agent.reports,
             isEtcdLeader: sites[site].etcd.leader == host, isEtcdHealthy: isUp(site: site) && memberIsAlive(host),
-            members: sites[site].etcd.members, reserves: sites[site].etcd.reserves, learners: sites[site].etcd.learners, numbers: sites[site].etcd.numbers)
+            members: sites[site].etcd.members, reserves: sites[site].etcd.reserves, learners: sites[site].etcd.learners,
+            numbers: sites[site].etcd.numbers)
         guard machines[host].agent.delivered != delivery else { return }
         var updated = seen
         updated.isProvisioned = true

@@ -1,6 +1,19 @@
 public import CorbelAPI
 
-extension Kubeadm {
+extension KubernetesDistribution {
+    /// With another domain, the API server would reject the tokens of all running pods, since it is a part of their
+    /// issuer, and the cluster's DNS would still serve the former one.
+    ///
+    /// - Parameter keys: The path of the domain below `cluster.config`.
+    func domainProblems(at keys: [String], changing old: JSONValue, to new: JSONValue) -> [FieldError] {
+        let path = ["cluster", "config"] + keys
+        let defaultValue: JSONValue = "cluster.local"
+        let (running, wanted) = (old[path: path] ?? defaultValue, new[path: path] ?? defaultValue)
+        if wanted == running { return [] }
+        let message = "the domain of an existing cluster cannot change: it is \(running.encodedText)"
+        return [.invalid("values.\(path.joined(separator: "."))", wanted, message)]
+    }
+
     /// Source: `ValidateNetworking` of kubeadm.
     public func problems(podRanges: [IPAddressRange], serviceRanges: [IPAddressRange]) -> [FieldError] {
         let fields = NetworkSpec.fields

@@ -1,0 +1,56 @@
+import HostStateMachine
+
+/// What all distributions have in common about the network of pods.
+enum PodNetwork {
+    /// Kubernetes' controller manager allocates a range to each node, and can number at most 2^16 of them (kubeadm's
+    /// `ValidatePodSubnetNodeMask`).
+    ///
+    /// - Parameter argument: Returns the value of one of the controller manager's arguments.
+    static func prefixes(isIPv6: Bool, argument: (String) -> String?) -> ClosedRange<Int> {
+        if argument("allocate-node-cidrs") == "false" { return 0...128 }
+        let given = argument(isIPv6 ? "node-cidr-mask-size-ipv6" : "node-cidr-mask-size-ipv4").flatMap { Int($0) }
+        let size = min(max(given ?? (isIPv6 ? 64 : 24), 16), 128)
+        return size - 16...size
+    }
+
+    static func reset(_ node: NodeSpecification) -> [HostStep] { removePodRoutes(node) + resetNetwork }
+
+    /// A host may get another host's range of pod addresses when it joins again. The former route to that range would
+    /// hide its own pods.
+    private static func removePodRoutes(_ node: NodeSpecification) -> [HostStep] {
+        node.podCIDR.split(separator: ",").map { range in
+            let family = range.contains(":") ? "-6" : "-4"
+            let flush = ["ip", family, "route", "flush", "root", String(range), "scope", "global"]
+            return HostStep(
+                "remove the routes to \(range)", .run(flush, timeout: HostStep.commandTimeout), mayFail: true)
+        }
+    }
+
+    /// The next cluster has its own network, and other addresses for the bridge of its pods.
+    private static var resetNetwork: [HostStep] {
+        let timeout = HostStep.commandTimeout
+        let links = ["cni0", "flannel.1", "kube-ipvs0"].map { link in
+            HostStep("delete the link \(link)", .run(["ip", "link", "delete", link], timeout: timeout), mayFail: true)
+        }
+        // kube-proxy leaves its rules. Unless the next cluster has a kube-proxy that replaces them, they send
+        // requests for its services to pods of the former one.
+        let rules = ["iptables", "ip6tables"].map { program in
+            HostStep(
+                "remove kube-proxy's rules from \(program)",
+                .shell("\(program)-save | grep -v KUBE- | \(program)-restore", timeout: timeout), mayFail: true)
+        }
+        let tables = ["ip", "ip6"].map { family in
+            HostStep(
+                "remove kube-proxy's nftables for \(family)",
+                .run(["nft", "delete", "table", family, "kube-proxy"], timeout: timeout), mayFail: true)
+        }
+        // containerd watches the directory that it found at startup, and would miss changes in a new one.
+        let networks = "/etc/cni/net.d"
+        return links + rules + tables + [
+            HostStep(
+                "empty \(networks)",
+                .run(["find", networks, "-mindepth", "1", "-delete"], timeout: timeout),
+                onlyIf: [.fileExists(networks)])
+        ]
+    }
+}

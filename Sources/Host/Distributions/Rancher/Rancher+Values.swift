@@ -1,0 +1,143 @@
+import CorbelAPI
+import HostStateMachine
+
+/// `cluster.config` has the keys of the program's `config.yaml`.
+extension Rancher {
+    private static let apiServerKey = "kube-apiserver-arg"
+    private static let refused: [(keys: String, reason: String)] = [
+        ("agent-token agent-token-file server token token-file", "the site determines how a host joins"),
+        ("advertise-address node-ip node-name with-node-id", "the host's name and address are used"),
+        ("advertise-port apiserver-bind-address supervisor-port", "hosts expect the usual ports"),
+        ("cluster-reset cluster-reset-restore-path", "use `corbel cluster restore`"),
+        ("config rootless", "Corbel runs the program"),
+        (
+            "datastore-cafile datastore-certfile datastore-endpoint datastore-keyfile disable-agent disable-apiserver "
+                + "disable-etcd",
+            "every control-plane host has a node, an API server and an etcd member"
+        ),
+        (
+            "default-runtime disable-default-registry-endpoint docker embedded-registry nonroot-devices "
+                + "private-registry snapshotter",
+            "pods run in the system's containerd, so configure that"
+        ),
+    ]
+
+    var keys: ConfigKeys {
+        ConfigKeys(
+            title: title, known: agentFlags.union(serverFlags),
+            obsolete: ["no-deploy": "disable", "no-flannel": "the network layer, since Flannel is off anyway"],
+            refused: Self.refused.map { (keys: ConfigKeys.list($0.keys), reason: $0.reason) })
+    }
+
+    /// Returns the settings that follow from the cluster. The program's own balancers take `lb-server-port` and the
+    /// port below it, and its cloud controller would give Nodes provider IDs that are not Corbel's.
+    private func determined(podCIDR: String, serviceCIDR: String) -> JSONValue {
+        fixed.overlaid(with: [
+            "cluster-cidr": .string(podCIDR), "service-cidr": .string(serviceCIDR),
+            "container-runtime-endpoint": .string("unix://\(Self.containerd)"), "disable-cloud-controller": true,
+            "lb-server-port": 6446, "write-kubeconfig": .string(layout.adminKubeconfig),
+        ])
+    }
+
+    func normalized(_ config: JSONValue, version: String, network: NetworkSpec) -> NormalizedConfig {
+        let implied: JSONValue = [
+            "bind-address": "0.0.0.0", "cluster-init": true, "data-dir": .string(dataDirectory),
+            "disable-apiserver-lb": false, "https-listen-port": JSONValue(NodeSpecification.apiServerPort),
+        ]
+        let own = determined(podCIDR: network.podCIDR, serviceCIDR: network.serviceCIDR)
+        var result = keys.normalized(config, determined: implied.overlaid(with: own))
+        for (flag, value) in Self.list(config[Self.apiServerKey]).map(Self.parse) {
+            guard let needed = ownedAPIServerArguments[flag], needed != value else { continue }
+            result.overridden.append(
+                "cluster.config.\(Self.apiServerKey) has \(flag)=\(value), but hosts need \(needed)")
+        }
+        return result
+    }
+
+    func configuration(_ node: NodeSpecification) -> [HostFile] {
+        var config = defaults.overlaid(with: node.config)
+            .overlaid(with: determined(podCIDR: node.podCIDR, serviceCIDR: node.serviceCIDR))
+        config["node-name"] = .string(node.nodeName)
+        config["node-ip"] = .string(node.address)
+        let lists = [
+            "tls-san": [node.endpointHost], "node-label": node.labelArguments, "node-taint": node.taintArguments,
+        ]
+        for (key, own) in lists where !own.isEmpty { config[key] = JSONValue(Self.list(config[key]) + own) }
+        for (key, usual) in defaultArguments {
+            let owned = key == Self.apiServerKey ? ownedAPIServerArguments : [:]
+            config[key] = JSONValue(Self.merge(Self.list(config[key]), over: usual, under: owned))
+        }
+        if node.role == .worker {
+            for key in serverFlags { config[key] = nil }
+        }
+        return [HostFile(path: configurationPath, text: config.prettyText + "\n", mode: 0o600)]
+    }
+
+    /// The arguments of components that the layer may replace.
+    private var defaultArguments: [String: [String: String]] {
+        [Self.apiServerKey: [:], "kubelet-arg": ["cgroup-driver": "systemd"]]
+    }
+
+    private static func merge(
+        _ given: [String], over usual: [String: String], under owned: [String: String]
+    ) -> [String] {
+        let names = Set(given.map { parse($0).name })
+        let added = usual.filter { !names.contains($0.key) }.merging(owned) { $1 }
+        return given.filter { owned[parse($0).name] == nil } + added.map { "\($0.key)=\($0.value)" }.sorted()
+    }
+
+    /// A flag that may be repeated takes a list or a single value.
+    private static func list(_ value: JSONValue?) -> [String] {
+        guard let value else { return [] }
+        return (value.arrayValue ?? [value]).compactMap(\.argumentText)
+    }
+
+    private static func parse(_ argument: String) -> (name: String, value: String) {
+        let text = argument.drop { $0 == "-" }
+        guard let sign = text.firstIndex(of: "=") else { return (String(text), "true") }
+        return (String(text[..<sign]), String(text[sign...].dropFirst()))
+    }
+
+    func problems(kubernetesVersion: String, values: JSONValue) -> [FieldError] {
+        let config = values["cluster", "config"] ?? [:]
+        var problems = keys.problems(in: config)
+        for (key, value) in config.objectValue ?? [:] where Self.list(value).count != (value.arrayValue?.count ?? 1) {
+            let detail = "must be a string, a number, a Boolean or a list of these, such as [profiling=false]"
+            problems.append(FieldError(.typeInvalid, "values.cluster.config.\(key)", value: value, detail))
+        }
+        let limits = firstVersions.compactMap { SemanticVersion($0) }
+        if let version = SemanticVersion(kubernetesVersion),
+            let limit = limits.first(where: { $0.minor >= version.minor }), version < limit
+        {
+            problems.append(.invalid("kubernetesVersion", .string(kubernetesVersion), "must be \(limit) or later"))
+        }
+        return problems
+    }
+
+    /// Running pods and stored Secrets depend on these.
+    func problems(changing old: JSONValue, to new: JSONValue) -> [FieldError] {
+        let changed = ["cluster-dns", "cni", "secrets-encryption"].filter { key in
+            let before = old["cluster", "config", key] ?? defaults[key]
+            let after = new["cluster", "config", key] ?? defaults[key]
+            return before != after
+        }
+        return domainProblems(at: ["cluster-domain"], changing: old, to: new)
+            + changed.map {
+                FieldError.forbidden("values.cluster.config.\($0)", "cannot change in an existing cluster")
+            }
+    }
+
+    func podPrefixes(isIPv6: Bool, values: JSONValue) -> ClosedRange<Int> {
+        let arguments = Self.list(values["cluster", "config", "kube-controller-manager-arg"]).map(Self.parse)
+        return PodNetwork.prefixes(isIPv6: isIPv6) { flag in arguments.last { $0.name == flag }?.value }
+    }
+
+    var valueUses: [(path: String, use: ValueUse)] {
+        [
+            ("cluster.config.node-label", .join), ("cluster.config.node-taint", .join),
+            ("cluster.config", .reconfiguration),
+        ]
+    }
+
+    var storageValues: [[String]] { ["etcd-arg", "etcd-image", Self.apiServerKey].map { ["cluster", "config", $0] } }
+}

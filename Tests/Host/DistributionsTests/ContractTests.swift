@@ -1,0 +1,135 @@
+import CorbelAPI
+import Foundation
+import HostStateMachine
+import Testing
+
+@testable import Distributions
+
+@Suite("The contract of every distribution")
+struct ContractTests {
+    static let names = Distributions.all.map { $0.name }
+    static let roles: [HostPool.Role] = [.controlPlane, .worker]
+    private static let golden = URL(fileURLWithPath: #filePath).deletingLastPathComponent().path + "/../Golden"
+
+    private func node(_ role: HostPool.Role, _ version: String = "1.33.6", config: JSONValue = [:]) -> NodeSpecification
+    {
+        NodeSpecification(
+            clusterName: "shop", nodeName: "host-1", address: "192.0.2.11", role: role, kubernetesVersion: version,
+            endpointHost: "192.0.2.10", podCIDR: "10.244.0.0/16", serviceCIDR: "10.96.0.0/12", labels: ["zone": "a"],
+            hostCA: "HOST CA\n", values: ["cluster": ["config": config]])
+    }
+
+    private func files(_ steps: [HostStep]) -> [HostFile] {
+        steps.compactMap { step in
+            guard case .writeFile(let file) = step.operation else { return nil }
+            return file
+        }
+    }
+
+    @Test("Its name is one of the API, and its pack and marker are its own", arguments: names)
+    func isDistinct(name: String) throws {
+        let own = try #require(Distributions.named(name))
+        #expect(Distribution(rawValue: name) != nil)
+        #expect(Distributions.ofPack(own.packName)?.name == name)
+        #expect(Distributions.all.filter { $0.layout.marker.hasPrefix(own.layout.marker) }.count == 1)
+    }
+
+    @Test("Its files start with the marker, outlast a repave, and go with a reset", arguments: names, roles)
+    func ownsItsFiles(name: String, role: HostPool.Role) throws {
+        let (own, host) = (try #require(Distributions.named(name)), node(role))
+        var lists = [try own.join(host)]
+        if role == .controlPlane { lists += [try own.initialize(host), try own.restore(host)] }
+        let removed = own.reset(host).compactMap { step -> String? in
+            guard case .remove(let path) = step.operation else { return nil }
+            return path
+        }
+        for steps in lists {
+            #expect(files([steps[0]]).first?.path.hasPrefix(own.layout.marker + "/") == true)
+            let read = [own.layout.adminKubeconfig, own.layout.clusterCA, own.joinMaterial.directory]
+            for path in files(steps).map(\.path) + read {
+                #expect(path.hasPrefix("/etc/kubernetes/") || path.hasPrefix("/var/"), "\(path)")
+                #expect(removed.contains { path.hasPrefix($0) }, "\(path)")
+            }
+        }
+    }
+
+    @Test("It refuses what cannot work", arguments: names)
+    func refusesInvalidInput(name: String) throws {
+        let own = try #require(Distributions.named(name))
+        #expect(throws: StatusError.self) { try own.initialize(node(.worker)) }
+        #expect(throws: StatusError.self) { try own.join(node(.worker, "1.25.16")) }
+        #expect(throws: StatusError.self) { try own.configure(node(.worker, config: "text"), restartsNode: true) }
+        #expect(throws: StatusError.self) {
+            try own.upgrade(node(.worker), from: "1.31.9", isFirst: false, restartsNode: true)
+        }
+    }
+
+    @Test("The node restarts only for a change, and a rollback needs no cluster", arguments: names, roles)
+    func limitsDisruption(name: String, role: HostPool.Role) throws {
+        let (own, host) = (try #require(Distributions.named(name)), node(role))
+        let restart = HostStep.Operation.restartService(own.nodeService)
+        let restarts = try own.configure(host, restartsNode: true).filter { $0.operation == restart }
+        #expect(!restarts.isEmpty && restarts.allSatisfy { !$0.unless.isEmpty })
+        let upgrade = try own.upgrade(host, from: "1.32.9", isFirst: true, restartsNode: false)
+        #expect(!upgrade.contains { $0.operation == restart })
+        let undo = try own.undoUpgrade(node(role, "1.32.9"), from: "1.33.6")
+        #expect(undo.cannotBeUndone.isEmpty == (role == .worker))
+        for step in undo.steps {
+            if case .waitFor = step.operation { Issue.record("\(step.name)") }
+        }
+    }
+
+    @Test(
+        "Its configuration is that of its golden file",
+        arguments: names.map { ($0, "1.33.6") } + [("kubeadm", "1.29.4")])
+    func matchesGoldenFile(name: String, version: String) throws {
+        let own = try #require(Distributions.named(name))
+        let (server, worker) = (node(.controlPlane, version), node(.worker, version))
+        let parts = [
+            ("image", own.image.files), ("first host", files(try own.initialize(server))),
+            ("control plane", files(try own.join(server))), ("worker", files(try own.join(worker))),
+        ]
+        var (text, shown) = ("", Set<[UInt8]>())
+        for (title, written) in parts {
+            for file in written where shown.insert(file.content).inserted {
+                text += "==> \(title): \(file.path) <==\n\(file.text)\n"
+            }
+        }
+        let path = "\(Self.golden)/\(name)-\(version).txt"
+        if ProcessInfo.processInfo.environment["UPDATE_GOLDEN"] != nil {
+            try text.write(toFile: path, atomically: true, encoding: .utf8)
+        }
+        let expected = try? String(contentsOfFile: path, encoding: .utf8)
+        #expect(text == expected, "run `make golden`, and read the difference")
+    }
+
+    @Test(
+        "K3s and RKE2 get only their command's flags, and the agent's arguments win", arguments: ["k3s", "rke2"], roles)
+    func writesKnownFlags(name: String, role: HostPool.Role) throws {
+        let own = name == "k3s" ? Rancher.k3s : Rancher.rke2
+        let host = node(role, config: ["kube-apiserver-arg": ["--anonymous-auth=false", "v=2"]])
+        let config = try JSONValue(parsing: own.configuration(host)[0].content)
+        let allowed = role == .worker ? own.agentFlags : own.keys.known
+        #expect(Set(config.objectValue?.keys ?? []).subtracting(allowed).isEmpty)
+        guard role == .controlPlane else { return }
+        let arguments = config["kube-apiserver-arg"]?.stringList ?? []
+        #expect(arguments.first == "v=2" && arguments.contains("anonymous-auth=true"))
+    }
+
+    @Test("Canonical Kubernetes gets only keys of its own, and refuses what it does not support")
+    func limitsCanonical() {
+        let own = Canonical()
+        let keys = own.bootstrapConfiguration(node(.controlPlane)).objectValue?.keys ?? []
+        #expect(own.keys.known.isSuperset(of: keys))
+        let cluster = EdgeCluster(json: ["spec": ["fips": true, "network": ["overlay": [:]]]])
+        #expect(own.problems(cluster: cluster).map(\.field) == ["spec.fips", "spec.network.overlay"])
+        let values: JSONValue = ["options": ["kubernetes": ["arm64Uri": "r/a:1"]]]
+        #expect(own.problems(kubernetesVersion: "1.33.6", values: values).count == 1)
+    }
+
+    @Test("kubeadm refuses fields of v1beta4 before 1.31", arguments: [("1.30.3", 1), ("1.31.0", 0)])
+    func refusesLaterFields(version: String, count: Int) {
+        let values = node(.worker, config: ["clusterConfiguration": ["proxy": ["disabled": true]]]).values
+        #expect(Kubeadm().problems(kubernetesVersion: version, values: values).count == count)
+    }
+}
