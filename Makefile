@@ -20,6 +20,7 @@ export SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH ?= 4
 help:
 	@echo 'make demo         a hub and three hosts with real Kubernetes, on this machine'
 	@echo 'make e2e          scenarios on real Kubernetes; SCENARIO=name runs one, SCENARIO=--list lists them'
+	@echo 'make e2e-minors   the scenario provision on each minor version of Kubernetes'
 	@echo 'make check        formatting, layering and style rules, as tests'
 	@echo 'make test         everything that needs no cluster, no virtual machine and no browser'
 	@echo 'make lab-test     tests of the lab itself: downloads, image import, cleanup'
@@ -328,6 +329,9 @@ demo: lab
 SCENARIO ?=
 
 .PHONY: e2e
+e2e: export CORBEL_DISTRIBUTION = $(DISTRIBUTION)
+e2e: export CORBEL_BINARY = $(BINARY)
+e2e: export CORBEL_KUBERNETES = $(KUBERNETES)
 ifeq ($(SCENARIO),--list)
 e2e:
 	@$(LAB_PYTHON) python3 Tests/EndToEnd/run.py --list
@@ -336,6 +340,13 @@ NEEDS_BROWSER := $(filter local-ui local-cluster appliance,$(SCENARIO))
 e2e: lab packages $(if $(NEEDS_BROWSER),browser) $(if $(filter terraform,$(SCENARIO)),$(TOFU) $(TOFU_PROVIDERS))
 	@$(AS_ROOT) $(WITH_TOFU) $(if $(NEEDS_BROWSER),$(PYTHONS)/Browser/bin/)python3 Tests/EndToEnd/run.py $(SCENARIO)
 endif
+
+# One version of each supported minor that conda-forge has.
+MINORS ?= 1.29.4 1.30.3 1.31.4 1.32.3 1.33.4 1.34.3
+
+.PHONY: e2e-minors
+e2e-minors:
+	for version in $(MINORS); do $(MAKE) e2e SCENARIO=provision KUBERNETES=$$version || exit; done
 
 # The lab's own tests, and those of the scripts that need root and containerd.
 .PHONY: lab-test

@@ -9,7 +9,7 @@ import sys
 import time
 from pathlib import Path
 
-from lab import programs, requirements, systems
+from lab import distribution, programs, requirements, systems
 from lab.isolation import INTERRUPTED, isolated
 from lab.lab import FIRST_VERSION, Lab, claim_directory
 from lab.shell import PROJECT, LabError
@@ -19,6 +19,11 @@ RUNS = PROJECT / ".build/e2e"
 SCENARIOS = {
     path.stem.replace("_", "-"): importlib.import_module(f"scenarios.{path.stem}")
     for path in sorted(Path(__file__).with_name("scenarios").glob("*.py"))
+}
+# These use the files, processes or values of kubeadm, or a second version of Kubernetes.
+ONLY_KUBEADM = {
+    "certificate-renewal", "forecasts", "kubernetes-upgrade", "kubernetes-upgrade-broken", "rehearsal", "repair",
+    "restore", "site-operations", "site-properties", "snapshots", "storage-gates", "system-pod-failure", "update-kinds",
 }
 
 
@@ -35,7 +40,13 @@ def main() -> int:
         raise LabError(f"there is no scenario {', '.join(unknown)}. Choose from: {', '.join(SCENARIOS)}")
     requirements.check()
     usual = [name for name, module in SCENARIOS.items() if not getattr(module, "ON_REQUEST", False)]
-    failed = [name for name in options.names or usual if not passes(name)]
+    names = options.names or usual
+    if not distribution.IS_KUBEADM and (unfit := sorted(ONLY_KUBEADM.intersection(names))):
+        if options.names:
+            raise LabError(f"only kubeadm can run {', '.join(unfit)}")
+        print(f"not run, since they are written for kubeadm: {' '.join(unfit)}")
+        names = [name for name in names if name not in unfit]
+    failed = [name for name in names if not passes(name)]
     if failed:
         print(f"failed: {' '.join(failed)}")
     return 1 if failed else 0
@@ -49,7 +60,7 @@ def passes(name: str) -> bool:
     programs.helm()
     for arguments in [{"version": FIRST_VERSION}, *getattr(module, "SYSTEMS", [])]:
         systems.system(**arguments)
-    for version in [programs.KUBERNETES, *getattr(module, "KUBERNETES_IMAGES", [])]:
+    for version in [distribution.version(), *getattr(module, "KUBERNETES_IMAGES", [])]:
         systems.kubernetes(version)
 
     def in_lab(groups: list[Path]) -> int:

@@ -5,12 +5,11 @@ import json
 import shutil
 from pathlib import Path
 
-from lab import containers, network, systems
+from lab import containers, distribution, network, systems
 from lab.api import API, name
 from lab.host import Host
 from lab.hub import Hub, documents
 from lab.lab import CLUSTER, FIRST_VERSION, PACKS, PROFILE, control_plane, edge_cluster, resource
-from lab.programs import KUBERNETES
 from scenario import PROVISIONING, SOON, Scenario
 from scenarios.air_gap import push_image
 from scenarios.local_ui import PASSWORD, PORT, expect_start, sign_in, users
@@ -60,7 +59,7 @@ def profile(version: str) -> dict:
         "variables": [{"name": "city", "displayName": "City", "default": "Bremen", "regex": "^[A-Z]"}],
         "layers": [
             {"name": "os", "type": "os", "pack": {"name": "system", "version": version}},
-            {"name": "k8s", "type": "k8s", "pack": {"name": "edge-k8s", "version": KUBERNETES}},
+            {"name": "k8s", "type": "k8s", "pack": distribution.pack()},
             {"name": "cni", "type": "cni", "pack": {"name": "bridge", "version": "1.0.0"}},
             {"name": "sign", "type": "addon", "pack": {"name": "sign", "version": "1.0.0"},
              "values": 'city: "{{ .corbel.var.city }}"\n'},

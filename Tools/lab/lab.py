@@ -10,7 +10,7 @@ from collections.abc import Callable
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
-from . import cgroups, network, systems
+from . import cgroups, distribution, network, systems
 from .api import API, field, name
 from .host import Host
 from .hub import Hub
@@ -53,7 +53,9 @@ class Lab:
         self.hub.start()
         self.hub.publish(systems.system(FIRST_VERSION))
         self.hub.publish(systems.kubernetes())
-        self.hub.corbel("apply", "-f", PACKS)
+        profile = shutil.copytree(PACKS, self.directory / "packs", dirs_exist_ok=True) / "profile.yaml"
+        profile.write_text(re.sub(r"\{name: edge-k8s, .*?\}", json.dumps(distribution.pack()), profile.read_text()))
+        self.hub.corbel("apply", "-f", profile.parent)
 
     def add_host(self, system: systems.System | None = None, token: str | None = None,
                  user_data: dict | None = None, trusted_key: Path | None = None) -> Host:

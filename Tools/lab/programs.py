@@ -18,7 +18,7 @@ from pathlib import Path
 from .cache import CACHE, cached, sha256
 from .shell import LabError, run
 
-KUBERNETES = "1.33.4"
+KUBERNETES = os.environ.get("CORBEL_KUBERNETES") or "1.33.4"
 NEXT_KUBERNETES = "1.34.3"
 KUBERNETES_PROGRAMS = [
     "kubeadm", "kubelet", "kubectl", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kube-proxy"]

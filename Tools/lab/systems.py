@@ -3,13 +3,13 @@
 import functools
 import json
 import os
+import shutil
 import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
-from . import containers, programs, roots
+from . import containers, distribution, programs, roots
 from .cache import CACHE, cached, fingerprint
-from .programs import KUBERNETES
 from .shell import CORBEL, PROJECT, LabError, run
 
 # What this module, `roots`, `containers` and `programs` need on the machine.
@@ -21,10 +21,11 @@ BUILDER = PROJECT / "Sources/Host/ImageBuilder"
 # What decides the content of an image. The program `corbel` itself changes far more often.
 BUILDER_INPUTS = [Path(__file__), BUILDER, PROJECT / "Sources/Content/ImageFormat"]
 LAB_FILES = Path(__file__).with_name("system")
-KUBERNETES_VALUES = Path(__file__).with_name("kubernetes-values.yaml")
 # An emulated processor is slow, and stands still whenever this machine is busy.
 EMULATOR_ARGUMENTS = "console=ttyS0 quiet mitigations=off cryptomgr.notests no_timer_check nosoftlockup"
 BROKEN_KUBELET = '[Service]\nEnvironment="KUBELET_EXTRA_ARGS=--no-such-flag"\n'
+if not distribution.IS_KUBEADM:
+    BROKEN_KUBELET = "[Service]\nExecStart=\nExecStart=/bin/false\n"
 # Like a migration that fails halfway: no version of the hub can serve from what it leaves.
 BROKEN_HUB = """\
 [Service]
@@ -49,7 +50,7 @@ class System(Image):
 
 
 class Kubernetes(Image):
-    """Kubernetes, with all container images of the lab's cluster. Its pack is `edge-k8s`."""
+    """Kubernetes, with all container images of the lab's cluster."""
 
 
 def system(version: str, broken: bool = False, recipe: str = "lab", hub: bool = False) -> System:
@@ -61,9 +62,9 @@ def system(version: str, broken: bool = False, recipe: str = "lab", hub: bool = 
     return _system(version, broken, recipe, hub)
 
 
-def kubernetes(version: str = KUBERNETES) -> Kubernetes:
+def kubernetes(version: str | None = None) -> Kubernetes:
     """Returns a Kubernetes image, and builds it if any of its inputs has changed."""
-    return _kubernetes(version)
+    return _kubernetes(version or distribution.version())
 
 
 def signing_key(name: str = "lab") -> Path:
@@ -101,26 +102,29 @@ def _system(version: str, broken: bool, recipe: str, hub: bool) -> System:
         options = [*boot, "--hub", scratch] if hub else boot
         return ["build", "--from", tree, "--name", "system", "--agent", scratch / "corbel-agent", *options]
 
-    inputs = [LAB_FILES, agent, root.name, f"broken={broken}", *hub_programs]
+    inputs = [LAB_FILES, agent, root.name, f"broken={broken and BROKEN_KUBELET}", *hub_programs]
     return System(*_build("hub-systems" if hub else "systems", version, prepare, inputs))
 
 
 @functools.cache
 def _kubernetes(version: str) -> Kubernetes:
-    binaries = [programs.kubernetes(version) / name for name in ["kubeadm", "kubectl", "kubelet"]]
-    binaries += [programs.etcd() / name for name in ["etcd", "etcdctl", "etcdutl"]]
-    archives = containers.archives(version)
+    sources, own = distribution.sources(version), distribution.archives()
+    # Other distributions need the pause image of these, and the lab's applications.
+    archives = containers.archives(version if distribution.IS_KUBEADM else programs.KUBERNETES)
 
     def prepare(scratch: Path) -> list:
-        for binary in binaries:
-            os.link(binary, scratch / binary.name)
-        for archive in archives:
-            os.link(archive, scratch / f"{archive.parent.name}.tar")
-        return ["kubernetes", "--from", scratch, "--images", scratch, "--for-containers"]
+        files = sources | {f"{file.parent.name}.tar": file for file in archives} | {file.name: file for file in own}
+        for name, file in files.items():
+            (os.link if file.is_relative_to(CACHE) else shutil.copy)(file, scratch / name)
+        return ["kubernetes", "--distribution", distribution.NAME, "--from", scratch, "--images", scratch,
+                "--for-containers"]
 
-    # The names of the archives' directories cover the programs too.
+    # The names of the archives' directories cover the cached programs too.
     inputs = [archive.parent.name for archive in archives]
-    return Kubernetes(*_build("kubernetes", version, prepare, inputs, KUBERNETES_VALUES.read_text()))
+    if not distribution.IS_KUBEADM:
+        inputs += [PROJECT / "Sources/Host/Distributions", *sources.values(), *own]
+    kind = "kubernetes" if distribution.IS_KUBEADM else distribution.NAME
+    return Kubernetes(*_build(kind, version, prepare, inputs, distribution.values(version)))
 
 
 def _build(kind: str, version: str, prepare, inputs: list, values: str = "") -> tuple:

@@ -5,6 +5,7 @@ import base64
 import checks
 import etcd
 import processes
+from lab import distribution
 from lab.api import field
 from lab.host import Host
 from lab.lab import edge_cluster
@@ -49,6 +50,8 @@ def expect_settings(test: Scenario, host: Host, wanted: dict):
 
 
 def check_credentials(test: Scenario, host: Host):
+    if not distribution.IS_KUBEADM:
+        return test.say(f"not checked: how {distribution.NAME} issues its certificate")
     requests = test.lab.site.items("/apis/certificates.k8s.io/v1/certificatesigningrequests")
     signed = [request for request in requests if field(request, "status", "certificate")]
     subject = f"system:node:{host.name}".encode()

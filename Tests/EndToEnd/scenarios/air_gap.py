@@ -5,12 +5,11 @@ import shutil
 from pathlib import Path
 
 import checks
-from lab import containers, network, shell, systems
+from lab import containers, distribution, network, shell, systems
 from lab.api import field, is_ready, name
 from lab.host import Host
 from lab.hub import Hub
 from lab.lab import CLUSTER, FIRST_VERSION, PACKS, PROFILE, resource
-from lab.programs import KUBERNETES
 from scenario import PROVISIONING, Scenario
 
 EMPTY_HUB = True
@@ -100,7 +99,7 @@ def profile(version: str) -> dict:
         "profileName": PROFILE, "type": "full", "version": version,
         "layers": [
             {"name": "os", "type": "os", "pack": {"name": "system", "version": FIRST_VERSION}},
-            {"name": "k8s", "type": "k8s", "pack": {"name": "edge-k8s", "version": KUBERNETES}},
+            {"name": "k8s", "type": "k8s", "pack": distribution.pack()},
             {"name": "cni", "type": "cni", "pack": {"name": "bridge", "version": "1.0.0"}},
             {"name": "till", "type": "addon", "pack": {"name": "till", "version": version}, "values": values},
         ],

@@ -2,7 +2,7 @@
 
 import json
 
-from lab import programs
+from lab import distribution
 from lab.api import field, name
 from lab.traffic import PROMETHEUS_PORT, fetch
 from scenario import Scenario
@@ -13,10 +13,10 @@ def run(test: Scenario):
     check_cluster(test, hosts)
 
 
-def check_cluster(test: Scenario, hosts, version: str = programs.KUBERNETES):
+def check_cluster(test: Scenario, hosts, version: str | None = None):
     """Checks what users of a cluster rely on."""
-    site = test.lab.site
-    versions = {field(node, "status", "nodeInfo", "kubeletVersion") for node in test.lab.nodes()}
+    site, version = test.lab.site, version or distribution.version()
+    versions = {field(node, "status", "nodeInfo", "kubeletVersion").partition("+")[0] for node in test.lab.nodes()}
     test.check(f"the nodes run Kubernetes {version}", versions == {f"v{version}"}, versions)
     plane = field(test.lab.cluster(), "status", "owner")
     test.check("the site owns the cluster's objects", plane == "Site", plane)
