@@ -75,7 +75,7 @@ extension Canonical {
         (node.config["extra-sans"]?.stringList ?? []) + [node.endpointHost]
     }
 
-    /// Of the built-in features, only DNS is on by default. Corbel itself deletes Nodes, resets hosts and orders upgrades.
+    /// Of the built-in features, only DNS is on by default. Corbel deletes Nodes, resets hosts and orders upgrades.
     func bootstrapConfiguration(_ node: NodeSpecification) -> JSONValue {
         var features: JSONValue = ["dns": ["enabled": true]]
         features["dns", "service-ip"] = Self.dnsAddress(in: node.serviceCIDR).map(JSONValue.string)

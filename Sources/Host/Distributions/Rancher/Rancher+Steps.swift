@@ -20,8 +20,8 @@ extension Rancher {
     /// Source: https://docs.k3s.io/cli/etcd-snapshot#restoring-snapshots.
     func restore(_ node: NodeSpecification) throws -> [HostStep] {
         let script =
-            "\(setUp) && rm -f \(serverDirectory)/db/reset-flag && exec \(program) server --config \(configurationPath) "
-            + "--cluster-reset --cluster-reset-restore-path=\(restoredSnapshot)"
+            "\(setUp) && rm -f \(serverDirectory)/db/reset-flag && exec \(program) server "
+            + "--config \(configurationPath) --cluster-reset --cluster-reset-restore-path=\(restoredSnapshot)"
         let load = [
             writeMembership(firstServer.overlaid(with: ["token-file": .string(serverToken)])),
             HostStep("load the snapshot", .shell(script, timeout: Self.timeout), unless: [.fileExists(roleFile)]),
