@@ -61,13 +61,16 @@ public struct Kubeadm: KubernetesDistribution {
         // The flag replaces the configuration's own list.
         let given = try KubeadmValues(node).initConfiguration["skipPhases"]?.stringList ?? []
         let skipped = ["preflight"] + phases + given
-        return try files(node) + [
-            // Preflight would fail on the files of an interrupted attempt. Every other phase can be repeated, and etcd
-            // keeps its data.
-            HostStep("run the preflight checks", preflight, unless: [.fileExists(Self.initStartedPath)]),
+        // Preflight would fail on the files of an interrupted attempt. Every other phase can be repeated, and etcd
+        // keeps its data.
+        let checks = HostStep("run the preflight checks", preflight, unless: [.fileExists(Self.initStartedPath)])
+        var first = try files(node)
+        // kubeadm runs a phase that the command names, even if the configuration skips it.
+        if !given.contains("preflight") { first.append(checks) }
+        return try first + [
             HostStep(
                 "record that the cluster is being initialized",
-                .writeFile(HostFile(path: Self.initStartedPath, content: []))),
+                .writeFile(HostFile(path: Self.initStartedPath, content: [])))
         ] + firstClientCAs(node) + [
             HostStep(
                 "initialize the cluster",
