@@ -26,8 +26,10 @@ extension Snapshot {
     /// Returns the quarantine of the system image that an update installs; `nil` if there is none.
     public func quarantine(of update: ClusterUpdate) -> ImageQuarantine? {
         let all = list(ImageQuarantine.self, namespace: update.namespace).filter { !$0.isReleased }
-        guard !all.isEmpty, !update.repavedHosts.isEmpty, let image = systemImage(of: update) else { return nil }
-        return all.first { $0.blocks(image) }
+        guard !all.isEmpty, !update.repavedHosts.isEmpty,
+            let target = self.get(ClusterRevision.self, namespace: update.namespace, name: update.toRevision)
+        else { return nil }
+        return all.first { target.systemImages.contains(where: $0.blocks) }
     }
 
     func systemImage(of update: ClusterUpdate) -> String? {

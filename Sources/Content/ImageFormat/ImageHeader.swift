@@ -1,4 +1,4 @@
-import CorbelAPI
+public import CorbelAPI
 
 /// What an image file contains, and for which machines.
 public struct ImageHeader: Sendable, Hashable {
@@ -9,22 +9,13 @@ public struct ImageHeader: Sendable, Hashable {
         case kubernetes
     }
 
-    /// The architecture that this program runs on.
-    public static var localArchitecture: String {
-        #if arch(arm64)
-            "arm64"
-        #else
-            "amd64"
-        #endif
-    }
-
     public var kind: Kind
     public var name: String
     public var version: String
     /// The architecture as OCI names it, such as `amd64`.
     public var architecture: String
 
-    public init(kind: Kind, name: String, version: String, architecture: String = ImageHeader.localArchitecture) {
+    public init(kind: Kind, name: String, version: String, architecture: String = Architecture.local.rawValue) {
         self.kind = kind
         self.name = name
         self.version = version

@@ -195,6 +195,19 @@ struct ResolutionTests {
         #expect(RevisionDiff(from: before, to: counted).changes.map(\.impact) == [.noOp])
     }
 
+    @Test("The first ARM64 image disturbs no host, and another one is a repave")
+    func resolvesARM64Image() throws {
+        func revision(_ digit: String?) throws -> ClusterRevision {
+            let arm64 = digit.map { ", arm64Uri: 'r/os:arm@sha256:\(String(repeating: $0, count: 64))'" } ?? ""
+            let fixture = fixture.with { $0.osValues = "options: {system: {uri: 'r/os:1\(StackFixture.pin)'\(arm64)}}" }
+            return try #require(fixture.revision, "\(fixture.problems)")
+        }
+        let (plain, mixed, next) = (try revision(nil), try revision("1"), try revision("2"))
+        #expect(plain.architectures == [.amd64] && mixed.architectures == [.amd64, .arm64])
+        #expect(RevisionDiff(from: plain, to: mixed).hostImpact == .noOp)
+        #expect(RevisionDiff(from: mixed, to: next).hostImpact == .repave)
+    }
+
     @Test("A Kubernetes image is pinned, and only another digest upgrades hosts, without a repave")
     func resolvesKubernetesImage() throws {
         func revision(_ tag: String, _ digit: String) throws -> ClusterRevision {

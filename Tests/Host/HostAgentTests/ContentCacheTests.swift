@@ -76,7 +76,7 @@ struct ContentCacheTests {
     func authorizesPeers() async throws {
         try await ContentSite.with { site in
             let (layer, system) = (try await site.hub.add("a layer"), try await site.hub.add("a system"))
-            site.content.withLock { $0.needed = [.init(name: "r1", system: .blob(system.digest, .systems))] }
+            site.content.withLock { $0.needed = [.init(name: "r1", systems: [.blob(system.digest, .systems)])] }
             let reference = BlobReference(digest: "\(layer.digest)", size: Int(layer.size))
             #expect(try await site["b"].layerContent(reference) == Array("a layer".utf8))
             let cases: [(String?, Descriptor, ContentItem.Area, StatusError.Reason?)] = [

@@ -102,7 +102,7 @@ struct ImageUpdateTests {
     @Test("A site gets the changed chunks from the hub once, and its hosts pass on no more than those")
     func downloadsDeltaOnce() async throws {
         try await withSite(serving: ContentSite.controlPlane) { site, blob in
-            site.content.withLock { $0.needed = [.init(name: "r2", system: .blob(blob.digest, .systems))] }
+            site.content.withLock { $0.needed = [.init(name: "r2", systems: [.blob(blob.digest, .systems)])] }
             try await withThrowingTaskGroup(of: Void.self) { group in
                 for host in ["w", "b", "a"] { group.addTask { try await download(blob, on: host, of: site) } }
                 try await group.waitForAll()

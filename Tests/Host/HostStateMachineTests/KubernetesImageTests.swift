@@ -45,6 +45,23 @@ struct KubernetesImageTests {
         }
     }
 
+    @Test("An ARM64 host installs its own images, and its report satisfies the common target")
+    func selectsArchitecture() throws {
+        var world = makeWorld(.both)
+        let own = "sha256:" + String(repeating: "e", count: 64)
+        world.spec.task?.target?.arm64OSImage = "os:2-arm64@\(own)"
+        world.spec.task?.target?.arm64KubernetesImage = "k8s:2-arm64@\(own)"
+        let target = try #require(world.spec.task?.target)
+        #expect(world.spec.on(.amd64) == world.spec)
+        world.behaviours[own] = .good
+        world.spec = world.spec.on(.arm64)
+        world.boot()
+        world.run()
+        #expect(world.status?.phase == .done)
+        #expect(world.slots.b?.digest == own && world.kubernetesImages[.b] == own)
+        #expect(target.hasSystem(own) && !target.hasSystem(CrashWorld.oldDigest))
+    }
+
     @Test("Images are fetched before the gate, and only a new system needs a reboot", arguments: Change.allCases)
     func takesSteps(_ change: Change) {
         var world = makeWorld(change)

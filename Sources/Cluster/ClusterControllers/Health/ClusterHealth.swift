@@ -106,7 +106,7 @@ struct ClusterHealth {
     private static func systems(_ hosts: [HostMachine], _ scope: ClusterScope) -> [Finding] {
         guard let wanted = scope.revision?.hostState else { return [] }
         return hosts.filter(\.hasJoined).compactMap { host in
-            guard let running = host.running, running.revision == wanted.revision, running.osDigest != wanted.osDigest
+            guard let running = host.running, running.revision == wanted.revision, !wanted.hasSystem(running.osDigest)
             else { return nil }
             return Finding(
                 level: .yellow, reason: .systemRolledBack,

@@ -3,9 +3,12 @@ public import CorbelAPI
 extension ClusterRevision {
     /// The state of a host that runs the revision.
     public var hostState: HostState {
-        HostState(
+        var state = HostState(
             revision: name, osVersion: self.osVersion, osImage: self.osImage,
             osDigest: ImageDigest.of(reference: self.osImage) ?? "",
             kubernetesVersion: self.kubernetesVersion, kubernetesImage: self.kubernetesImage)
+        state.arm64OSImage = self.arm64OSImage
+        state.arm64KubernetesImage = self.arm64KubernetesImage
+        return state
     }
 }

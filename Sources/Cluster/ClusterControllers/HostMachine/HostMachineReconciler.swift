@@ -148,10 +148,10 @@ public struct HostMachineReconciler: Reconciler {
     /// the target of an approved update, which may be waiting for this host.
     private func revision(for host: HostMachine, _ scope: ClusterScope) -> ClusterRevision? {
         let running = runningRevision(for: host, scope)
-        guard let current = running, host.failedImages.contains(current.hostState.osDigest),
+        guard let current = running, host.failedImages.contains(where: current.hostState.hasSystem),
             let update = scope.activeUpdate, update.isApproved,
             let next: ClusterRevision = scope.find(update.toRevision),
-            !host.failedImages.contains(next.hostState.osDigest),
+            !host.failedImages.contains(where: next.hostState.hasSystem),
             next.kubernetesVersion == current.kubernetesVersion || canJoin(with: next.kubernetesVersion, host, scope)
         else { return running }
         return next

@@ -77,7 +77,7 @@ struct MachineStatus {
     private var isUpToDate: Bool {
         guard let running = view.hostMachine?.running, let wanted = scope.revision else { return false }
         // After a boot loader fallback, the host reports the same revision with the previous image.
-        if running.osDigest != wanted.hostState.osDigest { return false }
+        if !wanted.hostState.hasSystem(running.osDigest) { return false }
         if running.revision == wanted.name { return true }
         guard let revision: ClusterRevision = scope.find(running.revision) else { return false }
         // A change that affects only workloads leaves the host up to date.

@@ -129,7 +129,7 @@ public struct SiteRepair {
     /// The impact on what the host reports that it runs; the plan's for a host that does not report.
     private func impact(of update: ClusterUpdate, to target: ClusterRevision, on host: EdgeHost) -> Impact {
         guard let running = host.outage?.running else { return update.plan.impact }
-        if running.osDigest != target.hostState.osDigest { return .repave }
+        if !target.hostState.hasSystem(running.osDigest) { return .repave }
         guard let own: ClusterRevision = scope.find(running.revision) else { return update.plan.impact }
         return RevisionDiff(from: own, to: target).hostImpact
     }

@@ -128,7 +128,8 @@ struct Rollout {
 
     /// Sets `spec.desired` of a failed host to the state that it has rolled back to.
     private func restoreDesired(_ host: HostRollout, _ decision: inout Decision) {
-        guard let running = host.machine.running, host.machine.desired != running, running != host.machine.task?.target
+        guard let running = host.machine.running, host.machine.desired != running,
+            host.machine.task?.target?.variants.contains(running) != true
         else { return }
         var changed = host.machine
         changed.desired = running
@@ -167,7 +168,7 @@ struct Rollout {
     /// Whether a retry lets `host` try an image from its `failedImages` again. Only if it failed or refused in this
     /// update: the user's request does not cover hosts whose failure the user has not seen.
     private func isRetried(on host: HostRollout) -> Bool {
-        host.machine.failedImages.contains(context.targetState.osDigest)
+        host.machine.failedImages.contains(where: context.targetState.hasSystem)
             && entry(of: host)?.hasFailed == true
     }
 

@@ -114,7 +114,7 @@ struct RolloutContext {
     /// Whether a host runs another image than the target's. The revision alone does not show that: after a boot loader
     /// fallback, the host reports the same revision with the previous image.
     func lacksTargetSystem(_ machine: HostMachine) -> Bool {
-        machine.running.map { $0.osDigest != targetState.osDigest } ?? true
+        machine.running.map { !targetState.hasSystem($0.osDigest) } ?? true
     }
 
     /// Returns the impact on an unplanned host that runs the revision `name`: the plan's highest, or more if the host

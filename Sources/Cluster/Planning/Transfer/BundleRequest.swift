@@ -64,8 +64,8 @@ public struct BundleRequest: Sendable {
         of revisions: [ClusterRevision], in mirror: ImageMirror, upstream: ImageMirror.Upstream,
         progress: (String) -> Void, unavailable: (String) -> Void
     ) async throws -> [SourceImage] {
-        let kubernetes = Set(revisions.compactMap { $0.kubernetesImage })
-        let files = kubernetes.union(revisions.map(\.osImage))
+        let kubernetes = Set(revisions.flatMap { $0.kubernetesImages })
+        let files = kubernetes.union(revisions.flatMap { $0.systemImages })
         let names = files.union(revisions.flatMap(\.layers).flatMap(\.images)).sorted()
         var found: [SourceImage] = []
         for text in names {

@@ -68,9 +68,11 @@ public struct ProfileResolver: RevisionResolver {
 
     /// Returns `options.system.uri` from the values of an operating-system pack, with its macros unresolved; `nil` if
     /// it has none, or the values are invalid.
-    public static func systemImage(of pack: Pack) -> String? {
+    ///
+    /// - Parameter key: `arm64Uri` for the image of ARM64 hosts.
+    public static func systemImage(of pack: Pack, key: String = "uri") -> String? {
         let values = try? PaletteValues.structured(try MacroTemplate(parsing: pack.values).singleObject(), of: .os)
-        return values?["options", "system", "uri"]?.stringValue
+        return values?["options", "system", key]?.stringValue
     }
 
     /// Returns the problems of a profile that do not depend on a cluster, for admission. The API server reports their

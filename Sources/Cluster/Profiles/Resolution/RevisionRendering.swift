@@ -45,6 +45,8 @@ struct RevisionRendering {
         content.variables = variables
         setOperatingSystem(of: &content, from: &rendered)
         content.kubernetesImage = kubernetesImage(in: &rendered)
+        content.arm64OSImage = arm64Image(of: .os, in: &rendered)
+        content.arm64KubernetesImage = arm64Image(of: .k8s, in: &rendered)
         Self.joinStages(of: &rendered)
         let hasValidValues = problems.isEmpty
         for own in values { objects.addLayer(values: hasValidValues ? own : nil, macros: &macros) }
@@ -226,6 +228,21 @@ struct RevisionRendering {
             return nil
         }
         return namesImage ? pinImage(at: path, in: &rendered[index], index) : nil
+    }
+
+    /// Returns the image that a layer names for ARM64 hosts, if any.
+    private mutating func arm64Image(of type: LayerType, in rendered: inout [RevisionLayer]) -> String? {
+        let section = type == .os ? "system" : "kubernetes"
+        let path = ["options", section, "arm64Uri"]
+        guard let index = layers.firstIndex(where: { $0.layer.type == type }),
+            rendered[index].values[path: path]?.isNull == false
+        else { return nil }
+        guard rendered[index].values["options", section, "uri"]?.stringValue != nil else {
+            let message = "needs an image in options.\(section).uri too: name the same one there, or set this to null"
+            report(.invalidValue, index, path: path.joined(separator: "."), value: nil, message)
+            return nil
+        }
+        return pinImage(at: path, in: &rendered[index], index)
     }
 
     /// Returns the image that a value names, with the digest that its tag refers to as soon as that is known. The value

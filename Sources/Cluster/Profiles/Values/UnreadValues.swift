@@ -18,11 +18,12 @@ struct UnreadValues {
         self.source = source
         readers = referenced + [["pack", "content", "images"]]
         switch source.layer.type {
-        case .os: readers += [["stages"], ["options", "system", "uri"]]
+        case .os: readers += [["stages"], ["options", "system", "uri"], ["options", "system", "arm64Uri"]]
         case .k8s:
             let uses = Distributions.ofPack(source.pack?.packName ?? "")?.valueUses ?? []
             readers += [
-                ["stages"], ["options", "kubernetes", "uri"], MetricsServer.enabledPath, MetricsServer.imagePath,
+                ["stages"], ["options", "kubernetes", "uri"], ["options", "kubernetes", "arm64Uri"],
+                MetricsServer.enabledPath, MetricsServer.imagePath,
             ]
             readers += uses.map { $0.path.split(separator: ".").map(String.init) }
         case .addon: readers.append(["pack", PackSettings.installPriority])

@@ -8,6 +8,8 @@ enum FixedRule {
             + "reboot")
     static let sameImage = ImpactRule(
         "same-image", .noOp, "another name or version for the image that hosts already have: nothing happens")
+    static let firstARM64Image = ImpactRule(
+        "arm64-added", .noOp, "the first image for ARM64: such hosts can join, and the others stay as they are")
     static let unused = ImpactRule("unused", .noOp, "a value that hosts do not use: nothing happens")
     static let joining = ImpactRule(
         "joining", .serviceRestart,

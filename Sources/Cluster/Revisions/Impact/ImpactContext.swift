@@ -8,6 +8,8 @@ struct ImpactContext {
     private var changesImage: Bool
     private var changesKubernetesImage: Bool
     private var distribution: Distribution
+    private var arm64System: ImpactRule
+    private var arm64Kubernetes: ImpactRule
 
     init(from old: ClusterRevision, to new: ClusterRevision) {
         distribution = new.distribution
@@ -15,11 +17,21 @@ struct ImpactContext {
         imageInputs = Set(old.imageInputs + new.imageInputs).sorted()
         let digest = ImageDigest.of(reference: new.osImage)
         changesImage = digest == nil || digest != ImageDigest.of(reference: old.osImage)
+        arm64System = Self.arm64Rule(FixedRule.systemURI, from: old.arm64OSImage, to: new.arm64OSImage)
+        arm64Kubernetes = Self.arm64Rule(
+            FixedRule.kubernetesURI, from: old.arm64KubernetesImage, to: new.arm64KubernetesImage)
+    }
+
+    private static func arm64Rule(_ changed: ImpactRule, from old: String?, to new: String?) -> ImpactRule {
+        guard let old else { return FixedRule.firstARM64Image }
+        return ImageDigest.of(reference: old) == ImageDigest.of(reference: new ?? "") ? FixedRule.sameImage : changed
     }
 
     /// Returns the rule for a value of a layer.
     func rule(for path: ValuePath, in layer: RevisionLayer) -> ImpactRule {
         if layer.type == .os, path.dotted == "options.system.uri" { return rule(forImage: FixedRule.systemURI) }
+        if layer.type == .os, path.dotted == "options.system.arm64Uri" { return arm64System }
+        if layer.type == .k8s, path.dotted == "options.kubernetes.arm64Uri" { return arm64Kubernetes }
         if let pack = layer.pack, changesImage, isImageInput("pack.\(pack).\(path.dotted)") {
             return FixedRule.systemURI
         }

@@ -53,6 +53,7 @@ public struct Preflight: Sendable, Hashable {
             let findings: [PreflightFinding?] = [
                 joins ? Self.blocker(of: host, joining: cluster) : nil,
                 joins ? Self.addressConflict(of: host, joining: cluster) : nil,
+                Self.platformMismatch(of: host, with: target),
                 Self.unreachable(host, isBlocking: blocking.contains(host.name)), Self.maintenance(of: host),
                 Self.expiringCertificate(of: host, now: now),
                 planned.impact == .repave ? Self.diskTooSmall(on: host, for: imageBytes) : nil, rollback,

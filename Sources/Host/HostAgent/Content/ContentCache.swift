@@ -81,6 +81,14 @@ actor ContentCache {
         return try result.get()
     }
 
+    /// Returns the container images that a cached index lists for the architectures of hosts.
+    nonisolated func variants(of item: ContentItem) async throws -> [ContentItem] {
+        guard case .image(let repository, let reference) = item else { return [] }
+        let platforms = Architecture.allCases.map(\.platform)
+        let entries = try await registry.manifest(reference, in: repository)?.manifests ?? []
+        return entries.filter { $0.isFor(platforms) }.map { ContentItem.image(repository, .digest($0.digest)) }
+    }
+
     /// How much of the blob that is being downloaded for an item has arrived; `nil` if there is none.
     func percent(of item: ContentItem) -> Int? { downloads[item]?.percent }
 

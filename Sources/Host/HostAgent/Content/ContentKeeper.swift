@@ -76,6 +76,8 @@ struct ContentKeeper: Sendable {
                 for item in step.items where !(isOffline && settled.contains(item)) {
                     do {
                         try await fetch(item, reporting: status)
+                        guard step.isMixed else { continue }
+                        for other in try await cache.variants(of: item) { try await fetch(other, reporting: status) }
                     } catch is StatusError where settled.contains(item) {
                         isOffline = true
                     }

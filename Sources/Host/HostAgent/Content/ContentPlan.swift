@@ -6,6 +6,8 @@ struct ContentPlan: Sendable, Hashable {
         /// Each host fetches those in its own task, so no update has to wait for them.
         var revision: String?
         var items: [ContentItem]
+        /// Whether container images are also fetched for the hosts of the other architecture.
+        var isMixed = false
     }
 
     var needed: [SiteContent.Revision] = []
@@ -18,7 +20,7 @@ struct ContentPlan: Sendable, Hashable {
     /// What to fetch, the most urgent first.
     var steps: [Step] {
         let revisions = needed + previous
-        return revisions.map { Step(revision: $0.name, items: $0.items) }
+        return revisions.map { Step(revision: $0.name, items: $0.items, isMixed: $0.isMixed) }
             + revisions.flatMap(\.hostImages).map { Step(items: [$0]) }
     }
 

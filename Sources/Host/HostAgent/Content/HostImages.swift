@@ -20,14 +20,16 @@ struct HostImages: Sendable {
 
     /// Decides from an image's size and footer whether this host can use it.
     ///
-    /// - Parameter kind: What the image has to be; `nil` for either kind.
+    /// - Parameter kind: What the image has to be; `nil` for either kind and either architecture, since the cache
+    ///   serves other hosts too.
     /// - Returns: `nil` for a file without a trailer, which only a host without trusted keys accepts.
     /// - Throws: The `StatusError` `notAcceptable`.
     func admit(_ bytes: ImageBytes, as kind: ImageHeader.Kind?) async throws -> ImageFile? {
         let (image, keys) = (try await ImageFile(bytes), try await trustedKeys())
         if let image {
             try image.verify(trusting: keys)
-            try image.header.require(kind: kind ?? image.header.kind, architecture: ImageHeader.localArchitecture)
+            let served = kind == nil ? Architecture(rawValue: image.header.architecture) : nil
+            try image.header.require(kind: kind ?? image.header.kind, architecture: (served ?? .local).rawValue)
         } else if !keys.isEmpty {
             throw StatusError(
                 .notAcceptable,

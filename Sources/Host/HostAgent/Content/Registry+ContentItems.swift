@@ -7,14 +7,9 @@ extension ContentSource {
     /// Returns the manifests of an image for this host's platform, the one that `reference` names last; `nil` if the
     /// source lacks one of them.
     func manifests(ofImage reference: ManifestReference, in repository: Repository) async throws -> [ImageManifest]? {
-        #if arch(arm64)
-            let platform = "linux/arm64"
-        #else
-            let platform = "linux/amd64"
-        #endif
         guard let root = try await manifest(reference, in: repository) else { return nil }
         do {
-            return try await manifests(from: root, in: repository, platforms: [platform])
+            return try await manifests(from: root, in: repository, platforms: [Architecture.local.platform])
         } catch let error as StatusError where error.reason == .notFound {
             return nil
         }
@@ -37,8 +32,10 @@ extension Registry {
             switch item {
             case .blob(let digest, let area): kept[area.repository, default: []].insert(digest)
             case .image(let repository, let reference):
-                let digests = try await manifests(ofImage: reference, in: repository)?.map(\.digest) ?? []
-                kept[repository, default: []].formUnion(digests)
+                // The other entries of an index are there for the hosts of another architecture.
+                for manifest in try await manifests(ofImage: reference, in: repository) ?? [] {
+                    kept[repository, default: []].formUnion([manifest.digest] + manifest.manifests.map(\.digest))
+                }
             }
         }
         for area in ContentItem.Area.allCases {

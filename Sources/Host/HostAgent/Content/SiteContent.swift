@@ -10,11 +10,13 @@ struct SiteContent: Sendable, Hashable {
         var name: String
         /// The content of the layers, and their container images.
         var items: [ContentItem] = []
-        var system: ContentItem?
-        var kubernetes: ContentItem?
+        var systems: [ContentItem] = []
+        var kubernetes: [ContentItem] = []
+        /// Whether it has images for both architectures.
+        var isMixed = false
 
         /// The images that hosts download in their tasks.
-        var hostImages: [ContentItem] { [system, kubernetes].compactMap(\.self) }
+        var hostImages: [ContentItem] { systems + kubernetes }
     }
 
     /// The targets of approved updates, then the current revision.
@@ -67,7 +69,11 @@ extension SiteContent.Revision {
         let layers = revision.layerContents.compactMap { Digest($0.digest) }.map { ContentItem.blob($0, .layers) }
         let images = Set(revision.layers.flatMap(\.images)).sorted().compactMap { ContentItem(image: $0) }
         self.init(
-            name: revision.name, items: layers + images, system: ContentItem(hostImage: revision.hostState.osDigest),
-            kubernetes: revision.kubernetesDigest.flatMap { ContentItem(hostImage: $0) })
+            name: revision.name, items: layers + images, systems: Self.files(revision.systemImages),
+            kubernetes: Self.files(revision.kubernetesImages), isMixed: revision.architectures.count > 1)
+    }
+
+    private static func files(_ images: [String]) -> [ContentItem] {
+        images.compactMap { ImageDigest.of(reference: $0) }.compactMap { ContentItem(hostImage: $0) }
     }
 }

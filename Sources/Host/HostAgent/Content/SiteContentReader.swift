@@ -25,9 +25,9 @@ actor SiteContentReader {
             let isRunning = await link.report?.running?.osDigest == wanted
             return ContentPlan(ownSystem: isRunning ? nil : wanted.flatMap { ContentItem(hostImage: $0) })
         }
-        let target = machine.task?.target?.osDigest
-        let own = target == machine.running?.osDigest ? nil : target.flatMap { ContentItem(hostImage: $0) }
-        let digests = [machine.running?.kubernetesDigest, machine.task?.target?.kubernetesDigest].compactMap(\.self)
+        let target = machine.task?.target?.on(.local)
+        let own = target?.osDigest == machine.running?.osDigest ? nil : ContentItem(hostImage: target?.osDigest ?? "")
+        let digests = [machine.running?.kubernetesDigest, target?.kubernetesDigest].compactMap(\.self)
         let kubernetes = digests.compactMap { ContentItem(hostImage: $0) }
         guard machine.role == .controlPlane, try await access.isControlPlaneHost() else {
             last = nil
@@ -35,7 +35,7 @@ actor SiteContentReader {
         }
         var site = try await read()
         // The copy of a system can wait until this host's datastore member has started and caught up.
-        if !machine.hasBootstrapped { for index in site.needed.indices { site.needed[index].system = nil } }
+        if !machine.hasBootstrapped { for index in site.needed.indices { site.needed[index].systems = [] } }
         return ContentPlan(needed: site.needed, previous: site.previous, ownSystem: own, ownKubernetes: kubernetes)
     }
 

@@ -60,6 +60,7 @@ struct InventoryReporter: Sendable {
 
     private func inventory() async throws -> HostInventory {
         var inventory = try await effects.files.hardware()
+        inventory.architecture = Architecture.local
         inventory.slotBytes = try await effects.slots.inactiveSlotCapacity()
         inventory.imageRoomBytes = try await record.imageRoom() / Self.roomStep * Self.roomStep
         return inventory

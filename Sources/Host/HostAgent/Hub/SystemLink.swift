@@ -72,7 +72,7 @@ actor SystemLink {
             if let spec, spec != known, await prepare(spec.task, in: settings) {
                 known = spec
                 if let task = spec.task, !task.isRepair { taskID = task.id }
-                send(.standaloneSpecChanged(refusal == nil ? spec : HostSpec()))
+                send(.standaloneSpecChanged(refusal == nil ? spec.on(.local) : HostSpec()))
             }
             await deliver()
             try await time.sleep(for: .seconds(2))

@@ -112,7 +112,7 @@ actor MachineLink {
         (ownerName, client) = owner
         let isNew = machine.map { HostSpec($0) } != HostSpec(found)
         machine = found
-        if isNew { await changed(HostSpec(found)) }
+        if isNew { await changed(HostSpec(found).on(.local)) }
         try await deliver()
         var options = Self.options(selecting: found.name, in: namespace)
         options.resourceVersion = revision

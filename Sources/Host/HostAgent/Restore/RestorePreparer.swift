@@ -119,12 +119,12 @@ struct RestorePreparer: Sendable {
     /// Returns effects that run the datastore's programs from the snapshot's Kubernetes image. A new host has none, and
     /// a newer version could write what the snapshot's own cannot read.
     private func routedEffects(for request: RestoreRequest) async throws -> HostEffects {
-        guard let image = request.target?.kubernetesImage, let digest = request.target?.kubernetesDigest else {
-            return effects
-        }
+        let target = request.target?.on(.local)
+        guard let image = target?.kubernetesImage, let digest = target?.kubernetesDigest else { return effects }
         await report(.preparing, "downloading the Kubernetes image", on: request)
         try await executor.images.download(image, digest: digest, kind: .kubernetes) { _ in }
-        try await executor.kubernetes.add(digest, keeping: await machine.machine?.task?.target?.kubernetesDigest)
+        try await executor.kubernetes.add(
+            digest, keeping: await machine.machine?.task?.target?.on(.local).kubernetesDigest)
         var routed = effects
         routed.commands = RoutedCommands(
             programs: Set(Distributions.all.flatMap { $0.datastore.programs }),

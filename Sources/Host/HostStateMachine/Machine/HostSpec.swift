@@ -41,6 +41,14 @@ public struct HostSpec: Sendable, Hashable {
         unknownTask = machine.json[path: HostMachine.fields.task.path].flatMap(UnknownTask.init(json:))
     }
 
+    /// Returns the spec with the images of the host's architecture.
+    public func on(_ architecture: Architecture) -> HostSpec {
+        var spec = self
+        spec.task?.target = task?.target?.on(architecture)
+        spec.desired = desired?.on(architecture)
+        return spec
+    }
+
     /// Whether the cluster is known to exist. After the pivot, the task's parameters say so. Before it, the only
     /// evidence is this host's own status: it has finished the task, or refused an earlier attempt.
     private static func reportsInitializedCluster(_ machine: HostMachine) -> Bool {

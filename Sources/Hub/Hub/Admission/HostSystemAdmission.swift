@@ -25,8 +25,8 @@ struct HostSystemAdmission: AdmissionPlugin {
         if system != old {
             try request.definition.requireValid(request.object, old: request.old)
             if let problem = try await problem(of: system, on: host) { throw request.invalid([problem]) }
-            system.image = try await image(of: system, request)
-            if let quarantine = try await client.quarantine(of: system.image ?? "", in: host.namespace) {
+            system.image = try await image(of: system, for: host.inventory.architecture, request)
+            if let quarantine = try await client.quarantine(of: [system.image ?? ""], in: host.namespace) {
                 let detail = "\(quarantine.message); \(quarantine.remedy)"
                 throw request.invalid([.invalid("spec.system", .string(system.title), detail)])
             }
@@ -47,7 +47,9 @@ struct HostSystemAdmission: AdmissionPlugin {
             "spec.system", "the host belongs to the EdgeCluster \(name), whose profile sets its system; change that")
     }
 
-    private func image(of system: HostSystem, _ request: AdmissionRequest) async throws -> String {
+    private func image(
+        of system: HostSystem, for architecture: Architecture?, _ request: AdmissionRequest
+    ) async throws -> String {
         func invalid(_ detail: String) -> StatusError {
             request.invalid([.invalid("spec.system", .string(system.title), detail)])
         }
@@ -62,8 +64,9 @@ struct HostSystemAdmission: AdmissionPlugin {
                     ? "the project has no operating-system pack of that name; see `corbel pack list`"
                     : "the pack has no such version, only \(versions)")
         }
-        guard let uri = ProfileResolver.systemImage(of: pack), let reference = ImageReference(uri) else {
-            throw invalid("options.system.uri in the pack's own values must name an image, without macros")
+        let key = architecture == .arm64 ? "arm64Uri" : "uri"
+        guard let uri = ProfileResolver.systemImage(of: pack, key: key), let reference = ImageReference(uri) else {
+            throw invalid("options.system.\(key) in the pack's own values must name an image, without macros")
         }
         guard let digest = try await digest(of: reference, in: project) else {
             throw invalid("the project has no system image \(uri); add it with `corbel image push`")

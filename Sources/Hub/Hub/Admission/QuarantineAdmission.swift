@@ -15,7 +15,7 @@ struct QuarantineAdmission: AdmissionPlugin {
             let field = Self.field(starting: update, old: ClusterUpdate(old)), !update.repavedHosts.isEmpty,
             let target = try await client.find(
                 ClusterRevision.self, namespace: update.namespace, name: update.toRevision),
-            let quarantine = try await client.quarantine(of: target.osImage, in: update.namespace)
+            let quarantine = try await client.quarantine(of: target.systemImages, in: update.namespace)
         else { return request.object }
         throw request.invalid([.forbidden(field, "\(quarantine.message); \(quarantine.remedy)")])
     }
@@ -29,8 +29,8 @@ struct QuarantineAdmission: AdmissionPlugin {
 }
 
 extension ResourceClient {
-    /// Returns the quarantine of a system image in a project; `nil` if it may be installed.
-    func quarantine(of image: String, in namespace: String) async throws -> ImageQuarantine? {
-        try await list(ImageQuarantine.self, namespace: namespace).first { $0.blocks(image) }
+    /// Returns the quarantine of one of these system images in a project; `nil` if all may be installed.
+    func quarantine(of images: [String], in namespace: String) async throws -> ImageQuarantine? {
+        try await list(ImageQuarantine.self, namespace: namespace).first { images.contains(where: $0.blocks) }
     }
 }

@@ -25,18 +25,32 @@ struct ContentChecker: Sendable {
         var check = objects.result(after: verdicts.map { DryRunVerdict(json: $0) })
         let missing = try await missingImages(of: target, from: running)
         if !missing.isEmpty { check.findings.append(Self.finding(missing: missing, of: cluster)) }
+        check.findings += try await missingARM64Images(of: target)
         return check
+    }
+
+    /// Only warns, since the cluster may have no ARM64 host.
+    private func missingARM64Images(of target: ClusterRevision) async throws -> [PreflightFinding] {
+        var findings: [PreflightFinding] = []
+        for case let image? in [target.arm64OSImage, target.arm64KubernetesImage] {
+            guard try await registry.size(ofImage: image, in: target.namespace) == nil else { continue }
+            findings.append(
+                PreflightFinding(
+                    .warns, .platformMismatch, message: "the hub lacks \(image), which ARM64 hosts need",
+                    remedy: "push it with `corbel image push`"))
+        }
+        return findings
     }
 
     /// Returns the finding for a plan with a new, quarantined system image. A forecast would keep it after the release.
     func quarantineFinding(_ target: ClusterRevision, of cluster: EdgeCluster) async throws -> PreflightFinding? {
-        guard let quarantine = try await client.quarantine(of: target.osImage, in: cluster.namespace) else {
+        guard let quarantine = try await client.quarantine(of: target.systemImages, in: cluster.namespace) else {
             return nil
         }
-        let image = try await running(in: cluster)?.osImage
-        guard image != target.osImage else { return nil }
+        let images = try await running(in: cluster)?.systemImages
+        guard images != target.systemImages else { return nil }
         return PreflightFinding(
-            image == nil ? .risks : .blocks, .imageQuarantined, message: quarantine.message, remedy: quarantine.remedy)
+            images == nil ? .risks : .blocks, .imageQuarantined, message: quarantine.message, remedy: quarantine.remedy)
     }
 
     /// Requests the report of a site's workloads.
@@ -54,10 +68,12 @@ struct ContentChecker: Sendable {
 
     /// Returns the container images that a revision adds and the registry lacks, sorted.
     func missingImages(of target: ClusterRevision, from running: ClusterRevision?) async throws -> [String] {
-        let added = Set(target.layers.flatMap(\.images)).subtracting(running?.layers.flatMap(\.images) ?? [])
+        let known = running?.architectures == target.architectures ? running : nil
+        let added = Set(target.layers.flatMap(\.images)).subtracting(known?.layers.flatMap(\.images) ?? [])
+        let platforms = target.architectures.map(\.platform)
         var missing: [String] = []
         for image in added.sorted() {
-            if try await lacks(image, in: target.namespace) { missing.append(image) }
+            if try await lacks(image, for: platforms, in: target.namespace) { missing.append(image) }
         }
         return missing
     }
@@ -72,9 +88,13 @@ struct ContentChecker: Sendable {
         }
     }
 
-    private func lacks(_ name: String, in project: String) async throws -> Bool {
+    private func lacks(_ name: String, for platforms: [String], in project: String) async throws -> Bool {
         guard let image = ImageReference(name), let repository = image.mirror(in: project) else { return true }
-        return try await registry.manifest(image.manifest, in: repository) == nil
+        guard let root = try await registry.manifest(image.manifest, in: repository) else { return true }
+        for entry in root.manifests where entry.isFor(platforms) {
+            if try await registry.manifest(.digest(entry.digest), in: repository) == nil { return true }
+        }
+        return false
     }
 
     private static func finding(missing images: [String], of cluster: EdgeCluster) -> PreflightFinding {

@@ -62,9 +62,9 @@ final class HostContent: Sendable {
         let machine = try await client.find(
             HostMachine.self, namespace: host.namespace, name: ObjectName.machine(host.name, of: cluster.name))
         let target = machine?.hostName == host.name ? machine?.task?.target : nil
-        if target?.osDigest == name || target?.kubernetesDigest == name { return true }
+        if target?.hasImage(name) == true { return true }
         let isUsed = try await history(of: cluster, for: edgeHost) { revision in
-            if ImageDigest.of(reference: revision.osImage) == name || revision.kubernetesDigest == name { return true }
+            if revision.hostState.hasImage(name) { return true }
             if revision.hasLayerContent(name) { return cluster.isOfControlPlane(host.name) }
             return try await images(of: revision, contain: requested)
         }
@@ -136,4 +136,10 @@ final class HostContent: Sendable {
 
 extension ClusterRevision {
     fileprivate func hasLayerContent(_ digest: String) -> Bool { layerContents.contains { $0.digest == digest } }
+}
+
+extension HostState {
+    fileprivate func hasImage(_ digest: String) -> Bool {
+        hasSystem(digest) || variants.contains { $0.kubernetesDigest == digest }
+    }
 }

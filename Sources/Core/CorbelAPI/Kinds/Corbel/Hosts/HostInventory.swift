@@ -1,6 +1,7 @@
 /// The resources of a host: `EdgeHost.status.inventory`. The agent omits what it cannot determine.
 public struct HostInventory: NestedObject {
     public final class Fields: Sendable {
+        public let architecture = Field<Architecture?>("architecture", "The architecture of the processors.")
         public let processors = Field<Int?>("processors", "The number of logical processors.")
         public let memoryBytes = Field<Int64?>("memoryBytes", "The size of the memory in bytes.")
         public let slotBytes = Field<Int64?>(

@@ -19,11 +19,15 @@ public struct ClusterRevision: TypedResource, JSONView {
         public let kubernetesImage = Field<String?>(
             "spec.kubernetesImage",
             "The resolved value of `options.kubernetes.uri`. Absent if the operating system contains Kubernetes.")
+        public let arm64KubernetesImage = Field<String?>(
+            "spec.arm64KubernetesImage", "The resolved value of `options.kubernetes.arm64Uri`, for ARM64 hosts.")
         private let os = FieldSchema("spec.os", "The operating system.", .required)
         public let osPack = Field<String>("spec.os.pack", "The name of the operating-system pack.", .required)
         public let osVersion = Field<String>("spec.os.version", "The version of the operating-system pack.", .required)
         public let osImage = Field<String>(
             "spec.os.image", "The image: the resolved value of `options.system.uri`.", .required)
+        public let arm64OSImage = Field<String?>(
+            "spec.os.arm64Image", "The resolved value of `options.system.arm64Uri`, for ARM64 hosts.")
         public let imageInputs = Field<[String]>(
             "spec.os.imageInputs",
             "All direct and indirect inputs of `options.system.uri`: `pack.PACK.PATH`, `var.NAME` or `system.NAME`.")
@@ -74,6 +78,21 @@ public struct ClusterRevision: TypedResource, JSONView {
 
     /// The digest of the Kubernetes image; `nil` without one.
     public var kubernetesDigest: String? { self.kubernetesImage.flatMap { ImageDigest.of(reference: $0) } }
+
+    /// The system images of all architectures.
+    public var systemImages: [String] { [self.osImage, self.arm64OSImage].compactMap { $0 } }
+
+    /// The Kubernetes images of all architectures.
+    public var kubernetesImages: [String] { [self.kubernetesImage, self.arm64KubernetesImage].compactMap { $0 } }
+
+    /// The architectures that the revision has all images for. An image that is named for both is one for ARM64.
+    public var architectures: [Architecture] {
+        var pairs: [(image: String, arm64: String?)] = [(self.osImage, self.arm64OSImage)]
+        if let image = self.kubernetesImage { pairs.append((image, self.arm64KubernetesImage)) }
+        return Architecture.allCases.filter { architecture in
+            pairs.allSatisfy { architecture == .arm64 ? $0.arm64 != nil : $0.arm64 != $0.image }
+        }
+    }
 
     /// The effective values of the operating-system layer.
     public var osValues: JSONValue { layer(.os)?.values ?? [:] }

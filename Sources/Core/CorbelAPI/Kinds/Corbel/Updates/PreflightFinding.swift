@@ -62,6 +62,8 @@ public struct PreflightFinding: NestedObject {
         case kubernetesImageMissing = "KubernetesImageMissing"
         /// The system image is quarantined in the project.
         case imageQuarantined = "ImageQuarantined"
+        /// The profile does not suit a host's architecture, or the way in which its agent is installed.
+        case platformMismatch = "PlatformMismatch"
         /// The image does not fit into a host's slot, or into its space for downloads.
         case diskTooSmall = "DiskTooSmall"
         /// A host's disk is almost full.

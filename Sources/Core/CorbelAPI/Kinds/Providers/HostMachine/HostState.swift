@@ -11,6 +11,9 @@ public struct HostState: NestedObject {
         public let kubernetesImage = Field<String?>(
             "kubernetesImage",
             "The Kubernetes image: a reference with a digest. Absent if the operating system contains Kubernetes.")
+        public let arm64OSImage = Field<String?>("arm64OSImage", "What an ARM64 host takes as `osImage`.")
+        public let arm64KubernetesImage = Field<String?>(
+            "arm64KubernetesImage", "What an ARM64 host takes as `kubernetesImage`.")
     }
 
     public static let fields = Fields()
@@ -32,4 +35,22 @@ public struct HostState: NestedObject {
 
     /// The digest of the Kubernetes image; `nil` without one.
     public var kubernetesDigest: String? { self.kubernetesImage.flatMap { ImageDigest.of(reference: $0) } }
+
+    /// Returns the state with the images of one architecture. All hosts get the same target, and select their own.
+    public func on(_ architecture: Architecture) -> HostState {
+        guard architecture == .arm64 else { return self }
+        var state = self
+        if let image = self.arm64OSImage {
+            state.osImage = image
+            state.osDigest = ImageDigest.of(reference: image) ?? ""
+        }
+        if let image = self.arm64KubernetesImage { state.kubernetesImage = image }
+        return state
+    }
+
+    /// The state on each architecture.
+    public var variants: [HostState] { Architecture.allCases.map { on($0) } }
+
+    /// Whether a digest is that of the system image of any architecture.
+    public func hasSystem(_ digest: String) -> Bool { digest == self.osDigest || digest == on(.arm64).osDigest }
 }
