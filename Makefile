@@ -174,6 +174,7 @@ browser-test: lab tools browser
 .PHONY: vm-test
 vm-test: packages $(PYTHONS)/Machines/installed
 	@$(MAKE) install-packages PACKAGES='binutils debian-archive-keyring mmdebstrap ovmf qemu-system-x86 qemu-utils seabios'
+	@$(MAKE) install-packages PACKAGES='qemu-efi-aarch64 qemu-system-arm'
 	for program in $(PROGRAMS); do swift build --product "$$program"; done
 	$(AS_ROOT) $(PYTHONS)/Machines/bin/python -B -m pytest Tests/Machines -k '$(ONLY)'
 
@@ -415,8 +416,8 @@ packages:
 	command -v cpio > /dev/null || missing+=(cpio); \
 	[ -e /usr/sbin/mkfs.vfat ] || missing+=(dosfstools); \
 	[ -e /usr/sbin/debugfs ] || missing+=(e2fsprogs); \
-	[ -e /usr/lib/grub/i386-pc ] || missing+=(grub-pc-bin); \
-	[ -e /usr/lib/grub/x86_64-efi ] || missing+=(grub-efi-amd64-bin); \
+	[ -e /usr/lib/grub/i386-pc ] || [ "$$(uname -m)" != x86_64 ] || missing+=(grub-pc-bin); \
+	[ -e "/usr/lib/grub/$$(uname -m | sed s/aarch64/arm64/)-efi" ] || missing+=("grub-efi-$$(dpkg --print-architecture)-bin"); \
 	command -v mksquashfs > /dev/null || missing+=(squashfs-tools); \
 	[ $${#missing[@]} -gt 0 ] || exit 0; \
 	policy=/usr/sbin/policy-rc.d; \

@@ -37,7 +37,7 @@ def build(corbel: str, agent: Path, directory: Path, suites: list[str]) -> set[s
     root, image = directory / "root", directory / "image"
     directory.mkdir()
     rows = [line.split() for line in PACKAGE_LIST.read_text().splitlines() if line and not line.startswith("#")]
-    included = ",".join(package for package, group in rows if group in GROUPS)
+    included = ",".join(package for package, group in rows if group in GROUPS).replace("ARCH", "amd64")
     run("mmdebstrap", "--quiet", "--variant=minbase", f"--include={included}", RELEASE, root, *apt_sources(suites))
     packages = versions(root)
     run(corbel, "image", "build", "--from", root, "--name", "system", "--version", f"1.0.{len(suites)}",

@@ -16,7 +16,7 @@ import urllib.request
 from pathlib import Path
 
 from .cache import CACHE, cached, sha256
-from .shell import LabError, run
+from .shell import ARCHITECTURE, LabError, run
 
 KUBERNETES = os.environ.get("CORBEL_KUBERNETES") or "1.33.4"
 NEXT_KUBERNETES = "1.34.3"
@@ -44,7 +44,8 @@ def kubernetes(version: str = KUBERNETES) -> Path:
             _install_from_conda(packages, KUBERNETES_PROGRAMS, directory)
             return
         for name in KUBERNETES_PROGRAMS:
-            _download_verified(f"{mirror or KUBERNETES_RELEASES}/v{version}/bin/linux/amd64/{name}", directory / name)
+            url = f"{mirror or KUBERNETES_RELEASES}/v{version}/bin/linux/{ARCHITECTURE}/{name}"
+            _download_verified(url, directory / name)
             (directory / name).chmod(0o755)
 
     return cached(CACHE / "programs" / f"kubernetes-{version}", build)
@@ -57,7 +58,7 @@ def coredns() -> Path:
         if not mirror and shutil.which("micromamba"):
             _install_from_conda([f"coredns=={CONDA_COREDNS}"], ["coredns"], directory)
             return
-        archive = directory / f"coredns_{COREDNS}_linux_amd64.tgz"
+        archive = directory / f"coredns_{COREDNS}_linux_{ARCHITECTURE}.tgz"
         _download_verified(f"{mirror or COREDNS_RELEASES}/v{COREDNS}/{archive.name}", archive)
         with tarfile.open(archive) as tar:
             (directory / "coredns").write_bytes(tar.extractfile("coredns").read())
@@ -74,11 +75,11 @@ def helm() -> Path:
         if not mirror and shutil.which("micromamba"):
             _install_from_conda([f"kubernetes-helm=={HELM}"], ["helm"], directory, with_licenses=True)
             return
-        archive = directory / f"helm-v{HELM}-linux-amd64.tar.gz"
+        archive = directory / f"helm-v{HELM}-linux-{ARCHITECTURE}.tar.gz"
         _download_verified(f"{mirror or HELM_RELEASES}/{archive.name}", archive)
         with tarfile.open(archive) as tar:
             for name in ["helm", "LICENSE"]:
-                (directory / name).write_bytes(tar.extractfile(f"linux-amd64/{name}").read())
+                (directory / name).write_bytes(tar.extractfile(f"linux-{ARCHITECTURE}/{name}").read())
         (directory / "helm").chmod(0o755)
         archive.unlink()
 
@@ -96,7 +97,7 @@ def etcd() -> Path:
     return cached(CACHE / "programs/etcd", build)
 
 
-def unpack_debian(suite: str, packages: list[str], root: Path, dependencies: bool):
+def unpack_debian(suite: str, packages: list[str], root: Path, dependencies: bool, architecture: str = ARCHITECTURE):
     """Unpacks packages of a Debian release into `root`, without running their scripts.
 
     apt verifies the signatures. It uses the machine's proxy settings, but has its own sources, lists and state."""
@@ -111,7 +112,7 @@ def unpack_debian(suite: str, packages: list[str], root: Path, dependencies: boo
             "Dir::Etc::SourceList": state / "sources.list", "Dir::Etc::SourceParts": state / "empty",
             "Dir::Etc::Preferences": state / "status", "Dir::Etc::PreferencesParts": state / "empty",
             "Acquire::Languages": "none", "Acquire::Retries": 3, "APT::Install-Recommends": "false",
-            "APT::Sandbox::User": "root",
+            "APT::Sandbox::User": "root", "APT::Architecture": architecture,
         }
         # The machine's hooks would update its own caches.
         (state / "apt.conf").write_text(

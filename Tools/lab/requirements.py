@@ -33,7 +33,7 @@ def _identity():
     if os.geteuid() != 0:
         yield "hosts are namespaces, which only root may create. Run the command with sudo"
     if platform.machine() != "x86_64":
-        yield f"the processor is {platform.machine()}, but Corbel's systems are for x86_64"
+        yield f"the processor is {platform.machine()}, but the lab's container images are for x86_64"
 
 
 def _memory():

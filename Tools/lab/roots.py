@@ -11,7 +11,7 @@ import sys
 from pathlib import Path
 
 from .cache import CACHE
-from .shell import PROJECT, LabError, run
+from .shell import ARCHITECTURE, PROJECT, LabError, run
 
 RECIPES = PROJECT / "packaging/recipes"
 # The suites and the groups of packages of the roots that only tests use. The lab's hosts run on this machine's kernel,
@@ -32,7 +32,8 @@ def bootstrap_command(recipe: str) -> list[str]:
     if recipe not in recipes:
         raise LabError(f"there is no Debian recipe {recipe!r}. Choose from: {', '.join(sorted(recipes))}")
     suite, groups = recipes[recipe]
-    packages = re.findall(rf"^([^#\s]+) +(?:{groups})$", (RECIPES / "debian-packages").read_text(), re.MULTILINE)
+    listed = (RECIPES / "debian-packages").read_text().replace("ARCH", ARCHITECTURE)
+    packages = re.findall(rf"^([^#\s]+) +(?:{groups})$", listed, re.MULTILINE)
     return ["mmdebstrap", "--variant=minbase", "--components=main,non-free-firmware", "--include=" + ",".join(packages),
             *[f"--dpkgopt=path-exclude={pattern}" for pattern in EXCLUDED],
             "--aptopt=Apt::Install-Recommends false", suite]

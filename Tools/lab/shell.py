@@ -1,12 +1,15 @@
 """Runs commands without printing anything, since the terminal shows a checklist."""
 
 import os
+import platform
 import shlex
 import subprocess
 from pathlib import Path
 
 PROJECT = Path(__file__).resolve().parents[2]
 CORBEL = Path(os.environ.get("CORBEL", PROJECT / ".build/debug/corbel")).absolute()
+# Of this machine, as Debian and Go name it.
+ARCHITECTURE = "arm64" if platform.machine() == "aarch64" else "amd64"
 # How many lines of a failed command's output an error contains.
 TAIL = 20
 

@@ -6,5 +6,6 @@ COPY debian-packages /usr/share/corbel/
 RUN sed -i 's/^Components: main$/& non-free-firmware/' /etc/apt/sources.list.d/debian.sources \
     && apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
-        $(grep -E "^[^#].* ($PACKAGE_GROUPS)\$" /usr/share/corbel/debian-packages | cut -d ' ' -f 1) \
+        $(grep -E "^[^#].* ($PACKAGE_GROUPS)\$" /usr/share/corbel/debian-packages | cut -d ' ' -f 1 \
+            | sed "s/ARCH/$(dpkg --print-architecture)/") \
     && rm -r /var/lib/apt/lists/*

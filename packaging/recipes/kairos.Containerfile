@@ -1,6 +1,7 @@
 # A Kairos core image, which has systemd, a kernel and dracut, for the hosts of a cluster. `corbel image build` makes an
 # initrd without immucore and masks Kairos' units, since Corbel mounts the disk, runs the stages and upgrades the host.
-ARG BASE=quay.io/kairos/ubuntu:24.04-core-amd64-generic-v3.5.0
+ARG TARGETARCH
+ARG BASE=quay.io/kairos/ubuntu:24.04-core-${TARGETARCH}-generic-v3.5.0
 FROM $BASE
 ARG PACKAGE_GROUPS="base|kubernetes|dns"
 COPY debian-packages /usr/share/corbel/

@@ -28,6 +28,9 @@ public struct BootArea: Sendable {
 
     init(bytes: [UInt8]) { self.bytes = bytes }
 
+    /// Creates the area of a machine without a BIOS.
+    public init(fileSystem: [UInt8]) { bytes = [UInt8].zeros(Int(DiskLayout.boot.lowerBound)) + fileSystem }
+
     /// Does what `grub-install` does, but that needs a device and its partitions.
     ///
     /// - Parameters:

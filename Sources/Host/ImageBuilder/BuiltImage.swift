@@ -17,6 +17,7 @@ public struct BuiltImage: Sendable {
     public var pack: Pack {
         var pack = Pack(of: header)
         pack.values = "options:\n  \(header.kind.rawValue):\n    uri: \(uri)\n"
+        if header.isForARM64 { pack.values += "    arm64Uri: \(uri)\n" }
         if header.kind == .system { pack.kubernetesVersions = ownKubernetes.map { [$0] } ?? [] }
         return pack
     }
@@ -29,5 +30,24 @@ extension Pack {
         self.packName = header.name
         self.version = header.version
         self.layer = header.kind == .system ? .os : .k8s
+    }
+
+    /// Returns the pack of a build with the image of the other architecture added; `nil` if it has an image for that
+    /// one, or if its values do not start as a build writes them.
+    public func adding(_ uri: String, of header: ImageHeader) -> Pack? {
+        var lines = self.values.split(separator: "\n", omittingEmptySubsequences: false).map(String.init)
+        let (key, arm64Key) = ("    uri: ", "    arm64Uri: ")
+        guard lines.count > 3, lines.starts(with: ["options:", "  \(header.kind.rawValue):"]), lines[2].hasPrefix(key)
+        else { return nil }
+        if header.isForARM64 {
+            guard !lines.contains(where: { $0.hasPrefix(arm64Key) }) else { return nil }
+            lines.insert(arm64Key + uri, at: 3)
+        } else {
+            guard lines[3] == "\(arm64Key)\(lines[2].dropFirst(key.count))" else { return nil }
+            lines[2] = key + uri
+        }
+        var pack = self
+        pack.values = lines.joined(separator: "\n")
+        return pack
     }
 }

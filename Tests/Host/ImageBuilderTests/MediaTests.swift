@@ -3,6 +3,7 @@ import Effects
 import EffectsLinux
 import HostDisk
 import ImageFormat
+import OCI
 import PKI
 import TestSupport
 import Testing
@@ -58,6 +59,22 @@ private struct Workshop {
 
 @Suite("Disks and installers")
 struct MediaTests {
+    @Test("Builds for two architectures make the same pack in either order, and neither is added twice")
+    func joinsPacks() {
+        let images = ["amd64", "arm64"].map { name in
+            BuiltImage(
+                header: ImageHeader(kind: .system, name: "os", version: "1.0.0", architecture: name),
+                digest: Digest(of: Array(name.utf8)))
+        }
+        let values = "options:\n  system:\n    uri: \(images[0].uri)\n    arm64Uri: \(images[1].uri)\n"
+        for (first, second) in zip(images, images.reversed()) {
+            let joined = first.pack.adding(second.uri, of: second.header)
+            #expect(joined?.values == values)
+            #expect(first.pack.adding("x", of: first.header) == nil)
+            #expect(joined?.adding("x", of: second.header) == nil)
+        }
+    }
+
     @Test("Standard tools find the partitions, the boot files, the system and the data on a disk")
     func disk() async throws {
         try await Workshop.with { workshop in

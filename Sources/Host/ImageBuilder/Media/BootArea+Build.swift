@@ -1,8 +1,9 @@
+import CorbelAPI
 import Effects
 import HostDisk
 
 extension BootArea {
-    /// The programs that ``build(in:tools:files:)`` runs.
+    /// The programs that ``build(for:in:tools:files:)`` runs.
     static let programs = ["grub-mkimage", "mkfs.vfat", "mmd", "mcopy"]
 
     private static let grubDirectory = "/usr/lib/grub"
@@ -12,14 +13,17 @@ extension BootArea {
         "regexp", "echo", "linux", "boot", "probe", "sleep", "reboot", "halt", "ls", "cat", "minicmd",
     ]
 
-    /// Builds GRUB for BIOS and for UEFI from the files of this machine, and the EFI system partition.
-    static func build(in scratch: String, tools: RequiredTools, files: any FileStore) async throws -> BootArea {
+    /// Builds GRUB for UEFI, and on x86-64 for BIOS, from the files of this machine, and the EFI system partition.
+    static func build(
+        for architecture: Architecture, in scratch: String, tools: RequiredTools, files: any FileStore
+    ) async throws -> BootArea {
+        let isARM = architecture == .arm64
         func grub(for target: String, with module: String) async throws -> [UInt8] {
             guard try await files.exists("\(grubDirectory)/\(target)/kernel.img") else {
                 throw EffectError(
                     .notFound,
-                    "this machine lacks GRUB for \(target). On Debian or Ubuntu, run: apt-get install grub-pc-bin "
-                        + "grub-efi-amd64-bin")
+                    "this machine lacks GRUB for \(target). On Debian or Ubuntu, run: apt-get install "
+                        + (isARM ? "grub-efi-arm64-bin:arm64" : "grub-pc-bin grub-efi-amd64-bin"))
             }
             let path = "\(scratch)/\(target)"
             try await tools.run("grub-mkimage", ["-O", target, "-p", "(,gpt1)/corbel", "-o", path, module] + modules)
@@ -28,8 +32,8 @@ extension BootArea {
         }
         var content = environmentFiles.map { (path: "corbel/\($0.key)", bytes: $0.value) }.sorted { $0.path < $1.path }
         content.append(("corbel/grub.cfg", PackageResources.grub_cfg))
-        content.append(("EFI/BOOT/BOOTX64.EFI", try await grub(for: "x86_64-efi", with: "all_video")))
-        let core = try await grub(for: "i386-pc", with: "biosdisk")
+        let (loader, target) = isARM ? ("BOOTAA64", "arm64-efi") : ("BOOTX64", "x86_64-efi")
+        content.append(("EFI/BOOT/\(loader).EFI", try await grub(for: target, with: "all_video")))
 
         let partition = "\(scratch)/boot.fat"
         let kibibytes = "\(DiskLayout.boot.count / 1024)"
@@ -41,8 +45,11 @@ extension BootArea {
         }
         try await mtools("mmd", ["::/EFI", "::/EFI/BOOT", "::/corbel"])
         for (path, bytes) in content { try await mtools("mcopy", ["-", "::/\(path)"], input: bytes) }
+        let fileSystem = try await files.read(partition, at: 0, count: fileSystemPrefix)
+        if isARM { return BootArea(fileSystem: fileSystem) }
+        let core = try await grub(for: "i386-pc", with: "biosdisk")
         return try BootArea(
             firstSector: try await files.read("\(grubDirectory)/i386-pc/boot.img", limit: DiskLayout.sectorSize),
-            core: core, fileSystem: try await files.read(partition, at: 0, count: fileSystemPrefix))
+            core: core, fileSystem: fileSystem)
     }
 }

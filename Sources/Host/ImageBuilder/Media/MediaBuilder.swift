@@ -133,7 +133,8 @@ public struct MediaBuilder: Sendable {
     private func content(of host: Host, slotSize: Int64, scratch: String) async throws -> DiskContent {
         progress("checking \(host.system)")
         let image = try await ImageFile.read(at: host.system, files: files)
-        try image.header.require(kind: .system, architecture: "amd64")
+        let architecture = Architecture(rawValue: image.header.architecture) ?? .local
+        try image.header.require(kind: .system, architecture: architecture.rawValue)
         try DiskLayout.check(slotSize: slotSize, imageSize: image.size)
         try image.verify(trusting: [image.signerKey].compactMap(\.self))
         try await image.verifyContent()
@@ -150,7 +151,8 @@ public struct MediaBuilder: Sendable {
         return DiskContent(
             systemPath: host.system,
             system: SlotImage(version: image.header.version, digest: hash.prefixed, byteCount: image.size),
-            bootArea: try await BootArea.build(in: scratch, tools: tools, files: files), trustedKeys: keys,
+            bootArea: try await BootArea.build(for: architecture, in: scratch, tools: tools, files: files),
+            trustedKeys: keys,
             userData: host.userData)
     }
 

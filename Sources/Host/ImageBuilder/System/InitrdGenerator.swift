@@ -1,3 +1,5 @@
+import CorbelAPI
+
 /// The program with which a system makes its initrd.
 ///
 /// The initrd that an image comes with may suit only the machine that built it, or mount the root in another way. The
@@ -11,7 +13,8 @@ enum InitrdGenerator: String, CaseIterable {
     private static let path = "/boot/initrd.img"
     /// The modules that every initrd has. An installer needs the first four. The last two find the watchdog of
     /// Intel's chipsets.
-    static let modules = ["squashfs", "loop", "isofs", "sr_mod", "lpc_ich", "i2c_i801"]
+    static let modules: [String] =
+        ["squashfs", "loop", "isofs", "sr_mod"] + (Architecture.local == .amd64 ? ["lpc_ich", "i2c_i801"] : [])
 
     private static let hook = """
         #!/bin/sh

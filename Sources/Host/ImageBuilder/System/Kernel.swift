@@ -9,7 +9,11 @@ struct Kernel: Equatable {
         let releases = try await tree.names(in: "/lib/modules")
         for release in releases.sorted(by: { numbers(in: $1).lexicographicallyPrecedes(numbers(in: $0)) }) {
             guard try await mountsSlots(release, in: tree) else { continue }
-            for path in ["/boot/vmlinuz-\(release)", "/lib/modules/\(release)/vmlinuz"] where try await tree.has(path) {
+            // openSUSE has the second name on ARM64.
+            let paths: [String] = ["vmlinuz", "Image"].flatMap {
+                ["/boot/\($0)-\(release)", "/lib/modules/\(release)/\($0)"]
+            }
+            for path in paths where try await tree.has(path) {
                 return Kernel(release: release, path: path)
             }
         }

@@ -1,3 +1,4 @@
+import CorbelAPI
 import Effects
 
 /// A package that a system needs, with the files by which it is recognized.
@@ -54,7 +55,8 @@ struct SystemRequirement: Sendable {
     ]
 
     static let kernel = Self(
-        ["a kernel with SquashFS and OverlayFS"], apt: "linux-image-amd64", zypper: "kernel-default")
+        ["a kernel with SquashFS and OverlayFS"], apt: "linux-image-\(Architecture.local.rawValue)",
+        zypper: "kernel-default")
     static let initrd = Self(["mkinitramfs or dracut"], apt: "initramfs-tools", zypper: "dracut")
 
     /// Returns the requirements that a tree does not meet, each with only the parts that are missing.

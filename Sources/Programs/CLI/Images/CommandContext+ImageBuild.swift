@@ -63,7 +63,9 @@ extension CommandContext {
 
     private func checkIsNew(_ header: ImageHeader, at connection: Connection) async throws {
         let (client, name) = (try await connection.discovering().client, Pack(of: header).name)
-        guard try await client.find(Pack.self, namespace: connection.namespace, name: name) != nil else { return }
+        guard let pack = try await client.find(Pack.self, namespace: connection.namespace, name: name),
+            pack.adding(header.reference, of: header) == nil
+        else { return }
         throw UserFacingError(
             "the pack \(header.name) \(header.version) exists already",
             hint: "build a new version; or pass --no-push, and apply the pack yourself, which updates its clusters")
@@ -74,6 +76,13 @@ extension CommandContext {
         var pack = image.pack
         pack.namespace = connection.namespace
         let client = try await connection.discovering().client
+        let existing = try await client.find(Pack.self, namespace: pack.namespace, name: pack.name)
+        if let joined = existing?.adding(image.uri, of: image.header) {
+            pack.spec = joined.spec
+            _ = try await client.apply(Unstructured(pack), by: ObjectApplier.fieldManager, force: true)
+            progress.event("pack.\(APIGroup.corbel)/\(pack.name) now has an image for \(image.header.architecture) too")
+            return
+        }
         try await client.checkReplacement(by: pack, in: pack.namespace, isForced: false)
         _ = try await client.apply(Unstructured(pack), by: ObjectApplier.fieldManager, force: true)
         progress.event("pack.\(APIGroup.corbel)/\(pack.name) created")
