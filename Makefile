@@ -267,7 +267,7 @@ hub-packages:
 	version=$$(bin/corbel version --client); \
 	SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct) \
 	    packaging/build-deb bin .build/THIRD-PARTY-LICENSES "$${version##* }" dist; \
-	$(AS_ROOT) packaging/build-image dist/*.deb > "dist/$$(basename dist/*.tar.gz .tar.gz).oci.tar"
+	$(AS_ROOT) packaging/build-image dist/corbel_*.deb > "dist/$$(basename dist/*.tar.gz .tar.gz).oci.tar"
 
 .PHONY: release-test
 release-test: release

@@ -6,7 +6,7 @@ import shutil
 from pathlib import Path
 
 from .shell import CORBEL, PROJECT, LabError, run
-from .systems import System
+from .systems import System, write_plain_root
 
 MIB = 1 << 20
 SLOT_SIZE = 1024 * MIB
@@ -90,3 +90,15 @@ class Disk:
     def _mtools(self, program: str, *words, **options):
         environment = os.environ | {"MTOOLS_SKIP_CHECK": "1"}
         run(program, "-i", f"{self._grub / 'disk'}@@1M", *words, env=environment, **options)
+
+
+class PlainDisk(Disk):
+    """One writable file system with an ordinary Debian, for agent mode."""
+
+    def install(self, files: dict[str, str]):
+        (self.directory / "root").mkdir(parents=True)
+        write_plain_root(self.directory / "data", files)
+        self._create_data({})
+
+    def choose_slot(self) -> str:
+        return "-"

@@ -12,6 +12,7 @@ from pathlib import Path
 
 from . import cgroups, distribution, network, systems
 from .api import API, field, name
+from .disk import PlainDisk
 from .host import Host
 from .hub import Hub
 from .shell import LabError
@@ -70,6 +71,16 @@ class Lab:
         files["machine/etc/hostname"] = f"{host.name}\n"
         files["machine/etc/systemd/network/10-static.network"] = network.networkd_configuration(host.address)
         host.disk.create(system or systems.system(FIRST_VERSION), files)
+        host.power_on()
+        return host
+
+    def add_plain_machine(self) -> Host:
+        """Switches on a machine with an ordinary Debian, on which Corbel is not installed."""
+        host = Host(len(self.hosts) + 1, self.directory, self._groups)
+        self.hosts[host.name] = host
+        host.disk = PlainDisk(host.directory)
+        host.disk.install({"etc/hostname": "debian\n",
+                           "etc/systemd/network/10-static.network": network.networkd_configuration(host.address)})
         host.power_on()
         return host
 

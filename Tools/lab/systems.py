@@ -3,6 +3,7 @@
 import functools
 import json
 import os
+import re
 import shutil
 import tempfile
 from dataclasses import dataclass
@@ -65,6 +66,24 @@ def system(version: str, broken: bool = False, recipe: str = "lab", hub: bool = 
 def kubernetes(version: str | None = None) -> Kubernetes:
     """Returns a Kubernetes image, and builds it if any of its inputs has changed."""
     return _kubernetes(version or distribution.version())
+
+
+def write_plain_root(tree: Path, files: dict[str, str]):
+    """Writes a Debian with containerd and these files, and with Corbel's programs in /root, as after a download."""
+    run("cp", "--archive", roots.root("lab"), tree)
+    own = {file.relative_to(LAB_FILES): file.read_text() for file in LAB_FILES.rglob("*") if file.is_file()}
+    own |= {"etc/containerd/config.toml": _containerd_configuration(), "etc/hosts": "127.0.0.1 localhost\n",
+            "etc/machine-id": ""}
+    for path, text in (own | files).items():
+        _replace(tree / path, text)
+    for name, program in [("corbel", CORBEL), ("corbel-agent", _agent())]:
+        run("strip", "-o", tree / "root" / name, program)
+        for library in re.findall(r"=> /(\S+)", run("ldd", program)):
+            if not os.path.lexists(tree / library):
+                run("install", "-D", f"/{library}", tree / library)
+    (tree / "usr/lib/modules").mkdir(exist_ok=True)
+    run("ln", "-sf", "/run/systemd/resolve/stub-resolv.conf", tree / "etc/resolv.conf")
+    run("chroot", tree, "systemctl", "enable", "systemd-networkd", "systemd-resolved")
 
 
 def signing_key(name: str = "lab") -> Path:

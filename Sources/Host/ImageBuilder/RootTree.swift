@@ -141,7 +141,7 @@ struct RootTree: Sendable {
     }
 
     /// Like ``resolve(_:)``, but does not follow the last component.
-    private func location(of path: String) throws -> String {
+    func location(of path: String) throws -> String {
         let parent = Self.parent(of: path)
         return try resolve(parent) + path.dropFirst(parent.count)
     }

@@ -16,7 +16,7 @@ public enum CorbelCommands {
             name: "Host and site",
             subcommands: [
                 Host.self, Token.self, SiteKubeconfig.self, Connect.self, ForceDetachCommand.self,
-                SupportBundleCommand.self,
+                SupportBundleCommand.self, AgentModeCommand.self,
             ]),
         CommandGroup(name: "Tenant", subcommands: [TenantCommand.self, ProjectCommand.self]),
         CommandGroup(

@@ -94,7 +94,12 @@ struct AgentProcess {
         try await FileLock(directory: agent.dataDirectory).hold {
             let configuration = try await self.agent.withCurrentAddress(files: LinuxFiles(), logger: logger)
                 .withAssignedHub(files: LinuxFiles(), logger: logger)
-            let agent = Agent(configuration, effects: Self.effects(on: host), logger: logger)
+            var effects = Self.effects(on: host)
+            if try await effects.files.exists("\(configuration.dataDirectory)/\(AgentMode.markerFile)") {
+                effects.slots = UnmanagedSystem()
+                effects.bootLoader = UnmanagedSystem()
+            }
+            let agent = Agent(configuration, effects: effects, logger: logger)
             let services: [NamedService?] = [
                 NamedService.cancelling("code pages", releaseUnusedCode),
                 NamedService.signalling("agent") { try await agent.run(until: $0) },

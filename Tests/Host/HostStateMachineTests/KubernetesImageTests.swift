@@ -62,6 +62,21 @@ struct KubernetesImageTests {
         #expect(target.hasSystem(own) && !target.hasSystem(CrashWorld.oldDigest))
     }
 
+    @Test("Only a host in agent mode takes a target without a system", arguments: [true, false], [true, false])
+    func agentMode(isHost: Bool, isTarget: Bool) {
+        var world = makeWorld(.both)
+        world.behaviours[""] = .good
+        if isHost { world.slots.a?.digest = "" }
+        if isTarget {
+            world.spec.task?.target?.osImage = AgentMode.systemURI
+            world.spec.task?.target?.osDigest = ""
+        }
+        world.boot()
+        world.run()
+        #expect(world.status?.phase == (isHost == isTarget ? .done : .refused))
+        #expect(world.performed.contains("reboot") == (!isHost && !isTarget))
+    }
+
     @Test("Images are fetched before the gate, and only a new system needs a reboot", arguments: Change.allCases)
     func takesSteps(_ change: Change) {
         var world = makeWorld(change)

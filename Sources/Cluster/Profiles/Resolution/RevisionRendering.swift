@@ -44,7 +44,7 @@ struct RevisionRendering {
         content.profiles = profiles.map { RevisionProfile(name: $0.name, version: $0.version, type: $0.type) }
         content.variables = variables
         setOperatingSystem(of: &content, from: &rendered)
-        content.kubernetesImage = kubernetesImage(in: &rendered)
+        content.kubernetesImage = kubernetesImage(in: &rendered, isRequired: content.isAgentMode)
         content.arm64OSImage = arm64Image(of: .os, in: &rendered)
         content.arm64KubernetesImage = arm64Image(of: .k8s, in: &rendered)
         Self.joinStages(of: &rendered)
@@ -203,16 +203,18 @@ struct RevisionRendering {
         let hasURI = rendered[index].values[path: path] != nil
         content.osPack = pack.name
         content.osVersion = pack.version
-        content.osImage = pinImage(at: path, in: &rendered[index], index)
+        let isAgentMode = rendered[index].values[path: path]?.stringValue == AgentMode.systemURI
+        content.osImage = isAgentMode ? AgentMode.systemURI : pinImage(at: path, in: &rendered[index], index)
         let location = MacroEvaluator.Location(layer: index, field: layers[index].valuesField)
         let inputs = hasURI ? macros.evaluator.reference(pack.name, path, at: location)?.inputs ?? [] : []
         content.imageInputs = inputs.sorted()
     }
 
     /// Returns the image that the Kubernetes layer names; `nil` if it names none, and the system has to contain it.
-    private mutating func kubernetesImage(in rendered: inout [RevisionLayer]) -> String? {
+    private mutating func kubernetesImage(in rendered: inout [RevisionLayer], isRequired: Bool) -> String? {
         let path = ["options", "kubernetes", "uri"]
         guard let index = layers.firstIndex(where: { $0.layer.type == .k8s }) else { return nil }
+        if isRequired { return pinImage(at: path, in: &rendered[index], index) }
         let namesImage = rendered[index].values[path: path]?.isNull == false
         // Exactly one of the two layers brings Kubernetes.
         if let system = layers.first(where: { $0.layer.type == .os })?.pack, system.has(\.kubernetesVersions),
@@ -237,7 +239,8 @@ struct RevisionRendering {
         guard let index = layers.firstIndex(where: { $0.layer.type == type }),
             rendered[index].values[path: path]?.isNull == false
         else { return nil }
-        guard rendered[index].values["options", section, "uri"]?.stringValue != nil else {
+        guard let uri = rendered[index].values["options", section, "uri"]?.stringValue, uri != AgentMode.systemURI
+        else {
             let message = "needs an image in options.\(section).uri too: name the same one there, or set this to null"
             report(.invalidValue, index, path: path.joined(separator: "."), value: nil, message)
             return nil

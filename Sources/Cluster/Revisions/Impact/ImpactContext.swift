@@ -16,7 +16,8 @@ struct ImpactContext {
         changesKubernetesImage = old.kubernetesDigest != new.kubernetesDigest
         imageInputs = Set(old.imageInputs + new.imageInputs).sorted()
         let digest = ImageDigest.of(reference: new.osImage)
-        changesImage = digest == nil || digest != ImageDigest.of(reference: old.osImage)
+        let keepsSystem = old.isAgentMode && new.isAgentMode
+        changesImage = !keepsSystem && (digest == nil || digest != ImageDigest.of(reference: old.osImage))
         arm64System = Self.arm64Rule(FixedRule.systemURI, from: old.arm64OSImage, to: new.arm64OSImage)
         arm64Kubernetes = Self.arm64Rule(
             FixedRule.kubernetesURI, from: old.arm64KubernetesImage, to: new.arm64KubernetesImage)

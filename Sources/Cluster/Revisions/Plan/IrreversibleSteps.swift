@@ -5,7 +5,23 @@ enum IrreversibleSteps {
     static func sentences(of diff: RevisionDiff, from old: ClusterRevision?, to new: ClusterRevision) -> [String] {
         let removed = Set(diff.layers.filter { $0.change == .removed }.map { $0.name })
         let renamed = (old.map { prunedLayers(from: $0, to: new) } ?? []).filter { !removed.contains($0) }
-        return diff.layers.compactMap(sentence) + renamed.map(removal)
+        return diff.layers.compactMap(sentence) + renamed.map(removal) + agentMode(diff, isNew: old == nil, to: new)
+    }
+
+    private static func agentMode(_ diff: RevisionDiff, isNew: Bool, to new: ClusterRevision) -> [String] {
+        guard new.isAgentMode else { return [] }
+        var sentences: [String] = []
+        if isNew ? new.osValues["stages"] != nil : diff.changes.contains(where: { $0.ruleID.hasPrefix("os:stages") }) {
+            sentences.append(
+                "In agent mode, stages change the machine's own system: a rollback returns to the previous stages, "
+                    + "but does not undo what the new ones have done, not even in /etc.")
+        }
+        if diff.hostImpact == .reboot {
+            sentences.append(
+                "In agent mode, a host has no second slot: one that does not start after its reboot needs a repair "
+                    + "at the site.")
+        }
+        return sentences
     }
 
     /// Returns the layer names that disappear together with some of their objects. The diff matches layers by type or

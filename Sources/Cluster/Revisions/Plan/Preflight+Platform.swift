@@ -8,6 +8,22 @@ extension Preflight {
                 .blocks, .platformMismatch, host: host.name, message: "\(host.name) \(problem)", remedy: remedy)
         }
         guard let architecture = host.inventory.architecture else { return nil }
+        let path = host.inventory.installationPath
+        if target.isAgentMode, path == nil {
+            return finding(
+                "runs a Corbel system, but the profile is for agent mode",
+                remedy: "name a system image in options.system.uri, or use a host in agent mode")
+        }
+        if !target.isAgentMode, path != nil {
+            return finding(
+                "is in agent mode, and cannot install a system image",
+                remedy: "set options.system.uri to \(AgentMode.systemURI), or use a host with a Corbel system")
+        }
+        if target.distribution == .canonical, let path, path != AgentMode.defaultPath {
+            return finding(
+                "has a custom installation path, with which Canonical Kubernetes is not supported",
+                remedy: "remove its agent, and install it again without --path")
+        }
         if target.distribution == .canonical, architecture == .arm64 {
             return finding(
                 "is an arm64 host, on which Canonical Kubernetes is not supported",
@@ -17,6 +33,6 @@ extension Preflight {
         let key = architecture == .arm64 ? "arm64Uri" : "uri"
         return finding(
             "is an \(architecture.rawValue) host, for which the profile lacks an image",
-            remedy: "set options.system.\(key) and options.kubernetes.\(key) (docs/how-to/use-arm64-hosts.md)")
+            remedy: "set \(key) for each image in the values of its layers (docs/how-to/use-arm64-hosts.md)")
     }
 }

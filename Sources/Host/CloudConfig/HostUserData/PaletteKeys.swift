@@ -39,7 +39,7 @@ struct PaletteKeys {
             ["disablePasswordUpdate", "disableTui", "includeTui", "featureGate", "enableMultiNode"],
             "the port is the only option of the local UI"
         ),
-        (["path"], "the agent's data is in /var/lib/corbel"),
+        (["path"], "in agent mode, pass --path to `corbel agent install`"),
         (["vip"], "spec.network.controlPlaneEndpoint of the EdgeCluster decides whether there is a virtual IP"),
         (
             ["registryCredentials", "externalRegistries", "imageRedirectWebhook"],

@@ -74,7 +74,7 @@ struct HostImages: Sendable {
     private func slotContents() async -> [ImageBytes] {
         var contents: [ImageBytes] = []
         for slot in [Slot.a, .b] {
-            guard case .complete(let image)? = try? await slots.content(of: slot) else { continue }
+            guard case .complete(let image)? = try? await slots.content(of: slot), image.byteCount > 0 else { continue }
             contents.append(ImageBytes(size: image.byteCount) { try await slots.read($0, of: slot) })
         }
         return contents

@@ -61,9 +61,15 @@ struct InventoryReporter: Sendable {
     private func inventory() async throws -> HostInventory {
         var inventory = try await effects.files.hardware()
         inventory.architecture = Architecture.local
+        inventory.installationPath = await text(at: "\(record.directory)/\(AgentMode.markerFile)")
         inventory.slotBytes = try await effects.slots.inactiveSlotCapacity()
         inventory.imageRoomBytes = try await record.imageRoom() / Self.roomStep * Self.roomStep
         return inventory
+    }
+
+    private func text(at path: String) async -> String? {
+        guard let bytes = try? await effects.files.read(path, limit: 64 << 10) else { return nil }
+        return String(decoding: bytes, as: UTF8.self)
     }
 }
 

@@ -155,6 +155,8 @@ public struct FirstBoot: Sendable {
     }
 
     private func setHostName(_ name: String) async throws {
+        // The machine keeps its own name, which may differ from that of its node.
+        if try await files.exists("\(directory)/\(AgentMode.markerFile)") { return }
         let line = Array("\(name)\n".utf8)
         try await files.makeDirectory("\(directory)/machine/etc", mode: 0o755)
         try await files.writeDurably("\(directory)/machine/etc/hostname", line, mode: 0o644)

@@ -18,7 +18,8 @@ public struct SpareSlot: Sendable, Hashable {
 /// The content of a slot, according to the label that is written after everything else in the slot.
 public struct SlotContent: Sendable, Hashable {
     public var version: String
-    /// The digest of the image that the slot was written from, `sha256:` and 64 hexadecimal digits.
+    /// The digest of the image that the slot was written from, `sha256:` and 64 hexadecimal digits. It is empty
+    /// in agent mode.
     public var digest: String
     /// Whether the slot was written completely.
     public var isComplete: Bool

@@ -250,6 +250,11 @@ extension HostStateMachine {
 
     private func problem(withImageOf task: HostTask) -> String? {
         guard let target = task.target else { return missing("target", nil) }
+        let isAgentMode = world?.slots[booted]?.digest == ""
+        if target.osImage == AgentMode.systemURI {
+            return isAgentMode ? nil : "spec.task.target.osImage: this host is not in agent mode, and needs an image"
+        }
+        if isAgentMode { return "spec.task.target.osImage: must be \(AgentMode.systemURI) for a host in agent mode" }
         if !ImageDigest.isValid(target.osDigest) {
             return "spec.task.target.osDigest: \"\(target.osDigest)\" is not `sha256:` with 64 hexadecimal digits"
         }

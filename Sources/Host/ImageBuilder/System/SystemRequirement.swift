@@ -40,6 +40,14 @@ struct SystemRequirement: Sendable {
         Self(["update-ca-certificates"], apt: "ca-certificates"),
     ]
 
+    /// What a machine in agent mode needs, whose boot, disks and network are not Corbel's.
+    static let agentMode: [Self] =
+        containers + [
+            Self(["systemctl", "journalctl"], apt: "systemd"),
+            Self(["conntrack"], apt: "conntrack", zypper: "conntrack-tools"),
+        ]
+        + base.filter { !Set($0.parts).isDisjoint(with: ["xargs", "mount", "modprobe", "ip", "useradd", "unshare"]) }
+
     /// What a system with containerd needs to run pods.
     static let containers: [Self] = [
         Self(["containerd.service"], apt: "containerd"),
@@ -71,11 +79,11 @@ struct SystemRequirement: Sendable {
     }
 
     /// Returns the error that lists all that is missing, and the commands that install it.
-    static func refusal(for unmet: [Self]) -> EffectError {
+    static func refusal(for unmet: [Self], of subject: String = "the image") -> EffectError {
         func packages(_ name: (Self) -> String) -> String { Set(unmet.map(name)).sorted().joined(separator: " ") }
         return EffectError(
             .invalid,
-            "the image lacks \(unmet.flatMap(\.parts).joined(separator: ", ")). Add the packages with "
+            "\(subject) lacks \(unmet.flatMap(\.parts).joined(separator: ", ")). Add the packages with "
                 + "`apt-get install \(packages(\.apt))` or `zypper install \(packages(\.zypper))`")
     }
 

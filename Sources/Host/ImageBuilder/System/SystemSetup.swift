@@ -3,8 +3,8 @@ import Effects
 /// Turns a tree with a Linux distribution into the system of a Corbel host.
 struct SystemSetup {
     /// The line with which a file of the image takes precedence over one of ``SystemFiles/settings``.
-    private static let keepMark: Substring = "# corbel: keep"
-    private static let agentPath = "/usr/bin/corbel-agent"
+    static let keepMark: Substring = "# corbel: keep"
+    static let agentPath = "/usr/bin/corbel-agent"
     /// The programs of a local hub, each with the arguments that show whether it runs.
     static let hubPrograms = [("corbel", ["--help"]), ("helm", ["version"]), ("etcd", ["--version"])]
     private static let maskedUnits = [

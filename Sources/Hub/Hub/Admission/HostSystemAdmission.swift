@@ -40,6 +40,9 @@ struct HostSystemAdmission: AdmissionPlugin {
             return .invalid(
                 "spec.system.validateTimeout", .string(system.validateTimeout.goNotation), "must be from 1m to 24h")
         }
+        guard host.inventory.installationPath == nil else {
+            return .forbidden("spec.system", "the host is in agent mode: update its system with that system's tools")
+        }
         guard let name = host.consumerCluster else { return nil }
         let cluster = try await client.find(EdgeCluster.self, namespace: host.namespace, name: name)
         if cluster?.holdsInReserve(host.name) == true { return nil }

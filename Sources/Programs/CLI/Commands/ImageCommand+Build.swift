@@ -79,7 +79,7 @@ extension ImageCommand {
             }
         }
 
-        private static func neighbouringAgent() throws -> String {
+        static func neighbouringAgent() throws -> String {
             let directories = try CurrentExecutable.path().split(separator: "/").dropLast()
             return directories.map { "/\($0)" }.joined() + "/corbel-agent"
         }

@@ -279,7 +279,7 @@ extension CommandContext {
     }
 
     /// Reads and validates the user data of hosts, and shows its warnings.
-    fileprivate func userData(_ path: String) async throws -> JSONValue {
+    func userData(_ path: String) async throws -> JSONValue {
         let title = Self.title(of: path)
         let hint = "see docs/reference/user-data.md for the keys"
         let document: JSONValue

@@ -2,6 +2,8 @@
 public struct HostInventory: NestedObject {
     public final class Fields: Sendable {
         public let architecture = Field<Architecture?>("architecture", "The architecture of the processors.")
+        public let installationPath = Field<String?>(
+            "installationPath", "Where the agent is installed. Only a host in agent mode has it.")
         public let processors = Field<Int?>("processors", "The number of logical processors.")
         public let memoryBytes = Field<Int64?>("memoryBytes", "The size of the memory in bytes.")
         public let slotBytes = Field<Int64?>(

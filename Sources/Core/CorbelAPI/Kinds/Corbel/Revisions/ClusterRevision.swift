@@ -25,7 +25,7 @@ public struct ClusterRevision: TypedResource, JSONView {
         public let osPack = Field<String>("spec.os.pack", "The name of the operating-system pack.", .required)
         public let osVersion = Field<String>("spec.os.version", "The version of the operating-system pack.", .required)
         public let osImage = Field<String>(
-            "spec.os.image", "The image: the resolved value of `options.system.uri`.", .required)
+            "spec.os.image", "The image: the resolved value of `options.system.uri`, or `NA` in agent mode.", .required)
         public let arm64OSImage = Field<String?>(
             "spec.os.arm64Image", "The resolved value of `options.system.arm64Uri`, for ARM64 hosts.")
         public let imageInputs = Field<[String]>(
@@ -79,15 +79,18 @@ public struct ClusterRevision: TypedResource, JSONView {
     /// The digest of the Kubernetes image; `nil` without one.
     public var kubernetesDigest: String? { self.kubernetesImage.flatMap { ImageDigest.of(reference: $0) } }
 
+    /// Whether the hosts keep the operating system that they have.
+    public var isAgentMode: Bool { self.osImage == AgentMode.systemURI }
+
     /// The system images of all architectures.
-    public var systemImages: [String] { [self.osImage, self.arm64OSImage].compactMap { $0 } }
+    public var systemImages: [String] { isAgentMode ? [] : [self.osImage, self.arm64OSImage].compactMap { $0 } }
 
     /// The Kubernetes images of all architectures.
     public var kubernetesImages: [String] { [self.kubernetesImage, self.arm64KubernetesImage].compactMap { $0 } }
 
     /// The architectures that the revision has all images for. An image that is named for both is one for ARM64.
     public var architectures: [Architecture] {
-        var pairs: [(image: String, arm64: String?)] = [(self.osImage, self.arm64OSImage)]
+        var pairs: [(image: String, arm64: String?)] = isAgentMode ? [] : [(self.osImage, self.arm64OSImage)]
         if let image = self.kubernetesImage { pairs.append((image, self.arm64KubernetesImage)) }
         return Architecture.allCases.filter { architecture in
             pairs.allSatisfy { architecture == .arm64 ? $0.arm64 != nil : $0.arm64 != $0.image }
