@@ -9,6 +9,8 @@ public struct BuiltImage: Sendable {
     public let digest: Digest
     /// The version of Kubernetes in a system that has its own.
     var ownKubernetes: String?
+    /// The Linux distribution of a system.
+    var osRelease: String?
 
     /// The name with the digest, by which a layer refers to the image.
     public var uri: String { "\(header.reference)@\(digest)" }
@@ -18,6 +20,7 @@ public struct BuiltImage: Sendable {
         var pack = Pack(of: header)
         pack.values = "options:\n  \(header.kind.rawValue):\n    uri: \(uri)\n"
         if header.isForARM64 { pack.values += "    arm64Uri: \(uri)\n" }
+        pack.osRelease = osRelease
         if header.kind == .system { pack.kubernetesVersions = ownKubernetes.map { [$0] } ?? [] }
         return pack
     }

@@ -5,6 +5,29 @@ import Testing
 
 @Suite("Architectures, agent mode and the support matrix")
 struct PlatformTests {
+    @Test(
+        "A plan warns unless every part of a configuration is tested",
+        arguments: [
+            ("1.33.6", "bridge", "debian-12", Architecture.amd64, ""),
+            ("1.33.6", "bridge", "debian-12", .arm64, "(preview):"),
+            ("1.27.1", "bridge", "debian-12", .amd64, "(preview):"),
+            ("1.33.6", "tigera-operator", "ubuntu-24.04", .amd64, "(preview):"),
+            ("1.33.6", "weave", "debian-12", .amd64, "(unlisted):"),
+            ("1.33.6", "bridge", "fedora-42", .amd64, "(unlisted):"),
+        ] as [(String, String, String, Architecture, String)])
+    func support(version: String, network: String, system: String, architecture: Architecture, level: String) {
+        let fixture = RevisionFixture().with {
+            $0["k8s"].packVersion = version
+            $0["cni"].pack = network
+            $0.layers.removeAll { $0.type == .csi }
+        }
+        var host = EdgeHost(namespace: "default", name: "h1")
+        host.inventory.architecture = architecture
+        let warnings = SupportMatrix.warnings(for: fixture.revision, osRelease: system, hosts: [host, host])
+        let levels: [String] = warnings.map { String($0.message.split(separator: " ")[2]) }
+        #expect(levels.joined() == level)
+    }
+
     @Test("A host needs a profile for its architecture and its mode")
     func mismatches() {
         var host = EdgeHost(namespace: "default", name: "h1")

@@ -31,7 +31,7 @@ struct PlanInput: Sendable {
         let originRevisions = readsLayers ? try await embedded(origins.revisions) : origins.revisions
         let plan = UpdatePlan(
             from: origins.replacing(originRevisions), to: target, hosts: hosts, pools: cluster.pools.map(\.name),
-            warnings: resolved.warnings + userDataWarnings)
+            warnings: resolved.warnings + userDataWarnings + supportWarnings(for: revision))
         let update = ownUpdates.first { $0.toRevision == revision.name && ($0.phase == .aborted || !$0.isFinal) }
         return ClusterPlan(
             namespace: cluster.namespace, plan: plan, revision: revision, embeddedRevision: target,
@@ -39,6 +39,21 @@ struct PlanInput: Sendable {
             membership: MembershipChange.changes(
                 from: before.map { $0.scaled($0.pools) } ?? [], to: cluster.scaled(cluster.pools)),
             provisioning: provisioning, update: plan.hasChanges ? update : nil)
+    }
+
+    /// Returns what the change adds that is not tested. A cluster that runs it already gets no warning.
+    private func supportWarnings(for target: ClusterRevision) -> [Notice] {
+        let warnings = supportWarnings(for: target, in: cluster)
+        guard let before, let current else { return warnings }
+        let known = supportWarnings(for: current, in: before)
+        return warnings.filter { !known.contains($0) }
+    }
+
+    private func supportWarnings(for revision: ClusterRevision, in cluster: EdgeCluster) -> [Notice] {
+        let names = Set(cluster.pools.flatMap { $0.hosts })
+        let system = packs.first { $0.packName == revision.osPack && $0.version == revision.osVersion }
+        return SupportMatrix.warnings(
+            for: revision, osRelease: system?.osRelease, hosts: edgeHosts.filter { names.contains($0.name) })
     }
 
     /// What the hub needs to resolve the cluster.

@@ -62,6 +62,7 @@ struct InventoryReporter: Sendable {
         var inventory = try await effects.files.hardware()
         inventory.architecture = Architecture.local
         inventory.installationPath = await text(at: "\(record.directory)/\(AgentMode.markerFile)")
+        inventory.osRelease = OSRelease.name(in: await text(at: "/etc/os-release") ?? "")
         inventory.slotBytes = try await effects.slots.inactiveSlotCapacity()
         inventory.imageRoomBytes = try await record.imageRoom() / Self.roomStep * Self.roomStep
         return inventory

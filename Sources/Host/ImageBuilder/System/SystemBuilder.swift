@@ -1,3 +1,4 @@
+import CorbelAPI
 import Effects
 import HostDisk
 import ImageFormat
@@ -54,6 +55,7 @@ public struct SystemBuilder: Sendable {
             if let boot = contents.boot { try await makeBootable(tree, kernel: boot.kernel, with: boot.generator) }
             var image = try await writer.write(tree)
             image.ownKubernetes = kubernetes
+            image.osRelease = OSRelease.name(in: try await tree.text(of: "/etc/os-release"))
             return image
         }
     }

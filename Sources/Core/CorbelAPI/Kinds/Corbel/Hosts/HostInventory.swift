@@ -4,6 +4,7 @@ public struct HostInventory: NestedObject {
         public let architecture = Field<Architecture?>("architecture", "The architecture of the processors.")
         public let installationPath = Field<String?>(
             "installationPath", "Where the agent is installed. Only a host in agent mode has it.")
+        public let osRelease = Field<String?>("osRelease", "The booted Linux distribution, such as `debian-12`.")
         public let processors = Field<Int?>("processors", "The number of logical processors.")
         public let memoryBytes = Field<Int64?>("memoryBytes", "The size of the memory in bytes.")
         public let slotBytes = Field<Int64?>(

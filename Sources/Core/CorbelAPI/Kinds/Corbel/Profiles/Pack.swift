@@ -23,6 +23,9 @@ public struct Pack: TypedResource, JSONView {
             .count(0...128), .omitEmpty)
         public let dependencies = Field<[PackDependency]>(
             "spec.dependencies", "Constraints on the other packs of a cluster.", .count(0...128), .omitEmpty)
+        public let osRelease = Field<String?>(
+            "spec.osRelease", "The Linux distribution in a system image, such as `debian-12`, for the support matrix.",
+            .length(1...64))
         public let kubernetesVersions = Field<[String]>(
             "spec.kubernetesVersions",
             "The versions of Kubernetes that the image of an operating system contains. Clusters can use no others. "
