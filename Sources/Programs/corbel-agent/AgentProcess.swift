@@ -125,6 +125,8 @@ struct AgentProcess {
             return
         }
         let directory = json["dataDirectory"]?.stringValue ?? "/var/lib/corbel"
+        // A host in agent mode has no other system to return to.
+        if (try? await LinuxFiles().exists("\(directory)/\(AgentMode.markerFile)")) == true { return }
         await TrialRecovery(
             dataDirectory: directory, effects: effects(on: host), logger: Logger(label: "corbel-agent")
         ).rebootIfNeeded()

@@ -161,6 +161,10 @@ public struct AgentInstaller: Sendable {
     }
 
     private func configureContainers(_ installed: InstalledFiles) async throws {
+        // `kubernetes-image` sets the pause image even in a file that is kept, and kubelet writes the second one.
+        for path in ["/etc/containerd/config.toml", "/etc/systemd/logind.conf.d/99-kubelet.conf"] {
+            try await installed.record(path)
+        }
         for file in Self.settings {
             let lines = try await tree.text(of: file.path).split(separator: "\n")
             if !lines.contains(SystemSetup.keepMark) { try await installed.write(file) }
