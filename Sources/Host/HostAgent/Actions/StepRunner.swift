@@ -54,6 +54,9 @@ struct StepRunner: Sendable {
             case .writeFile(let file):
                 try await effects.files.makeDirectory(file.path.parentDirectory, mode: 0o755)
                 try await effects.files.writeDurably(file.path, file.content, mode: UInt16(file.mode))
+            case .writeKey(let file, let placeholder):
+                let text = file.text.replacing(placeholder, with: Base64.encode(effects.random.bytes(32)))
+                try await run(.writeFile(HostFile(path: file.path, text: text, mode: file.mode)))
             case .concatenate(let paths, let target):
                 var content: [UInt8] = []
                 for path in paths { content += try await effects.files.read(path, limit: 1 << 20) }

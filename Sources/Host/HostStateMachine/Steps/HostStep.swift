@@ -5,6 +5,8 @@ public struct HostStep: Sendable, Hashable {
 
     public enum Operation: Sendable, Hashable {
         case writeFile(HostFile)
+        /// Writes the file with a new random key of 256 bits, in base64, in place of a text.
+        case writeKey(HostFile, replacing: String)
         /// Concatenates the files into one that is world-readable.
         case concatenate([String], into: String)
         /// Replaces the URL of the server in a kubeconfig that is written in YAML, atomically.

@@ -1,0 +1,120 @@
+public import CorbelAPI
+import HostStateMachine
+
+/// The settings with which Kubernetes follows the CIS Kubernetes Benchmark 1.11, whichever distribution sets it up.
+///
+/// They are defaults: a value of the Kubernetes layer replaces the one of the same name. Every flag exists from
+/// Kubernetes 1.26 on. `docs/reference/hardening.md` lists the controls that are left out.
+public struct Hardening: Sendable {
+    /// A program that is configured by flags.
+    enum Component: Sendable {
+        case apiServer, controllerManager, scheduler, etcd, kubelet
+    }
+
+    /// The file with the key that encrypts Secrets, relative to ``JoinMaterialSource/directory``. As one of the
+    /// ``JoinMaterialSource/controlPlaneFiles``, it reaches joining hosts, snapshots and restored clusters.
+    public static let encryptionFile = "corbel-encryption.json"
+    /// The directory to which the API server must be able to write.
+    static let auditDirectory = "/var/log/kubernetes/audit"
+
+    /// The cipher suites of TLS 1.2 that both the benchmark and NIST SP 800-52r2 allow.
+    private static let cipherSuites = [
+        "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256", "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
+        "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384", "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384",
+    ]
+    private static let minimumTLSVersion = "VersionTLS12"
+    /// Threads count too, of which storage systems have thousands.
+    private static let processesPerPod = 16_384
+
+    /// The distribution's ``JoinMaterialSource/directory``, which the API server must be able to read.
+    let directory: String
+
+    private var encryptionPath: String { "\(directory)/\(Self.encryptionFile)" }
+    private var auditPolicyPath: String { "\(directory)/corbel-audit-policy.json" }
+
+    /// Returns the flags of a component, without leading dashes.
+    func arguments(of component: Component) -> [(name: String, value: String)] {
+        let suites = Self.cipherSuites.joined(separator: ",")
+        var flags = ["tls-cipher-suites": suites, "tls-min-version": Self.minimumTLSVersion]
+        switch component {
+        case .apiServer: flags.merge(apiServerFlags) { $1 }
+        case .controllerManager: flags.merge(["profiling": "false", "terminated-pod-gc-threshold": "1000"]) { $1 }
+        case .scheduler: flags["profiling"] = "false"
+        case .etcd: flags = ["cipher-suites": suites]
+        case .kubelet:
+            flags["pod-max-pids"] = String(Self.processesPerPod)
+            flags["read-only-port"] = "0"
+            flags["seccomp-default"] = "true"
+        }
+        return flags.sorted { $0.key < $1.key }.map { (name: $0.key, value: $0.value) }
+    }
+
+    private var apiServerFlags: [String: String] {
+        [
+            "audit-log-compress": "true", "audit-log-maxage": "30", "audit-log-maxbackup": "10",
+            "audit-log-maxsize": "100", "audit-log-path": "\(Self.auditDirectory)/audit.log",
+            "audit-policy-file": auditPolicyPath, "enable-admission-plugins": "DenyServiceExternalIPs,NodeRestriction",
+            "encryption-provider-config": encryptionPath, "profiling": "false",
+            "service-account-extend-token-expiration": "false",
+        ]
+    }
+
+    /// The same as kubelet's flags, as fields of a KubeletConfiguration.
+    static let kubeletConfiguration: JSONValue = [
+        "podPidsLimit": JSONValue(processesPerPod), "readOnlyPort": 0, "seccompDefault": true,
+        "tlsCipherSuites": JSONValue(cipherSuites), "tlsMinVersion": .string(minimumTLSVersion),
+    ]
+
+    /// The step that every control-plane host needs before its API server starts.
+    ///
+    /// The policy records changes, reads of secrets and access to containers, but never a body. Leases and events
+    /// would displace all other entries, and wear out the disk.
+    var writeAuditPolicy: HostStep {
+        let frequent: JSONValue = [
+            ["group": "coordination.k8s.io"], ["group": "events.k8s.io"], ["group": "", "resources": ["events"]],
+        ]
+        let sensitive: JSONValue = [
+            "secrets", "configmaps", "pods/attach", "pods/exec", "pods/portforward", "pods/proxy", "nodes/proxy",
+            "services/proxy",
+        ]
+        let rules: [JSONValue] = [
+            ["level": "None", "resources": frequent],
+            ["level": "Metadata", "resources": [["group": "", "resources": sensitive]]],
+            ["level": "None", "verbs": ["get", "list", "watch"]], ["level": "Metadata"],
+        ]
+        let policy: JSONValue = [
+            "apiVersion": "audit.k8s.io/v1", "kind": "Policy", "omitStages": ["RequestReceived"],
+            "rules": .array(rules),
+        ]
+        let file = HostFile(path: auditPolicyPath, text: policy.prettyText + "\n", mode: 0o600)
+        return HostStep("write \(file.path)", .writeFile(file))
+    }
+
+    /// The step that creates the key of a new cluster. Hosts that join or restore a cluster must not run it.
+    ///
+    /// Of the other providers, `secretbox` is not approved by FIPS, and `aesgcm` needs a new key every 200,000 writes.
+    var createEncryptionKey: HostStep {
+        let placeholder = "RANDOM-KEY"
+        let key: JSONValue = ["name": "corbel-1", "secret": .string(placeholder)]
+        let providers: JSONValue = [["aescbc": ["keys": [key]]], ["identity": [:]]]
+        let configuration: JSONValue = [
+            "apiVersion": "apiserver.config.k8s.io/v1", "kind": "EncryptionConfiguration",
+            "resources": [["resources": ["secrets"], "providers": providers]],
+        ]
+        let file = HostFile(path: encryptionPath, text: configuration.prettyText + "\n", mode: 0o600)
+        return HostStep(
+            "create the key that encrypts Secrets", .writeKey(file, replacing: placeholder),
+            unless: [.fileExists(encryptionPath)])
+    }
+
+    /// Returns the cipher suites and TLS versions in the Kubernetes layer's values that FIPS mode does not allow. It
+    /// goes by their names, which are the same in the notations of all distributions.
+    public static func fipsProblems(in values: JSONValue) -> [FieldError] {
+        let allowed = cipherSuites + ["TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", minimumTLSVersion]
+        let text = values["cluster", "config"]?.encodedText ?? ""
+        let names = text.matches(of: /TLS_\w+_(?:SHA\d*|POLY1305(?:_SHA256)?)|VersionTLS\d+/).map { String($0.output) }
+        return Set(names).subtracting(allowed).sorted().map {
+            .notSupported("cluster.config", .string($0), supported: allowed)
+        }
+    }
+}
