@@ -101,7 +101,7 @@ def check_archive(test: Scenario, snapshot: str, key):
     test.lab.hub.corbel("snapshot", "download", snapshot, "--to", archive)
     run_program("age", "--decrypt", "--identity", key, "--output", plain, archive)
     members = run_program("tar", "tf", plain).split()
-    wanted = {"metadata.json", "etcd.db", "pki/ca.key", "pki/sa.key", "pki/etcd/ca.key"}
+    wanted = {"metadata.json", "etcd.db", "pki/ca.key", "pki/sa.key", "pki/etcd/ca.key", "pki/corbel-encryption.json"}
     test.check(f"age and tar open {snapshot}", wanted <= set(members), members)
     plain.unlink()
 

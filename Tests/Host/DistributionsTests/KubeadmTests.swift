@@ -25,6 +25,12 @@ struct KubeadmTests {
         return Dictionary(documents.map { ($0["kind"]?.stringValue ?? "", $0) }, uniquingKeysWith: { $1 })
     }
 
+    /// The API server's arguments end with those that are no defaults.
+    private func lastArguments(_ count: Int, of node: NodeSpecification) throws -> JSONValue {
+        let arguments = try documents(node)["ClusterConfiguration"]?["apiServer", "extraArgs"]?.arrayValue ?? []
+        return .array(Array(arguments.suffix(count)))
+    }
+
     private func split(_ text: String) -> [String] {
         text.split(separator: "---", omittingEmptySubsequences: true).map(String.init)
     }
@@ -34,6 +40,7 @@ struct KubeadmTests {
             switch step.operation {
             case .run(let words, _): words.joined(separator: " ")
             case .writeFile(let file): "write \(file.path)"
+            case .writeKey: "create a key"
             case .restartService(let name): "restart \(name)"
             case .stopService(let name): "stop \(name)"
             case .waitFor(let condition, _): "wait \(condition)"
@@ -47,6 +54,7 @@ struct KubeadmTests {
 
     private let config = "--config /etc/kubernetes/corbel/kubeadm.json"
     private let file = "write /etc/kubernetes/corbel/kubeadm.json"
+    private let policy = "write /etc/kubernetes/pki/corbel-audit-policy.json"
     private let applied = "write /etc/kubernetes/corbel/kubeadm-applied.json"
     private let portSharing: JSONValue = ["name": "permit-port-sharing", "value": "true"]
     private let ready = [#"wait datastoreMemberVotes("edge-1")"#, #"wait nodeRegistered("edge-1")"#]
@@ -73,7 +81,7 @@ struct KubeadmTests {
         }
         let pki = "/etc/kubernetes/pki"
         #expect(
-            try documents(node)["ClusterConfiguration"]?["apiServer", "extraArgs"] == [
+            try lastArguments(3, of: node) == [
                 ["name": "v", "value": "2"], portSharing,
                 ["name": "client-ca-file", "value": "\(pki)/corbel-clients.crt"],
             ])
@@ -115,7 +123,7 @@ struct KubeadmTests {
         #expect(cluster["controlPlaneEndpoint"] == "127.0.0.1:6444")
         #expect(
             cluster["apiServer", "certSANs"] == ["10.0.0.10", "10.0.0.11", "127.0.0.1", "api.example", "localhost"])
-        #expect(cluster["apiServer", "extraArgs"] == [["name": "v", "value": "2"], portSharing])
+        #expect(try lastArguments(2, of: node) == [["name": "v", "value": "2"], portSharing])
         #expect(documents["KubeletConfiguration"]?["maxPods"] == 200)
         #expect(
             documents["InitConfiguration"]?["nodeRegistration", "kubeletExtraArgs"] == [
@@ -221,7 +229,8 @@ struct KubeadmTests {
         for (values, phases) in [([:], "preflight"), (skips, "preflight,addon/kube-proxy")] as [(JSONValue, String)] {
             let steps = try Kubeadm().initialize(Self.node { $0.values = ["cluster": ["config": values]] })
             let expected = [
-                file, "kubeadm init phase preflight \(config)", "write /etc/kubernetes/corbel/init-started",
+                file, "create a key", policy, "kubeadm init phase preflight \(config)",
+                "write /etc/kubernetes/corbel/init-started",
                 "kubeadm init --skip-phases=\(phases) --skip-token-print \(config)", "sync", applied,
             ]
             #expect(commands(steps) == expected + ready)
@@ -232,7 +241,8 @@ struct KubeadmTests {
     @Test("Other hosts join, and only a control-plane host waits until its etcd member votes")
     func joinsCluster() throws {
         let start = [file, "wait apiServerReady", "kubeadm join \(config)", "sync", applied]
-        #expect(commands(try Kubeadm().join(Self.node())) == start + ready)
+        let controlPlane: [String] = [file, policy] + start.dropFirst()
+        #expect(commands(try Kubeadm().join(Self.node())) == controlPlane + ready)
         #expect(
             commands(try Kubeadm().join(Self.node(.worker))) == start + ["copy /var/lib/kubelet/config.yaml"]
                 + ready.dropFirst())

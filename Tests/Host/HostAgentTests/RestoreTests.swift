@@ -110,6 +110,10 @@ struct RestoreTests {
             try await announce("shop.two", in: namespace, to: site)
             let third = try await drill(after: 1)
             #expect(third?.failure == nil && third?.passedAt != first.passedAt && third?.snapshotName == "shop.two")
+
+            _ = try await host.takeSnapshot("shop.without-key", of: Self.kept, credentials: ["ca.crt": [1]])
+            try await announce("shop.without-key", in: namespace, to: site)
+            #expect(try await drill(after: 7)?.failure?.contains("lacks the key") == true)
             #expect(try await !host.files.exists("\(directory)/drill"))
         }
     }
@@ -168,7 +172,10 @@ private struct SnapshotHost {
     }
 
     /// Returns the path of the archive of an etcd with these keys.
-    func takeSnapshot(_ name: String, of keys: [String]) async throws -> String {
+    func takeSnapshot(
+        _ name: String, of keys: [String],
+        credentials: [String: [UInt8]] = ["ca.crt": [1], Hardening.encryptionFile: [2]]
+    ) async throws -> String {
         let script = """
             set -e
             etcd --data-dir=source --listen-client-urls=unix://c:1 --advertise-client-urls=unix://c:1 \
@@ -185,7 +192,7 @@ private struct SnapshotHost {
         var snapshot = EtcdSnapshot(namespace: "edge", name: name)
         snapshot.clusterName = "shop"
         _ = try await snapshots.add(
-            snapshot, database: "\(directory)/source.db", credentials: ["ca.crt": [1]], for: identity.recipient)
+            snapshot, database: "\(directory)/source.db", credentials: credentials, for: identity.recipient)
         return snapshots.archivePath(of: name)
     }
 }

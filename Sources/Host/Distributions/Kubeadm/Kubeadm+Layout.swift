@@ -47,6 +47,7 @@ extension Kubeadm {
         let files = [
             ("ca.crt", 0o644), ("ca.key", 0o600), ("sa.pub", 0o644), ("sa.key", 0o600), ("front-proxy-ca.crt", 0o644),
             ("front-proxy-ca.key", 0o600), ("etcd/ca.crt", 0o644), ("etcd/ca.key", 0o600),
+            (Hardening.encryptionFile, 0o600),
         ]
         let command = [
             "kubeadm", "kubeconfig", "user", "--client-name=system:bootstrap:corbel", "--org=\(Self.bootstrappers)",

@@ -31,7 +31,7 @@ public struct Kubeadm: KubernetesDistribution {
     /// - Throws: ``StatusError`` (`Invalid`) that names the invalid fields.
     public func configuration(_ node: NodeSpecification) throws -> HostFile {
         let values = try KubeadmValues(node)
-        var documents = KubeadmConfiguration(node: node, values: values).documents
+        var documents = KubeadmConfiguration(node: node, values: values.hardened).documents
         if KubeadmV1beta3.applies(to: node.kubernetesVersion) { documents = KubeadmV1beta3.converted(documents) }
         // kubeadm reads JSON as YAML, with `---` between documents.
         let text = documents.map(\.prettyText).joined(separator: "\n---\n") + "\n"
@@ -39,7 +39,11 @@ public struct Kubeadm: KubernetesDistribution {
     }
 
     public func initialize(_ node: NodeSpecification) throws -> [HostStep] {
-        try initialize(node, preflight: kubeadm("init", "phase", "preflight", timeout: Self.imagePullTimeout))
+        let preflight = kubeadm("init", "phase", "preflight", timeout: Self.imagePullTimeout)
+        var steps = try initialize(node, preflight: preflight)
+        // The first step has to create the layout's marker.
+        steps.insert(Self.hardening.createEncryptionKey, at: 1)
+        return steps
     }
 
     /// kubeadm uses the CAs and keys that it finds, and etcd the data.
@@ -106,6 +110,7 @@ extension Kubeadm {
     /// Writes the files that kubeadm and the API server read, apart from those whose inputs do not exist yet.
     func files(_ node: NodeSpecification) throws -> [HostStep] {
         [HostStep("write \(Self.configurationPath)", .writeFile(try configuration(node)))] + clientCAs(node)
+            + (node.role == .controlPlane ? [Self.hardening.writeAuditPolicy] : [])
     }
 
     /// Does the same as `clientCAs` before kubeadm has created the cluster's own CA.

@@ -39,7 +39,9 @@ struct SnapshotTrial: Sendable {
             guard snapshot.clusterName == cluster else {
                 throw HostFailure(.invalid, "the archive is of the cluster \(snapshot.clusterName), not of \(cluster)")
             }
-            let client = effects.datastore(of: try await distribution(), at: address)
+            let source = try await distribution()
+            try await requireEncryptionKey(of: source)
+            let client = effects.datastore(of: source, at: address)
             try await client.serve(snapshot: database, in: scratch) { datastore in
                 guard try await datastore.keys(below: Self.systemNamespace).contains(Self.systemNamespace) else {
                     throw HostFailure(.invalid, "the snapshot lacks the namespace kube-system")
@@ -65,6 +67,14 @@ struct SnapshotTrial: Sendable {
                 .noSpace,
                 "a restore needs \(size) bytes and \(HostRecordFiles.reserve) must stay free, but the disk has \(free)")
         }
+    }
+
+    private func requireEncryptionKey(of source: any KubernetesDistribution) async throws {
+        let shared = source.joinMaterial.controlPlaneFiles
+        guard shared.contains(where: { $0.path == Hardening.encryptionFile }),
+            try await !effects.files.exists("\(credentials)/\(Hardening.encryptionFile)")
+        else { return }
+        throw HostFailure(.invalid, "the archive lacks the key that encrypts the cluster's Secrets")
     }
 
     /// Returns the distribution that the archive has the most credentials of, since a new host has none installed.
