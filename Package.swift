@@ -205,6 +205,8 @@ let package = Package(
             resources: [
                 .embedInCode("Assets/agent-mode"), .embedInCode("Assets/agent-mode.conf"),
                 .embedInCode("Assets/corbel-boot.service"), .embedInCode("Assets/corbel-site.service"),
+                .embedInCode("Assets/cis-modprobe.conf"), .embedInCode("Assets/cis-sshd.conf"),
+                .embedInCode("Assets/cis-sysctl.conf"),
                 .embedInCode("Assets/container-scope.conf"), .embedInCode("Assets/containerd-config.toml"),
                 .embedInCode("Assets/containerd-hosts.toml"), .embedInCode("Assets/corbel-agent.service"),
                 .embedInCode("Assets/corbel-hub.service"), .embedInCode("Assets/corbel-hub-store.service"),

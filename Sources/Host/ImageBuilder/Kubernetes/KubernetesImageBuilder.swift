@@ -16,8 +16,10 @@ public struct KubernetesImageBuilder: Sendable {
     /// The image with which pods start, unless kubeadm names another.
     private static let pauseImage = "registry.k8s.io/pause:3.10"
     private static let units = [
-        SystemFile("/usr/lib/systemd/system/kubelet.service", PackageResources.kubelet_service),
-        SystemFile("/usr/lib/systemd/system/kubelet.service.d/10-kubeadm.conf", PackageResources.kubelet_kubeadm_conf),
+        SystemFile("/usr/lib/systemd/system/kubelet.service", PackageResources.kubelet_service, mode: 0o600),
+        SystemFile(
+            "/usr/lib/systemd/system/kubelet.service.d/10-kubeadm.conf", PackageResources.kubelet_kubeadm_conf,
+            mode: 0o600),
     ]
 
     private let writer: ImageWriter

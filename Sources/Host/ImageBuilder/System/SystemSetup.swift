@@ -34,6 +34,7 @@ struct SystemSetup {
         try await install(agent, as: Self.agentPath, testing: ["version"])
         try await moveNetworkPlugins()
         try await setUpUnits()
+        try await SystemHardening(tree: tree).apply()
         try await removeIdentity()
         try await record(version: version)
         if contents.hasKubernetes { return try await configureOwnKubernetes() }
