@@ -113,8 +113,8 @@ let package = Package(
         module(
             "Kubernetes/HTTPServer",
             [
-                "CorbelAPI", "Effects", "EffectsLinux", "PKI", "APIServer", httpTypes, hummingbirdCore, logging,
-                nioCore, nioHPACK, nioHTTP1, nioHTTP2, nioPosix, nioSSL, nioTLS, serviceLifecycle,
+                "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "APIServer", httpTypes, hummingbirdCore,
+                logging, nioCore, nioHPACK, nioHTTP1, nioHTTP2, nioPosix, nioSSL, nioTLS, serviceLifecycle,
             ]),
         module("Kubernetes/KubeClient", ["CorbelAPI", "Effects", "APIMachinery", "ResourceClient"]),
         module("Kubernetes/ResourceClient", ["CorbelAPI", "Effects", "APIMachinery", logging]),
@@ -206,7 +206,7 @@ let package = Package(
                 .embedInCode("Assets/agent-mode"), .embedInCode("Assets/agent-mode.conf"),
                 .embedInCode("Assets/corbel-boot.service"), .embedInCode("Assets/corbel-site.service"),
                 .embedInCode("Assets/cis-modprobe.conf"), .embedInCode("Assets/cis-sshd.conf"),
-                .embedInCode("Assets/cis-sysctl.conf"),
+                .embedInCode("Assets/cis-sysctl.conf"), .embedInCode("Assets/fips-sshd.conf"),
                 .embedInCode("Assets/container-scope.conf"), .embedInCode("Assets/containerd-config.toml"),
                 .embedInCode("Assets/containerd-hosts.toml"), .embedInCode("Assets/corbel-agent.service"),
                 .embedInCode("Assets/corbel-hub.service"), .embedInCode("Assets/corbel-hub-store.service"),

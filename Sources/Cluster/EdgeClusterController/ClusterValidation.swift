@@ -44,6 +44,9 @@ public enum ClusterValidation {
 
     private static func keyProblems(of cluster: EdgeCluster) -> [FieldError] {
         cluster.sshAuthorizedKeys.enumerated().compactMap { index, text in
+            if cluster.isFIPS, text.contains("ssh-ed25519") {
+                return FieldError(.invalid, "spec.sshAuthorizedKeys[\(index)]", "with spec.fips, must be ECDSA or RSA")
+            }
             if SSHKey.lines(in: text).allSatisfy(SSHKey.isValid) { return nil }
             // The value may be a private key, pasted by mistake.
             return FieldError(.invalid, "spec.sshAuthorizedKeys[\(index)]", SSHKey.requirement)

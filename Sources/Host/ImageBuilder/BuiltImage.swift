@@ -7,6 +7,7 @@ public struct BuiltImage: Sendable {
     public let header: ImageHeader
     /// The digest of the whole file.
     public let digest: Digest
+    var isFIPS = false
     /// The version of Kubernetes in a system that has its own.
     var ownKubernetes: String?
     /// The Linux distribution of a system.
@@ -18,6 +19,7 @@ public struct BuiltImage: Sendable {
     /// The pack that makes the image available to profiles.
     public var pack: Pack {
         var pack = Pack(of: header)
+        pack.isFIPS = isFIPS
         pack.values = "options:\n  \(header.kind.rawValue):\n    uri: \(uri)\n"
         if header.isForARM64 { pack.values += "    arm64Uri: \(uri)\n" }
         pack.osRelease = osRelease

@@ -12,6 +12,8 @@ public struct ImageWriter: Sendable {
     let tools: RequiredTools
     let progress: @Sendable (String) -> Void
     private let key: Signer?
+    /// Whether the image is a FIPS build. A system then boots in FIPS mode.
+    public var isFIPS = false
 
     /// - Parameters:
     ///   - path: The absolute path of the file to write. Its file system needs room for the unpacked tree too.
@@ -57,6 +59,6 @@ public struct ImageWriter: Sendable {
         progress(key == nil ? "indexing the image; without --key, it is unsigned" : "indexing and signing the image")
         let digest = try await ImageFile.seal(at: partial, header: header, key: key, files: files)
         try await tools.run("mv", ["--no-target-directory", partial, path])
-        return BuiltImage(header: header, digest: digest)
+        return BuiltImage(header: header, digest: digest, isFIPS: isFIPS)
     }
 }

@@ -7,6 +7,7 @@ public import Logging
 import NIOCore
 import NIOPosix
 import NIOSSL
+import Networking
 public import ServiceLifecycle
 
 #if canImport(Glibc)
@@ -205,6 +206,7 @@ extension HTTPServer.Configuration {
             let key = try NIOSSLPrivateKey(bytes: privateKey, format: .pem)
             var tls = TLSConfiguration.makeServerConfiguration(certificateChain: chain, privateKey: .privateKey(key))
             tls.minimumTLSVersion = .tlsv12
+            tls.restrictInFIPSMode()
             // Clients do not read from idle pooled connections, so they never acknowledge the TLS `close_notify`.
             tls.shutdownTimeout = TimeAmount(HTTPServer.shutdownGracePeriod)
             tls.applicationProtocols = ["h2", "http/1.1"]

@@ -90,6 +90,19 @@ struct SystemTests {
         }
     }
 
+    @Test("sshd reads the hardened settings first, and FIPS mode needs a kernel that has it")
+    func hardening() async throws {
+        let files = "mkdir -p etc/ssh boot; echo Port 22 > etc/ssh/sshd_config; echo CONFIG_X=y > boot/config-6"
+        try await Self.withTree(files) { tree in
+            for _ in 1...2 { try await SystemHardening(tree: tree).apply() }
+            let text = try await tree.text(of: "/etc/ssh/sshd_config")
+            #expect(text == "Include /etc/ssh/sshd_config.d/*.conf\nPort 22\n")
+            await #expect(throws: EffectError.self) {
+                try await SystemHardening(tree: tree).restrictToFIPS(kernel: Kernel(release: "6", path: ""))
+            }
+        }
+    }
+
     @Test("GRUB reads the compressed and sealed file, and its pack names its digest")
     func file() async throws {
         try await Self.withTree("mkdir boot; yes 'a kernel' | head -n 100000 > boot/vmlinuz") { tree in

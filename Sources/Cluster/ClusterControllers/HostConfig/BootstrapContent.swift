@@ -96,6 +96,7 @@ struct BootstrapContent {
             "sshAuthorizedKeys": JSONValue(scope.edgeCluster?.sshAuthorizedKeys ?? [String]()),
         ]
         settings["taints"] = taints(of: pool).map { .array($0) }
+        if scope.edgeCluster?.isFIPS == true { settings["fips"] = true }
         settings["network"] = scope.edgeCluster?.network?.json
         settings["controlPlaneEndpoint"] = scope.cluster?.controlPlaneEndpoint?.json
         return settings

@@ -51,7 +51,8 @@ public struct ProfileResolver: RevisionResolver {
             variables.problems.listed + loading.problems + Composition.checkKubernetes(in: layers) + continuity
         if !loading.problems.isEmpty { return Self.invalid(problems) }
         let dependencies = PackDependencies(of: layers)
-        let known = problems + dependencies.problems + metricsServer.problems
+        var known = problems + dependencies.problems + metricsServer.problems
+        if input.cluster.isFIPS { known += FIPSChecks.problems(of: layers, metricsServer: metricsServer) }
         if !loading.requests.isEmpty { return known.isEmpty ? .pending(loading.requests) : Self.invalid(known) }
 
         var rendering = RevisionRendering(input: input, profiles: profiles.map(ProfileSource.init), layers: layers)

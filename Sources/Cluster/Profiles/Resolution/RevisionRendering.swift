@@ -161,6 +161,9 @@ struct RevisionRendering {
             let path = String(error.field.trimmingPrefix("values."))
             report(.invalidConfiguration, index, path: path, value: error.value, error.detail)
         }
+        for error in input.cluster.isFIPS ? Hardening.fipsProblems(in: layer.values) : [] {
+            report(.notFIPS, index, path: error.field, value: error.value, "with spec.fips, \(error.detail)")
+        }
         guard let network = input.cluster.network, network.has(\.podCIDR) else { return }
         let text = network.podCIDR
         for range in text.split(separator: ",") {

@@ -16,6 +16,7 @@ public struct ProfileProblem: Error, Sendable, Hashable {
         case packMissing = "PackMissing"
         case packNotFound = "PackNotFound"
         case packLayerMismatch = "PackLayerMismatch"
+        case notFIPS = "NotFIPS"
         case profileNotFound = "ProfileNotFound"
         case composition = "Composition"
         case dependency = "Dependency"

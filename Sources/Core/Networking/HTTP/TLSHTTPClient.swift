@@ -72,6 +72,7 @@ public struct TLSHTTPClient: Effects.HTTPClient {
         do {
             var tls = TLSConfiguration.makeClientConfiguration()
             tls.minimumTLSVersion = .tlsv12
+            tls.restrictInFIPSMode()
             if !identity.verifiesServer { tls.certificateVerification = .none }
             if !identity.caBundle.isEmpty {
                 tls.trustRoots = .certificates(try NIOSSLCertificate.fromPEMBytes(identity.caBundle))

@@ -184,6 +184,12 @@ struct ActionExecutor: Sendable {
         }
     }
 
+    private func confirmFIPSMode() async throws {
+        if try await steps.conditions.holds(.fileContains("/proc/sys/crypto/fips_enabled", text: "1")) { return }
+        throw HostFailure(
+            .invalid, "spec.fips requires a kernel in FIPS mode: build the system with `corbel image build --fips`")
+    }
+
     private func confirmVersion(_ node: NodeSettings) async throws {
         try await steps.run(node.distribution.confirmVersion(node.specification))
     }
@@ -217,6 +223,7 @@ struct ActionExecutor: Sendable {
         case .bootstrap(let state, let restore):
             let node = try await requiredSettings(state)
             if try await stages.join(node.stages) { return HostResult(needsReboot: true) }
+            if node.requiresFIPS { try await confirmFIPSMode() }
             try await kubernetes.activate(imageOf: state)
             try await confirmVersion(node)
             let list =

@@ -16,6 +16,8 @@ struct NodeSettings: Sendable {
     var stages: StageDocuments
     /// The material for joining the cluster; `nil` for the first host and in a local copy.
     var join: JoinMaterial?
+    /// Whether the kernel must be in FIPS mode.
+    var requiresFIPS = false
 }
 
 /// Reads a host's settings from its bootstrap Secret and the ClusterRevision, or from local copies while the cluster's
@@ -241,6 +243,6 @@ struct SettingsReader: Sendable {
             distribution: distribution, specification: specification,
             isFirst: json["mode"].flatMap(HostConfig.Mode.decodeField) == .initialize,
             administratorKeys: json["sshAuthorizedKeys"]?.stringList ?? [], stages: Self.stages(in: json),
-            join: try json["join"].map { try JoinMaterial(json: $0) })
+            join: try json["join"].map { try JoinMaterial(json: $0) }, requiresFIPS: json["fips"] == true)
     }
 }

@@ -22,7 +22,7 @@ public struct SystemBuilder: Sendable {
         self.writer = writer
         self.agent = agent
         self.hub = hub
-        self.kernelArguments = kernelArguments
+        self.kernelArguments = writer.isFIPS ? "\(kernelArguments) fips=1" : kernelArguments
         self.environment = environment
     }
 
@@ -51,6 +51,7 @@ public struct SystemBuilder: Sendable {
             writer.progress("adding the agent and its services")
             let setup = SystemSetup(tree: tree, contents: contents)
             let kubernetes = try await setup.apply(agent: agent, version: writer.header.version)
+            if writer.isFIPS { try await SystemHardening(tree: tree).restrictToFIPS(kernel: contents.boot?.kernel) }
             if let hub { try await setup.installHub(from: hub) }
             if let boot = contents.boot { try await makeBootable(tree, kernel: boot.kernel, with: boot.generator) }
             var image = try await writer.write(tree)

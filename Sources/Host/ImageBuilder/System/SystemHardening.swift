@@ -21,4 +21,16 @@ struct SystemHardening {
             try await tree.tools.run("chmod", ["go=", tree.resolve(path)])
         }
     }
+
+    /// - Throws: `invalid` if the kernel is known to have no FIPS mode, and so would ignore `fips=1`.
+    func restrictToFIPS(kernel: Kernel?) async throws {
+        if let release = kernel?.release {
+            let options = try await tree.text(of: "/boot/config-\(release)")
+            guard options.isEmpty || options.contains("CONFIG_CRYPTO_FIPS=y") else {
+                throw EffectError(.invalid, "--fips: Linux \(release) lacks CONFIG_CRYPTO_FIPS; install a FIPS kernel")
+            }
+        }
+        let path = "\(Self.sshdConfiguration).d/10-fips.conf"
+        try await tree.write(SystemFile(path, PackageResources.fips_sshd_conf, mode: 0o600))
+    }
 }

@@ -23,6 +23,7 @@ enum HubAdmission {
             ProfileAdmission(), PackRegistryAdmission(authorizer: access.authorizer),
             AlertReceiverAdmission(client: client, authorizer: access.authorizer),
             ClusterAdmission(), TimeZoneAdmission(files: files), PoolAdmission(), NetworkAdmission(),
+            FIPSAdmission(),
             EndpointAdmission(client: client), SitePropertiesAdmission(client: client, authorizer: access.authorizer),
             SecretReferenceAdmission(authorizer: access.authorizer),
             HostNameAdmission(), HostKeyAdmission(client: client),

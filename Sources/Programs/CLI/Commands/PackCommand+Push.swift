@@ -60,6 +60,9 @@ extension PackCommand {
         @Flag(name: .customLong("force"), help: "Replace a version that exists with other content.")
         var forces = false
 
+        @Flag(help: "Mark the pack as a FIPS build.")
+        var fips = false
+
         func validate() throws {
             guard !(prints && forces) else { throw ValidationError("--print replaces no pack: remove --force") }
             guard let targetNamespace, !MacroText.containsMacro(targetNamespace) else { return }
@@ -88,6 +91,7 @@ extension PackCommand {
         private func prepared(in context: CommandContext) async throws -> PackDraft {
             var draft = try await context.packDraft(from: source, name: name, version: version, hub: options)
             draft.override(name: name, version: version, layer: layer.flatMap { LayerType(rawValue: $0.rawValue) })
+            if fips { draft.markAsFIPS() }
             if let targetNamespace, !draft.setNamespace(targetNamespace) {
                 throw UserFacingError(
                     "--target-namespace: \(source) has values of its own",

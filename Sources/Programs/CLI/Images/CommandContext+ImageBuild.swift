@@ -30,10 +30,11 @@ extension CommandContext {
         for path in [file, packFile] where try await files.exists(absolute(path)) {
             throw UserFacingError("\(path) exists already", hint: "remove it, or name a new file with --out")
         }
-        let writer = ImageWriter(
+        var writer = ImageWriter(
             header: header, path: absolute(file), key: signer, isForContainers: build.forContainers, files: files,
             commands: SubprocessRunner()
         ) { [progress] in progress.event($0) }
+        writer.isFIPS = build.fips
         let image = try await body(writer)
         try await files.writeDurably(absolute(packFile), Array(image.pack.json.yamlText.utf8), mode: 0o644)
         progress.event("wrote \(file) and \(packFile)")

@@ -17,6 +17,10 @@ public struct EdgeCluster: TypedResource, JSONView {
             "spec.airGapped",
             "Whether the site reaches no registry but the hub's. A container image that the hub lacks then blocks an "
                 + "update.", .omitEmpty)
+        public let isFIPS = Field<Bool>(
+            "spec.fips",
+            "Whether the cluster accepts only packs that are FIPS builds, and hosts whose kernel is in FIPS mode. "
+                + "Cannot be updated once provisioning has started.", .omitEmpty)
         public let network = Field<NetworkSpec?>(
             "spec.network", "The address ranges and the API endpoint of the cluster.")
         public let siteProperties = Field<SiteProperties>(
