@@ -24,12 +24,14 @@ enum ClusterSources {
         watch(ImageQuarantine.groupKind) { _, _ in { cluster in !cluster.openUpdates.isEmpty } }
     }
 
-    /// Of a host's status, only its reachability, its key and what a repair needs are read.
+    /// Of a host's status, only its reachability, its key, its address and what a repair needs are read.
     private static var hostChanges: ChangePredicate {
         .spec { host in
             let reachability = host.condition(.reachable).map { JSONValue.string($0.status.rawValue) }
             let fields = EdgeHost.fields
-            let paths = [fields.publicKeyDigest.path, fields.outage.path, fields.repairStatus.path]
+            let paths = [
+                fields.publicKeyDigest.path, fields.outage.path, fields.repairStatus.path, fields.address.path,
+            ]
             return [reachability] + paths.map { host.json[path: $0] }
         }
     }

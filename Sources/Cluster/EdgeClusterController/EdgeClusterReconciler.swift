@@ -138,7 +138,8 @@ public struct EdgeClusterReconciler: Reconciler {
         let invalid =
             ClusterValidation.problems(of: cluster)
             + PoolValidation.problems(of: cluster.pools, accepted: cluster.acceptedPools)
-        let claims = HostClaims(of: cluster, in: snapshot)
+        var claims = HostClaims(of: cluster, in: snapshot)
+        claims.assignOverlayAddresses(of: cluster, in: snapshot)
         status.record(specProblems: invalid, now: now)
         guard invalid.isEmpty else { return }
         status.record(claims, now: now)

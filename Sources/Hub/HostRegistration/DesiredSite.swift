@@ -6,6 +6,7 @@ struct DesiredSite {
     private let host: EdgeHost
     private let properties: SiteProperties
     private let clusterNetworks: [String]
+    private let overlay: OverlayInterface?
     /// The Secret that ``secretName`` names, if it exists.
     var secret: Secret?
 
@@ -13,11 +14,25 @@ struct DesiredSite {
         self.host = host
         properties = host.site.laid(over: cluster?.siteProperties ?? SiteProperties())
         clusterNetworks = cluster.map { Self.networks(in: $0.network ?? NetworkSpec()) } ?? []
+        overlay = cluster.flatMap { Self.overlayInterface(of: host, in: $0) }
+    }
+
+    private static func overlayInterface(of host: EdgeHost, in cluster: EdgeCluster) -> OverlayInterface? {
+        guard let overlay = cluster.network?.overlay, let range = overlay.range,
+            let address = host.consumer?.overlayAddress, overlay.isUsable(address)
+        else { return nil }
+        return OverlayInterface {
+            $0.address = address
+            $0.prefix = range.prefix
+            // Only the name survives a move to another hub.
+            $0.id = Int(StableHash.of(cluster.name.utf8) % 0xFF_FFFF) + 1
+        }
     }
 
     private static func networks(in network: NetworkSpec) -> [String] {
         let ranges = "\(network.podCIDR),\(network.serviceCIDR)".split { $0 == "," || $0.isWhitespace }
-        return ranges.map { String($0) } + [network.controlPlaneEndpoint?.host].compactMap(\.self)
+        let others: [String?] = [network.controlPlaneEndpoint?.host, network.overlay?.cidr]
+        return ranges.map { String($0) } + others.compactMap(\.self)
     }
 
     var secretName: String? { properties.proxy?.credentialsFrom?.name }
@@ -38,11 +53,13 @@ struct DesiredSite {
         }
         let inputs: JSONValue = [
             sent.json, JSONValue(clusterNetworks), .string(host.annotation(SiteAssignment.retryAnnotation) ?? ""),
+            overlay?.json ?? .null,
         ]
         var assignment = SiteAssignment()
         assignment.id = String(StableHash.of(inputs.encoded), radix: 16)
         assignment.properties = sent
         assignment.clusterNetworks = clusterNetworks
+        assignment.overlay = overlay
         return assignment
     }
 
@@ -50,7 +67,8 @@ struct DesiredSite {
     func condition(after outcome: SiteOutcome) -> Condition? {
         let result = outcome.id == assignment?.id ? outcome.result : nil
         let hasFailed = result != nil && result != .applied
-        guard hasFailed || !properties.isEmpty || host.condition(.siteApplied) != nil else { return nil }
+        let hasSettings = !properties.isEmpty || overlay != nil
+        guard hasFailed || hasSettings || host.condition(.siteApplied) != nil else { return nil }
         func make(_ status: Condition.Status, _ reason: ConditionReason, _ message: String) -> Condition {
             Condition(.siteApplied, status, reason: reason, message: message, observedGeneration: host.generation)
         }

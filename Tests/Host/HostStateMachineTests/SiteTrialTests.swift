@@ -67,6 +67,27 @@ struct SiteTrialTests {
         #expect(trial.handle(.assigned(assignment, isMember: test.isMember), now: .zero).isEmpty)
     }
 
+    @Test("A host takes its overlay address unless the site uses the range, and gives it up only as no member")
+    func entersAndLeavesOverlay() {
+        var record = SiteRecord()
+        func assign(_ overlay: String?, outer: String, isMember: Bool = false) -> String? {
+            var assignment = Self.assignment([:], id: record.outcome.id + "+")
+            assignment.json["overlay"] = overlay.map { ["address": .string($0), "prefix": 24, "link": "e0"] }
+            var trial = SiteTrial(record, own: SiteProperties(), address: record.address ?? Self.address)
+            let addresses = ["a0": "172.16.0.1", "e0": outer].compactMapValues { IPAddress($0) }.mapValues { [$0] }
+            let probe = SiteTrial.Probe(addresses: addresses, hubFailure: nil, isMember: isMember)
+            _ = trial.handle(.assigned(assignment, isMember: isMember), now: .zero)
+            for _ in 1...2 { _ = trial.handle(.probed(probe), now: SiteTrial.timeout) }
+            record = trial.record
+            return record.address
+        }
+        #expect(assign("192.0.2.2", outer: Self.address) == nil)
+        #expect(assign("10.9.0.2", outer: Self.address) == "10.9.0.2")
+        #expect(assign(nil, outer: "192.0.2.77", isMember: true) == "10.9.0.2")
+        #expect(record.outcome.result == .refused)
+        #expect(assign(nil, outer: "192.0.2.77") == "192.0.2.77")
+    }
+
     @Test("A member that has lost its address to a static one does not wait for the timeout")
     func undoesLostAddressAtOnce() throws {
         var trial = SiteTrial(SiteRecord(), own: SiteProperties(), address: Self.address)

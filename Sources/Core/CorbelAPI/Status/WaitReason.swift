@@ -28,6 +28,8 @@ public enum WaitReason: String, CaseIterable, FieldValue {
     case hostUnavailable = "HostUnavailable"
     /// A host is in maintenance.
     case hostInMaintenance = "HostInMaintenance"
+    /// A host does not use its address in the cluster's overlay yet.
+    case waitingForOverlay = "WaitingForOverlay"
     /// A host's Machine would have the same name as a Machine of another cluster.
     case machineNameTaken = "MachineNameTaken"
     /// A pool's objects would have the same name as those of another cluster.

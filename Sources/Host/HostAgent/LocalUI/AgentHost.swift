@@ -51,7 +51,8 @@ struct AgentHost: LocalHost {
         SitePropertyKeeper(
             edit: edit, address: configuration.address, effects: effects, store: site, hub: hub,
             isMember: { try await record.settings() != nil },
-            isBusy: { await state.value.link?.report?.task?.phase.isPastGate ?? false }, logger: logger)
+            isBusy: { await state.value.link?.report?.task?.phase.isPastGate ?? false }, logger: logger,
+            isLocallyManaged: configuration.isLocallyManaged)
     }
 
     /// Reads the state of the host. Call it before anything else.
@@ -116,7 +117,7 @@ struct AgentHost: LocalHost {
                 registration.localUI = shown.localUI
                 await screen.show(registration)
             } else {
-                await screen.show(await status(), localUI: shown.localUI)
+                await screen.show(await status(), localUI: keeper.overlayFacts() + shown.localUI)
             }
             try await runTogether([
                 { try await effects.time.sleep(for: Self.screenInterval) },

@@ -46,6 +46,7 @@ struct SettingsReader: Sendable {
             guard fresh != nil else { throw error }
         }
         guard let settings = fresh ?? copy else { return nil }
+        if history.last == nil { try requireOverlay(of: settings) }
         // Parse the settings first: unusable ones must not replace a copy.
         let node = try nodeSettings(
             settings, kubernetesVersion: state.kubernetesVersion, hostCA: try await hostCA())
@@ -55,6 +56,14 @@ struct SettingsReader: Sendable {
             // A full disk does not keep a host from rolling back to settings that it has a copy of.
         }
         return node
+    }
+
+    /// A host that was installed again may get its task before its overlay address, which a member can no longer take.
+    private func requireOverlay(of settings: JSONValue) throws {
+        guard let overlay = NetworkSpec(json: settings["network"] ?? [:]).overlay,
+            !overlay.isUsable(configuration.address)
+        else { return }
+        throw HostFailure(.unavailable, "the host has no address in the overlay \(overlay.cidr) yet")
     }
 
     /// Returns the local copy of a revision. Copies of earlier revisions let a rollback restore exactly those

@@ -49,6 +49,7 @@ public struct SiteInstaller: Sendable {
         try await write(change.files)
         for arguments in change.cleanUps { _ = try await commands.run(Command("ip", arguments)) }
         if change.reloadsNetwork { try await run(Command("networkctl", ["reload"])) }
+        if let overlay = change.overlay { try await OverlayLink(files: files, commands: commands).bringUp(overlay) }
     }
 
     private func write(_ written: [HostFile]) async throws {

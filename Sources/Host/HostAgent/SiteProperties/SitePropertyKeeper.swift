@@ -27,17 +27,24 @@ struct SitePropertyKeeper: Sendable {
     /// Returns whether a task is disrupting the host. A trial would make its steps or its health checks fail.
     let isBusy: @Sendable () async -> Bool
     let logger: Logger
+    var isLocallyManaged = false
+
+    private var overlayLink: OverlayLink { OverlayLink(files: effects.files, commands: effects.commands) }
 
     /// Runs until it is cancelled.
     func run() async throws {
         var trial = await SiteTrial(store.record(), own: store.ownProperties(), address: address)
+        trial.isLocallyManaged = isLocallyManaged
         try await handle(.started, in: &trial)
         // The hub also changes the EdgeHost when its cluster or the proxy's Secret changes.
         var known: String?
         while true {
+            let overlay = trial.record.confirmed.overlay
+            // The waits below may end at once. If this fails, `maintain` tries again and says why.
+            if let overlay { try? await overlayLink.bringUp(overlay) }
             try await runTogether([
                 { [known] in await hub.session.wait { $0.hostVersion != nil && $0.hostVersion != known } },
-                { await edit.wait { $0 != nil } },
+                { await edit.wait { $0 != nil } }, { try await maintain(overlay) },
             ])
             try Task.checkCancellation()
             if let properties = edit.value?.properties {
@@ -52,6 +59,23 @@ struct SitePropertyKeeper: Sendable {
         }
     }
 
+    /// Keeps the overlay up until it is cancelled. Its link may appear late, and the kernel deletes it with its link.
+    private func maintain(_ overlay: OverlayInterface?) async throws {
+        guard let overlay else { return await Signal().wait() }
+        try await keepRunning("overlay", time: effects.time, logger: logger) {
+            try await overlayLink.bringUp(overlay)
+            while try await overlayLink.exists() { try await effects.time.sleep(for: .seconds(5)) }
+        }
+    }
+
+    /// Returns the address outside the overlay for the host's screen, if it has an overlay.
+    func overlayFacts() async -> [ScreenFact] {
+        guard let overlay = await store.record().confirmed.overlay,
+            let outer = try? await overlayLink.outerAddress(of: overlay)
+        else { return [] }
+        return [ScreenFact("On the LAN", outer)]
+    }
+
     /// Tries the hub's assignment if it is new. Returns whether the hub knows its outcome.
     func synchronize(_ trial: inout SiteTrial) async throws -> Bool {
         while var assignment = try await hub.siteAssignment(reporting: trial.record.report, address: address) {
@@ -59,6 +83,12 @@ struct SitePropertyKeeper: Sendable {
             if await isBusy() { return false }
             // The other hosts of the cluster are in the host's own networks.
             if !assignment.clusterNetworks.isEmpty { assignment.clusterNetworks += try await ownNetworks() }
+            if let link = trial.record.confirmed.overlay?.link {
+                assignment.overlay?.link = link
+            } else if assignment.overlay != nil {
+                let link = try await overlayLink.carrier(of: address)
+                assignment.overlay?.link = link
+            }
             try await handle(.assigned(assignment, isMember: try await isMember()), in: &trial)
         }
         return true

@@ -5,12 +5,14 @@ public struct SiteChange: Sendable, Hashable {
     public let removedPaths: [String]
     public let files: [HostFile]
     /// Arguments of `ip` for what systemd-networkd leaves behind. They fail harmlessly if that is gone already.
-    public let cleanUps: [[String]]
+    public private(set) var cleanUps: [[String]]
     /// The CAs that the system's trust store has afterwards, besides its own.
     public let caCertificates: [String]
     public let reloadsNetwork: Bool
     /// The services to restart if they run.
     public let services: [String]
+    /// The overlay interface to create.
+    public private(set) var overlay: OverlayInterface?
 
     public init(from old: SiteProperties, to new: SiteProperties) {
         let (before, after) = (SiteFiles(old), SiteFiles(new))
@@ -31,8 +33,16 @@ public struct SiteChange: Sendable, Hashable {
         self.services = services
     }
 
+    /// - Parameter own: The properties in the host's own user data.
+    init(from old: SiteAssignment, to new: SiteAssignment, over own: SiteProperties) {
+        self.init(from: old.laid(over: own), to: new.laid(over: own))
+        guard old.overlay != new.overlay else { return }
+        cleanUps.append(["link", "delete", "dev", OverlayInterface.name])
+        overlay = new.overlay
+    }
+
     /// Whether the host would run exactly as before.
-    public var isEmpty: Bool { !reloadsNetwork && services.isEmpty }
+    public var isEmpty: Bool { !reloadsNetwork && services.isEmpty && cleanUps.isEmpty }
 
     /// systemd-networkd neither changes nor deletes a VLAN or a bond, does not restore an MTU, and lets an interface
     /// that uses DHCP keep its addresses.

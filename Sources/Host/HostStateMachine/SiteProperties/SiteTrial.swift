@@ -60,6 +60,8 @@ public struct SiteTrial: Sendable {
     }
 
     public private(set) var record: SiteRecord
+    /// Whether the site's own hosts run the hub.
+    public var isLocallyManaged = false
     /// The properties in the host's own user data.
     private let own: SiteProperties
     private let address: String
@@ -88,7 +90,6 @@ public struct SiteTrial: Sendable {
         }
     }
 
-    private var confirmed: SiteProperties { record.confirmed.laid(over: own) }
     private var reconnection: Action { .connect(record.confirmed.laidForHub(over: own)) }
 
     private func assignment(with local: SiteProperties) -> SiteAssignment {
@@ -107,12 +108,23 @@ public struct SiteTrial: Sendable {
         if isMember, let address = IPAddress(address), !properties.mayKeep(address) {
             return [conclude(assignment, .refused, SiteProperties.fixedAddressRule(for: self.address))]
         }
-        let change = SiteChange(from: confirmed, to: properties)
+        if let refusal = refusal(of: assignment.overlay, isMember: isMember) {
+            return [conclude(assignment, .refused, refusal)]
+        }
+        let change = SiteChange(from: record.confirmed, to: assignment, over: own)
         if change.isEmpty { return confirm(assignment) }
         record.trial = assignment
         (deadline, successes) = (now + (isLocal ? Self.confirmationTimeout : Self.timeout), 0)
         let interruption = conclude(assignment, .rolledBack, Self.interruption)
         return [interruption, .apply(change), isLocal ? .awaitConfirmation : .probe(assignment.laidForHub(over: own))]
+    }
+
+    private func refusal(of overlay: OverlayInterface?, isMember: Bool) -> String? {
+        guard overlay != record.confirmed.overlay else { return nil }
+        if isMember { return SiteProperties.fixedAddressRule(for: address) }
+        guard let overlay else { return nil }
+        if isLocallyManaged { return "a local hub needs fixed addresses; remove spec.network.overlay" }
+        return overlay.link.isEmpty ? "the overlay needs an interface with a default route" : nil
     }
 
     private mutating func judge(_ probe: Probe, of trial: SiteAssignment, now: Duration) -> [Action] {
@@ -139,8 +151,9 @@ public struct SiteTrial: Sendable {
 
     private mutating func keep(_ trial: SiteAssignment, after probe: Probe) -> [Action] {
         let properties = trial.laidForHub(over: own)
-        guard !hasAddress(probe), let moved = newAddress(in: probe, of: properties) else { return confirm(trial) }
-        record.address = moved.description
+        let replacement = hasAddress(probe) ? nil : newAddress(in: probe, of: properties)?.description
+        guard let moved = trial.overlay?.address ?? replacement, moved != address else { return confirm(trial) }
+        record.address = moved
         return confirm(trial) + [.restartAgent]
     }
 
@@ -154,8 +167,17 @@ public struct SiteTrial: Sendable {
             let missing = interface.ipAddresses.first { probe.addresses[interface.name]?.contains($0) != true }
             if let missing { return "\(interface.name) did not get the address \(missing)" }
         }
+        if let overlay = record.trial?.overlay, let reason = Self.problem(of: overlay, in: probe) { return reason }
         if probe.isMember, !hasAddress(probe) { return SiteProperties.fixedAddressRule(for: address) }
         return probe.hubFailure.map { "the host did not reach the hub within \(Self.timeout.goNotation): \($0)" }
+    }
+
+    /// The hub is outside the overlay, so reaching it shows nothing about that.
+    private static func problem(of overlay: OverlayInterface, in probe: Probe) -> String? {
+        let outer = (probe.addresses[overlay.link] ?? []).filter { $0.bytes.count == 4 }
+        if outer.isEmpty { return "\(overlay.link) carries the overlay, and needs an IPv4 address" }
+        let conflict = outer.first { IPAddressRange(overlay.cidr)?.contains($0) == true }
+        return conflict.map { "\(overlay.link) has \($0), so spec.network.overlay.cidr must be another range" }
     }
 
     private func hasAddress(_ probe: Probe) -> Bool {
@@ -169,8 +191,10 @@ public struct SiteTrial: Sendable {
         return probe.isMember && !hasAddress(probe) && !interfaces.isEmpty && !interfaces.contains { $0.usesDHCP }
     }
 
-    /// Returns the first address of the interface with a gateway, or else of the first interface that has one.
+    /// Returns the first address of the interface that has carried the overlay, of that with a gateway, or else of the
+    /// first that has one.
     private func newAddress(in probe: Probe, of properties: SiteProperties) -> IPAddress? {
+        if let link = record.confirmed.overlay?.link, let outer = probe.addresses[link]?.first { return outer }
         let listed = properties.interfaces.filter { $0.gateway != nil } + properties.interfaces
         return (listed.map { $0.name } + probe.addresses.keys.sorted()).compactMap { probe.addresses[$0]?.first }.first
     }
@@ -182,7 +206,7 @@ public struct SiteTrial: Sendable {
 
     private mutating func undo(_ trial: SiteAssignment, because reason: String) -> [Action] {
         record.trial = nil
-        let change = SiteChange(from: trial.laid(over: own), to: confirmed)
+        let change = SiteChange(from: trial, to: record.confirmed, over: own)
         // The connections from before the trial may have broken unnoticed.
         return [.undo(change), conclude(trial, .rolledBack, reason), reconnection]
     }

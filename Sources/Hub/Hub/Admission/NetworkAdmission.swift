@@ -33,7 +33,9 @@ struct NetworkAdmission: AdmissionPlugin {
                     + "the cluster and create it again")
         }
         let fields = NetworkSpec.fields
-        return [change(of: fields.podCIDR), change(of: fields.serviceCIDR), change(of: fields.controlPlaneEndpoint)]
-            .compactMap(\.self)
+        return [
+            change(of: fields.podCIDR), change(of: fields.serviceCIDR), change(of: fields.controlPlaneEndpoint),
+            change(of: fields.overlay),
+        ].compactMap(\.self)
     }
 }

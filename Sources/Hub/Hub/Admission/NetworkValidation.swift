@@ -21,14 +21,27 @@ struct NetworkValidation {
             guard let service = services.first(where: pod.overlaps) else { continue }
             reject(podCIDR, "must not overlap with serviceCIDR, \(service)")
         }
+        if let overlay = network.overlay, let detail = Self.problem(of: overlay, beside: pods + services) {
+            problems.append(.invalid("spec.network.overlay.cidr", .string(overlay.cidr), detail))
+        }
         if let host = network.controlPlaneEndpoint?.host, let detail = problem(ofEndpoint: host) {
             problems.append(.invalid("spec.network.controlPlaneEndpoint.host", .string(host), detail))
         }
     }
 
+    private static func problem(of overlay: NetworkOverlay, beside others: [IPAddressRange]) -> String? {
+        guard let range = overlay.range else { return "must be an IPv4 range from /16 to /29, such as 100.64.192.0/24" }
+        return others.first(where: range.overlaps).map { "must not overlap with the pods or the services, \($0)" }
+    }
+
     private func problem(ofEndpoint host: String) -> String? {
         guard IPAddress(host) != nil || NameSyntax.subdomainProblem(host) == nil else {
             return "must be an IP address, or a name of lower-case letters, digits, '-' and '.'"
+        }
+        if let overlay = network.overlay, let first = overlay.firstAddress(where: { _ in true }),
+            IPAddress(host) != nil, !overlay.isUsable(host)
+        {
+            return "must be an address of the overlay \(overlay.cidr), such as \(first)"
         }
         guard let range = network.range(containing: host) else { return nil }
         return "must not be within \(range); choose a range outside the site's network"

@@ -13,6 +13,10 @@ public struct NetworkSpec: NestedObject {
             "The endpoint at which clients reach the API server, whichever hosts are up: a free address in the site's "
                 + "network, which the site's leader announces, or a name, which `dynamicDNS` may keep up to date. "
                 + "Cannot be updated once provisioning has started.")
+        public let overlay = Field<NetworkOverlay?>(
+            "overlay",
+            "A VXLAN that keeps the hosts' addresses in the cluster stable when DHCP changes their own. Cannot be "
+                + "updated once provisioning has started.")
         public let dynamicDNS = Field<DynamicDNS?>(
             "dynamicDNS",
             "The name server at which the site's leader points the endpoint's name to the ready control-plane hosts.")

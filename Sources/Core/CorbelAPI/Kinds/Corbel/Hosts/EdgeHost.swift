@@ -104,6 +104,8 @@ public struct EdgeHost: TypedResource, JSONView {
             public let apiVersion = Field<String>("apiVersion", "The API version of the EdgeCluster.")
             public let kind = Field<String>("kind", "Always EdgeCluster.")
             public let name = Field<String?>("name", "The name of the EdgeCluster, which is in the host's namespace.")
+            public let overlayAddress = Field<String?>(
+                "overlayAddress", "The host's address in the cluster's overlay. Set by the hub.")
         }
 
         public static let fields = Fields()

@@ -6,6 +6,7 @@ public struct SiteAssignment: NestedObject {
         public let properties = Field<SiteProperties>("properties", "Those of the EdgeHost over those of its cluster.")
         public let clusterNetworks = Field<[String]>(
             "clusterNetworks", "The address ranges and the endpoint of the host's cluster, which need no proxy.")
+        public let overlay = Field<OverlayInterface?>("overlay", "The host's interface in its cluster's overlay.")
         public let local = Field<SiteProperties>(
             "local", "Those from the local UI, which the host adds. They take precedence.", .omitEmpty)
     }
