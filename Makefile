@@ -23,6 +23,7 @@ help:
 	@echo 'make e2e-minors   the scenario provision on each minor version of Kubernetes'
 	@echo 'make check        formatting, layering and style rules, as tests'
 	@echo 'make test         everything that needs no cluster, no virtual machine and no browser'
+	@echo 'make scan         scans a system image with Lynis; IMAGE=FILE names one'
 	@echo 'make lab-test     tests of the lab itself: downloads, image import, cleanup'
 	@echo 'make store-test-long  kills a server two hundred times in the middle of writes'
 	@echo 'make conformance  stock clients against `corbel serve`, and a comparison with kube-apiserver'
@@ -348,6 +349,15 @@ MINORS ?= 1.29.4 1.30.3 1.31.4 1.32.3 1.33.4 1.34.3
 .PHONY: e2e-minors
 e2e-minors:
 	for version in $(MINORS); do $(MAKE) e2e SCENARIO=provision KUBERNETES=$$version || exit; done
+
+# Lynis is only unpacked: its package would scan this machine every day.
+.PHONY: scan
+scan: $(if $(IMAGE),,lab packages)
+	@mkdir -p .build/scan
+	cd .build/scan; apt-get download lynis; mv lynis_*.deb lynis.deb
+	image='$(IMAGE)'; [ -n "$$image" ] || image=$$($(AS_ROOT) python3 -c \
+	    'from lab import systems; print(systems.system("2.0.0", recipe="debian-12").image)'); \
+	$(AS_ROOT) LYNIS=$(CURDIR)/.build/scan/lynis.deb Tests/Hardening/scan "$$image" .build/scan
 
 # The lab's own tests, and those of the scripts that need root and containerd.
 .PHONY: lab-test

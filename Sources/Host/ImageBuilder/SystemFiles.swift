@@ -45,6 +45,7 @@ enum SystemFiles {
         SystemFile("/etc/hostname", PackageResources.hostname),
         SystemFile("/etc/modprobe.d/cis.conf", PackageResources.cis_modprobe_conf),
         SystemFile("/etc/modules-load.d/kubernetes.conf", PackageResources.modules_load_conf),
+        SystemFile("/etc/security/limits.d/cis.conf", Array("* hard core 0\n".utf8)),
         SystemFile("/etc/ssh/sshd_config.d/20-cis.conf", PackageResources.cis_sshd_conf, mode: 0o600),
         SystemFile("/etc/sysctl.d/60-cis.conf", PackageResources.cis_sysctl_conf),
         SystemFile("/etc/sysctl.d/90-kubernetes.conf", PackageResources.sysctl_conf),
