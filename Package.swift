@@ -176,6 +176,7 @@ let package = Package(
         module(
             "Cluster/Profiles",
             ["CorbelAPI", "Digests", "YAML", "APIMachinery", "OCI", "Revisions", "CloudConfig", "Distributions"]),
+        module("Cluster/Providers", ["CorbelAPI"]),
         module("Cluster/Reports", ["CorbelAPI", "APIMachinery", "ClusterControllers", "Revisions"]),
         module(
             "Cluster/Revisions", ["CorbelAPI", "Digests", "APIMachinery", "Disruption", "Distributions"],

@@ -12,6 +12,8 @@ public struct EdgeCluster: TypedResource, JSONView {
         public let pools = Field<[HostPool]>(
             "spec.pools", "The groups of hosts: one for the control plane and any number for workers.", .required,
             .keyed(by: "name"), .count(1...64))
+        public let infrastructure = Field<InfrastructureSpec?>(
+            "spec.infrastructure", "The provider that creates the machines of the pools with a `machineTemplate`.")
         public let isPaused = Field<Bool>("spec.paused", "Whether reconciliation is paused.", default: false)
         public let isAirGapped = Field<Bool>(
             "spec.airGapped",

@@ -14,6 +14,14 @@ public struct HostPool: NestedObject {
             "hosts", "The EdgeHosts that may be active, in order of preference.", .each(.dnsLabel), .set)
         public let spares = Field<[String]>(
             "spares", "The EdgeHosts that replace a failed one.", .each(.dnsLabel), .set, .omitEmpty)
+        public let machineTemplate = Field<InstanceTemplate?>(
+            "machineTemplate",
+            "The machines that the provider of `spec.infrastructure` creates, instead of `hosts` and `spares`. A "
+                + "change applies to machines that are created afterwards.")
+        public let autoscaling = Field<Autoscaling?>(
+            "autoscaling",
+            "If set, the site scales the pool from `minReplicas` to `maxReplicas`: up while pods cannot be scheduled, "
+                + "and down when its last host is not needed.")
         public let replacesFailedHosts = Field<Bool>(
             "replaceFailedHosts", "Whether a spare replaces a failed host automatically.", default: false)
         public let maxUnavailable = Field<Int>(
@@ -36,6 +44,18 @@ public struct HostPool: NestedObject {
     public enum Role: String, CaseIterable, FieldValue {
         case controlPlane = "control-plane"
         case worker
+    }
+
+    /// How a pool of workers scales by itself.
+    public struct Autoscaling: NestedObject {
+        public final class Fields: Sendable {
+            public let scaleDownAfter = Field<Duration>(
+                "scaleDownAfter", "How long a host has to be unneeded before it is removed.", default: .seconds(600))
+        }
+
+        public static let fields = Fields()
+        public var json: JSONValue
+        public init(json: JSONValue) { self.json = json }
     }
 
     /// The number of active hosts: the number that the pool was scaled to, else `requestedReplicas`, else all `hosts`
