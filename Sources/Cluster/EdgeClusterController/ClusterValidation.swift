@@ -15,9 +15,10 @@ public enum ClusterValidation {
                 of: MaintenanceWindow.fields.duration, in: window, at: "spec.update.windows[\(index)]",
                 MaintenanceWindows.durationSeconds)
         }
-        return ([ObjectName.problem(ofOwner: cluster.name), hostCountProblem(of: cluster)] + limits + windows)
+        let own: [FieldError] = ([ObjectName.problem(ofOwner: cluster.name), hostCountProblem(of: cluster)] + limits + windows)
             .compactMap(\.self) + healthProblems(of: cluster.healthPolicy) + keyProblems(of: cluster)
             + (cluster.network?.dynamicDNSProblems ?? [])
+        return own + providerProblems(of: cluster)
     }
 
     private static func healthProblems(of policy: HealthPolicy) -> [FieldError] {
@@ -54,7 +55,7 @@ public enum ClusterValidation {
     }
 
     private static func hostCountProblem(of cluster: EdgeCluster) -> FieldError? {
-        let count = cluster.pools.reduce(0) { $0 + $1.hosts.count + $1.spares.count }
+        let count = cluster.hostPools.reduce(0) { $0 + $1.hosts.count + $1.spares.count }
         guard count > EdgeCluster.hostLimit else { return nil }
         return .invalid(
             "spec.pools", JSONValue(count),
@@ -62,7 +63,7 @@ public enum ClusterValidation {
     }
 
     /// Validates the whole seconds of a duration. The error quotes the value as the user wrote it.
-    private static func problem(
+    static func problem(
         of field: Field<Duration>, in view: some JSONView, at path: String, _ seconds: ClosedRange<Int>
     ) -> FieldError? {
         guard let value = view.json[path: field.path], let duration = Duration.decodeField(value),

@@ -33,12 +33,13 @@ struct EdgeClusterDeletion {
         if let wait = waitForSite { return waiting([wait], cluster, decision: &decision) }
         var status = cluster
         let resets = PendingResets(of: cluster, in: scope.snapshot).advance(status: &status, &decision)
-        let waits = [waitForMachines].compactMap(\.self) + resets
+        let waits = [waitForMachines ?? waitForInstances].compactMap(\.self) + resets
         guard waits.isEmpty, status.resetCompleted == cluster.resetCompleted else {
             return waiting(waits, status, decision: &decision)
         }
         let claimed = scope.snapshot.list(EdgeHost.self, namespace: cluster.namespace, with: .cluster, cluster.name)
-        for host in claimed {
+        // `ProvisionedHosts` deletes the others.
+        for host in claimed where host.annotation(Annotation.instance) == nil {
             var released = host
             released.consumerCluster = nil
             decision.update(released, from: host)
@@ -53,6 +54,19 @@ struct EdgeClusterDeletion {
                 .deletingCluster, "the cluster's machines are being deleted", on: remaining.key,
                 since: cluster.deletionTimestamp, unblockedBy: "every Machine of the cluster is gone")
         }
+    }
+
+    private var waitForInstances: Wait? {
+        guard cluster.finalizers.contains(Finalizer.instances) else { return nil }
+        guard let error = cluster.providerError else {
+            return Wait(
+                .deletingInstance, "the provider is deleting the cluster's machines", on: cluster.key,
+                unblockedBy: "it has listed none for \(InstanceController.settlingTime.goNotation)")
+        }
+        return Wait(
+            .providerFailed, "cannot delete the cluster's machines: \(error)", on: cluster.key,
+            unblockedBy: "the hub reaches the provider with valid credentials; or the machines are deleted by hand, "
+                + "and the finalizer \(Finalizer.instances) is removed")
     }
 
     private var waitForSite: Wait? {

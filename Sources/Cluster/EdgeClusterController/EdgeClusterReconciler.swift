@@ -27,7 +27,7 @@ public struct EdgeClusterReconciler: Reconciler {
             fields.members.path, fields.membersGeneration.path, fields.pivot.path, fields.owner.path,
             fields.acceptedPools.path, fields.readyHosts.path, fields.scaledPools.path, fields.resetCompleted.path,
             // A report that arrives while the site counts as unreachable has to be marked as outdated, too.
-            fields.reportedHealth.path, fields.restoredFrom.path,
+            fields.reportedHealth.path, fields.restoredFrom.path, fields.instances.path,
         ]
         return .spec { cluster in paths.map { cluster.json[path: $0] } + [.bool(EdgeCluster(cluster).awaitsMembers)] }
     }
@@ -92,6 +92,13 @@ public struct EdgeClusterReconciler: Reconciler {
             resolver.forget(key)
             return .done
         }
+        var outcome = reconcile(cluster: cluster, in: snapshot, now: now)
+        // The leader of a deleted or restored cluster needs its EdgeHost too.
+        outcome.mutations += ProvisionedHosts.mutations(for: cluster, in: snapshot)
+        return outcome
+    }
+
+    private func reconcile(cluster: EdgeCluster, in snapshot: Snapshot, now: Timestamp) -> Outcome {
         if let move = cluster.move {
             return MovingCluster(cluster: cluster, move: move, snapshot: snapshot, resolver: resolver, now: now).outcome
         }
@@ -116,7 +123,7 @@ public struct EdgeClusterReconciler: Reconciler {
             advance(cluster, in: snapshot, status: &status, decision: &decision, now: now)
         }
         decision.wait(status.waits)
-        let rejected = snapshot.waits.refusals(to: name, at: key)
+        let rejected = snapshot.waits.refusals(to: name, at: cluster.key)
         for write in rejected { status.wait(write.wait) }
         let written = status.written(now: now)
         decision.updateStatus(written, from: cluster)

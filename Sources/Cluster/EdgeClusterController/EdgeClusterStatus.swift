@@ -42,7 +42,7 @@ struct EdgeClusterStatus {
 
     mutating func record(_ claims: HostClaims, now: Timestamp) {
         waits += claims.waits
-        cluster.acceptedPools = claims.accepted(cluster.pools)
+        cluster.acceptedPools = claims.accepted(cluster.hostPools)
         if !claims.problems.isEmpty {
             setFailure(.hostsClaimed, .hostUnavailable, wait: .hostUnavailable, claims.problems.map(\.description), now)
         } else if let wait = claims.waits.first {
@@ -169,7 +169,7 @@ struct EdgeClusterStatus {
     }
 
     private var revokedHosts: [String] {
-        cluster.pools.flatMap { $0.hosts + $0.spares }.filter { (scope.find($0) as EdgeHost?)?.isRevoked == true }
+        cluster.hostPools.flatMap { $0.hosts + $0.spares }.filter { (scope.find($0) as EdgeHost?)?.isRevoked == true }
     }
 
     private var phase: EdgeCluster.Phase {

@@ -38,7 +38,7 @@ struct MovingCluster {
         let history = RevisionHistory(of: cluster, in: snapshot)
         let known = Set(hosts.filter { $0.publicKeyDigest != nil }.map(\.name))
         guard let latest = history.latest, let running = history.running,
-            cluster.acceptedPools.allSatisfy({ known.isSuperset(of: $0.hosts + $0.spares) })
+            cluster.acceptedPools.allSatisfy({ $0.isProvisioned || known.isSuperset(of: $0.hosts + $0.spares) })
         else { return nil }
         let problem: String
         switch resolver.resolve(history.input(of: cluster, in: snapshot)) {

@@ -20,7 +20,7 @@ public enum Relation: Sendable, Hashable, CaseIterable {
         case .cluster, .clusterLabel: return clusterName(in: object, of: kind).map { [$0] } ?? []
         case _ where kind != EdgeCluster.groupKind: return []
         case .host:
-            let listed: [String] = edge.pools.flatMap { $0.hosts + $0.spares }
+            let listed: [String] = edge.hostPools.flatMap { $0.hosts + $0.spares }
             return Array([listed, edge.members, edge.pendingReset, edge.resetCompleted].joined())
         case .inputSecret:
             let userData: [String?] = [edge.userDataSecretName, EdgeCluster.userDataDocumentName(edge.name)]

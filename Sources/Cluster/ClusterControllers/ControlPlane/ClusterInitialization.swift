@@ -47,8 +47,7 @@ struct ClusterInitialization {
             scope.edgeCluster?.pendingRestore == nil
         else { return nil }
         if hasSuccessor { return .remove(first.machine) }
-        let free = membership.hosts.first(where: scope.isFree)
-        return free.map { .create(host: $0, .initialize) } ?? first.blocker.map { .wait($0) }
+        return nextCandidate.map { .create(host: $0, .initialize) } ?? first.blocker.map { .wait($0) }
     }
 
     /// The step while only the first host runs. If the pool no longer names that host, it is removed, but only while it
@@ -56,6 +55,11 @@ struct ClusterInitialization {
     var untilPivot: ControlPlanePlan.Step {
         if !candidates.contains(where: \.hasBootstrapped), let unwanted { return .remove(unwanted.machine) }
         return .wait(candidates.compactMap(\.blocker).first { $0.reason == .hostBooting } ?? pivotWait)
+    }
+
+    /// The hub has only one machine created.
+    private var nextCandidate: String? {
+        membership.pool.isProvisioned && !candidates.isEmpty ? nil : membership.hosts.first(where: scope.isFree)
     }
 
     private var unwanted: MachineView? {
@@ -69,7 +73,7 @@ struct ClusterInitialization {
         let inOrder = hosts.compactMap { host in candidates.first { $0.host == host } }
         let expectsOrphans = orphansExpectedSince != nil
         if expectsOrphans, let host = scope.edgeCluster?.awaitingReset.min() { return .wait(resetWait(host)) }
-        let next = hosts.first(where: scope.isFree)
+        let next = nextCandidate
         if expectsOrphans, let next { return .create(host: next, .initialize) }
         let isDecided =
             !expectsOrphans || remainingTimeout == nil || inOrder.allSatisfy { $0.hostMachine?.isProvisioned == true }

@@ -242,6 +242,8 @@ public struct HostMachineReconciler: Reconciler {
         }
         if host.isReset { return decision.removeFinalizer(HostMachine.finalizer, from: host) }
         if machine?.hostIsDead == true || resetStopsAPIServer(host, scope) {
+            // An instance is deleted with its disk.
+            if machine?.instanceState != nil { return decision.removeFinalizer(HostMachine.finalizer, from: host) }
             return deferResetToHub(host, scope, &decision)
         }
         if host.task?.type != .reset {

@@ -13,6 +13,7 @@ struct MachineCreation {
         machine.annotations = [
             Annotation.host: host, Annotation.bootstrapMode: mode.rawValue, Annotation.revision: revision.name,
         ]
+        if pool.isProvisioned { machine.instanceState = .requested }
         machine.finalizers = [Machine.finalizer]
         machine.setController(owner)
         machine.clusterName = scope.name

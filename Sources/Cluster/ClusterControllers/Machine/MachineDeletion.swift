@@ -9,6 +9,7 @@ import CorbelAPI
 ///     WaitingForPreTerminateHook        etcd has removed the member        a worker, the control plane is deleted
 ///     WaitingForInfrastructureDeletion  the HostMachine is gone
 ///     WaitingForBootstrapDeletion       the HostConfig is gone
+///     WaitingForInfrastructureDeletion  the instance is gone               no provider, the cluster is deleted
 ///     DeletingNode                      the Node is gone
 ///     DeletionCompleted                 the finalizer is removed
 ///
@@ -30,9 +31,8 @@ struct MachineDeletion {
 
     func advance(_ decision: inout Decision) {
         guard machine.finalizers.contains(Machine.finalizer) else { return }
-        let step =
-            drain(&decision) ?? detach(&decision) ?? leaveDatastore(&decision) ?? deleteHost(&decision)
-            ?? deleteNode(&decision)
+        let leaving = drain(&decision) ?? detach(&decision) ?? leaveDatastore(&decision)
+        let step = leaving ?? deleteHost(&decision)            ?? awaitInstance() ?? deleteNode(&decision)
         guard let step else { return decision.removeFinalizer(Machine.finalizer, from: machine) }
         var status = machine
         status.phase = .deleting
@@ -167,6 +167,13 @@ struct MachineDeletion {
         guard let config: HostConfig = scope.find(machine.name) else { return nil }
         decision.delete(config)
         return Step(reason: .waitingForBootstrapDeletion, message: "the HostConfig is being deleted")
+    }
+
+    /// A new Machine would have the same name, and the old instance could act as its host. The hub deletes the
+    /// instances of a deleted cluster.
+    private func awaitInstance() -> Step? {
+        guard !isClusterDeleting, let state = machine.instanceState, state != .deleted else { return nil }
+        return Step(reason: .waitingForInfrastructureDeletion, message: "the provider is deleting \(view.host)")
     }
 
     private func markDead(_ decision: inout Decision) {

@@ -48,12 +48,14 @@ struct MachineView {
     /// The mark is stale if the pool has turned `replaceFailedHosts` off since.
     var hasFailed: Bool {
         guard node?.isReady != true else { return false }
-        return machine.annotation(Annotation.remediate) != nil && isReplaceable
-            || scope.edgeCluster?.revokedHosts.contains(host) == true
+        if machine.annotation(Annotation.remediate) != nil, isReplaceable { return true }
+        // A revocation may be that of an earlier instance with this host's name.
+        if let state = machine.instanceState { return state == .lost }
+        return scope.edgeCluster?.revokedHosts.contains(host) == true
     }
 
-    /// Whether a spare should replace the host.
-    var awaitsReplacement: Bool { hasFailed && isReplaceable }
+    /// Whether a spare or a new instance should replace the host.
+    var awaitsReplacement: Bool { hasFailed && (isReplaceable || machine.instanceState == .lost) }
 
     private var isReplaceable: Bool { scope.pool(of: machine)?.replacesFailedHosts == true }
 

@@ -16,6 +16,12 @@ public enum Annotation {
     public static let scaledTo = "corbel.dev/scaled-to"
     /// On a Machine: its host is dead, and nothing waits for its agent.
     public static let hostIsDead = "corbel.dev/host-is-dead"
+    /// On a provisioned Machine: its `InstanceState`.
+    public static let instanceState = "infrastructure.corbel.dev/state"
+    /// On a provisioned Machine and its EdgeHost: the name of the instance.
+    public static let instance = "infrastructure.corbel.dev/instance"
+    /// On a provisioned Machine: the digest of the key that has used its token.
+    public static let hostKey = "infrastructure.corbel.dev/host-key"
     /// On a control-plane HostMachine: when it was allowed to join.
     public static let admitted = "corbel.dev/admitted"
     /// On a HostMachine: when it last got a `RetriedTask`, by the controller's clock.

@@ -5,27 +5,33 @@ import CorbelAPI
 /// MachineSet, so that it survives a restart of the controller.
 struct HostReplacement {
     private let machine: Machine
-    private let spare: String
+    /// `nil` for a provisioned host, which gets a new Machine and so a new instance.
+    private let spare: String?
     private let membership: PoolMembership
 
     /// Returns `nil` if no spare is free.
     init?(of machine: Machine, _ membership: PoolMembership, in scope: ClusterScope) {
-        guard let spare = membership.freeSpare(for: machine.hostName, in: scope) else { return nil }
+        let spare = machine.instanceState == nil ? membership.freeSpare(for: machine.hostName, in: scope) : nil
+        guard spare != nil || machine.instanceState != nil else { return nil }
         self.machine = machine
         self.spare = spare
         self.membership = membership
     }
 
     func decide<Owner: Resource>(for owner: Owner, _ decision: inout Decision) {
-        var changed = owner
-        changed.annotations[Annotation.replacements] = membership.replacing(machine.hostName, with: spare)
-        decision.update(changed, from: owner)
+        if let spare {
+            var changed = owner
+            changed.annotations[Annotation.replacements] = membership.replacing(machine.hostName, with: spare)
+            decision.update(changed, from: owner)
+        } else if machine.hostIsDead {
+            return decision.delete(machine)
+        }
         var dead = machine
         dead.annotations[Annotation.hostIsDead] = ""
         decision.update(dead, from: machine)
         decision.recordEvent(
             EventDraft(
                 about: owner, .warning, reason: "HostReplaced",
-                message: "\(spare) replaces \(machine.hostName), which has failed"))
+                message: "\(spare ?? "a new machine") replaces \(machine.hostName), which has failed"))
     }
 }

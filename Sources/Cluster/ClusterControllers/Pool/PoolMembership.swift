@@ -24,8 +24,8 @@ struct PoolMembership {
 
     var hosts: [String] { pool.activeHosts.map(effectiveHost) }
 
-    /// Whether `host` replaces a failed host.
-    func isReplacement(_ host: String) -> Bool { replacements.values.contains(host) }
+    /// Whether `host` may be replacing a failed host. A new instance has the name of the host that it replaces.
+    func isReplacement(_ host: String) -> Bool { pool.isProvisioned || replacements.values.contains(host) }
 
     /// Returns a free host to replace the failed `host`: a spare, or a host of the pool that was replaced earlier and
     /// has been reset. Hosts that are active, have a Machine, await a reset, are revoked or in maintenance are not

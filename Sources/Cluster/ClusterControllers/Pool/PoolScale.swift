@@ -12,7 +12,7 @@ import Disruption
 ///     unset                 another count, within bounds   that count                as requested
 ///     unset                 another count, out of bounds   as before                 as requested, but refused
 ///
-/// A pool that is scaled to all of its hosts follows their number again.
+/// A pool that is scaled to all of its hosts follows their number again. An elastic pool keeps its count.
 public struct PoolScale: Sendable, Hashable {
     /// The number of active hosts.
     let activeReplicas: Int
@@ -31,7 +31,7 @@ public struct PoolScale: Sendable, Hashable {
         let before = object.flatMap(Self.activeReplicas)
         let scaledBefore = object?.annotation(Annotation.scaledTo).flatMap { Int($0) }
         guard !pool.setsReplicas, let requested, let before, requested != before else {
-            scaledTo = pool.setsReplicas ? nil : scaledBefore
+            scaledTo = pool.setsReplicas ? nil : pool.isElastic ? requested : scaledBefore
             activeReplicas = Self.count(of: pool, scaledTo: scaledTo)
             replicas = activeReplicas
             validationError = nil

@@ -56,7 +56,7 @@ public enum PoolValidation {
     ) -> [FieldError] {
         let replicas = JSONValue(pool.replicas)
         var problems: [FieldError] = []
-        if pool.replicas > pool.hosts.count {
+        if pool.replicas > pool.hosts.count, !pool.isProvisioned {
             let detail = "must be at most \(pool.hosts.count), the number of hosts that the pool names"
             problems.append(.invalid("\(field).replicas", replicas, detail))
         }

@@ -11,7 +11,7 @@ public struct EditRules: Sendable {
         Cluster.definition, HostCluster.definition, EdgeControlPlane.definition, MachineDeployment.definition,
         MachineSet.definition, MachineHealthCheck.definition, Machine.definition, HostConfig.definition,
         HostMachine.definition,
-    ]
+    ] + ProviderType.definitions
 
     /// The keys of `spec` that users may always edit, by the plural of the kind.
     static let editable = [

@@ -36,7 +36,9 @@ struct TopologyTemplate {
         machine.clusterName = scope.name
         machine.version = "v\(revision.kubernetesVersion)"
         machine.configRef = ContractReference(HostConfigTemplate.groupKind, name: name)
-        machine.infrastructureRef = ContractReference(HostMachineTemplate.groupKind, name: name)
+        let provider = pool.isProvisioned ? scope.edgeCluster?.infrastructure?.provider : nil
+        let kind = provider?.templateKind ?? HostMachineTemplate.groupKind
+        machine.infrastructureRef = ContractReference(kind, name: name)
         var template = MachineTemplate()
         template.metadata.labels = scope.labels(of: pool)
         template.metadata.annotations = [Annotation.revision: revision.name]

@@ -18,10 +18,11 @@ public struct HostClaims {
 
     public init(of cluster: EdgeCluster, in snapshot: Snapshot) {
         for (field, host) in Self.wanted(by: cluster) { claim(host, at: field, for: cluster, in: snapshot) }
+        for host in cluster.provisionedHosts { reserve(host, for: cluster, in: snapshot) }
         guard Self.knowsMembers(cluster, in: snapshot) else { return }
         let kept = cluster.awaitingReset.union(cluster.members).union(Self.wanted(by: cluster).map(\.host))
         toRelease = snapshot.list(EdgeHost.self, namespace: cluster.namespace, with: .cluster, cluster.name)
-            .filter { !kept.contains($0.name) }
+            .filter { !kept.contains($0.name) && $0.annotation(Annotation.instance) == nil }
     }
 
     /// Whether the cluster's owner has reported its members since the spec last changed. Until then, a host that was
@@ -49,6 +50,20 @@ public struct HostClaims {
             pool.hosts.enumerated().map { ("spec.pools[\(index)].hosts[\($0)]", $1) }
                 + pool.spares.enumerated().map { ("spec.pools[\(index)].spares[\($0)]", $1) }
         }
+    }
+
+    /// Claims the name of a host that the provider may create. Another machine's certificate for that name would be
+    /// accepted at the site.
+    private mutating func reserve(_ name: String, for cluster: EdgeCluster, in snapshot: Snapshot) {
+        let host = snapshot.get(EdgeHost.self, namespace: cluster.namespace, name: name)
+        guard let host, host.consumerCluster != cluster.name else {
+            claimed.insert(name)
+            return
+        }
+        waits.append(
+            Wait(
+                .hostUnavailable, "the EdgeHost \(name) has a name that a pool needs for its machines", on: host.key,
+                unblockedBy: "that EdgeHost is deleted, or the pool gets another name"))
     }
 
     private mutating func claim(_ name: String, at field: String, for cluster: EdgeCluster, in snapshot: Snapshot) {

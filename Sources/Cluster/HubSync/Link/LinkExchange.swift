@@ -125,6 +125,8 @@ extension LinkExchange {
         }
         var updated = original
         updated.removeRestoreReport()
+        // The leader may be a machine that the backup does not know.
+        if reported.has(\.instances) { updated.instances = reported.instances }
         if let report = reported.restoreReport {
             updated.restoreReport = RestoreReport(cluster: report.cluster, missing: report.missing)
         }

@@ -28,6 +28,8 @@ extension RestoredCluster {
             part.network?.dynamicDNS = cluster.network?.dynamicDNS
             part.copyField(\.siteProperties, from: cluster)
         }
+        // A provider's settings decide where the hub sends its credentials, and which names the site may register.
+        part.copyField(\.infrastructure, from: cluster)
         return part
     }
 

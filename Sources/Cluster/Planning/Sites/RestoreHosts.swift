@@ -10,6 +10,8 @@ struct RestoreHosts {
     /// The cluster's pools after the replacements.
     let pools: [HostPool]
     private let hosts: [EdgeHost]
+    /// The active hosts of the control plane.
+    private let active: [String]
 
     /// - Parameter known: The hosts that an unfinished restore has declared lost.
     /// - Throws: `UserFacingError` if a host is unknown, is not free, or is unreachable and not declared lost.
@@ -44,6 +46,9 @@ struct RestoreHosts {
         self.pools = pools
         self.replacements = replacements
         self.hosts = hosts
+        var changed = cluster
+        changed.pools = pools
+        active = changed.controlPlanePool?.activeHosts ?? []
         reset = claimed.map(\.name).filter { !lost.contains($0) }.sorted()
     }
 
@@ -60,7 +65,6 @@ struct RestoreHosts {
     ///
     /// - Throws: `UserFacingError` if there is none.
     func candidates(preferring preferred: String?) throws -> [String] {
-        let active = pools.first { $0.role == .controlPlane }?.activeHosts ?? []
         let usable = active.filter { name in
             !lost.contains(name) && hosts.contains { $0.name == name && [.ready, .inUse].contains($0.state) }
         }

@@ -44,10 +44,12 @@ public struct Preflight: Sendable, Hashable {
         }
         let blocking = Self.blockingHosts(plan, cluster, hosts)
         let rollbacks = Rollbacks(from: target, updates: updates, revisions: revisions)
+        let provisioned = Set(cluster.provisionedHosts)
         let byHost = affected.flatMap { planned -> [PreflightFinding] in
             let joins = joining.contains(planned.name)
             let rollback = rollbacks.finding(for: planned)
             guard let host = hosts.first(where: { $0.name == planned.name }) else {
+                if provisioned.contains(planned.name) { return [] }
                 return [Self.notRegistered(planned.name, joins ? .blocks : .risks), rollback].compactMap(\.self)
             }
             let findings: [PreflightFinding?] = [

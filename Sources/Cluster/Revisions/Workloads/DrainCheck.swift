@@ -210,3 +210,12 @@ extension UpdatePlan {
         fromRevision == nil ? [] : hosts.filter { $0.impact >= .rollingUpgrade }.map { $0.name }
     }
 }
+
+extension SiteWorkloads {
+    /// Whether all pods of a host can be evicted within their budgets, and are certain to be replaced on other hosts.
+    public func canSpare(_ host: String) -> Bool {
+        var check = DrainCheck(of: self)
+        check.drain(host, isLeaving: true)
+        return check.findings.isEmpty && !pods.contains { $0.nodeName == host && $0.isFromOperator }
+    }
+}

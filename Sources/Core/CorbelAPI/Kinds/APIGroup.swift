@@ -6,6 +6,8 @@ public enum APIGroup {
     public static let controlPlane = "controlplane.cluster.x-k8s.io"
     public static let bootstrap = "bootstrap.cluster.x-k8s.io"
     public static let infrastructure = "infrastructure.cluster.x-k8s.io"
+    /// Upstream's providers have kinds of the same names in ``infrastructure``.
+    public static let providers = "infrastructure.corbel.dev"
     public static let coordination = "coordination.k8s.io"
     public static let certificates = "certificates.k8s.io"
     public static let apps = "apps"

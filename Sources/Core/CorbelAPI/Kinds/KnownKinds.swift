@@ -5,7 +5,7 @@ extension ResourceRegistry {
         Cluster.definition, Machine.definition, MachineSet.definition, MachineDeployment.definition,
         MachineHealthCheck.definition, EdgeControlPlane.definition, HostConfig.definition,
         HostConfigTemplate.definition, HostCluster.definition, HostMachine.definition, HostMachineTemplate.definition,
-    ]
+    ] + ProviderType.definitions
 
     private static let corbelKinds: [ResourceDefinition] = [
         ClusterProfile.definition, EdgeCluster.definition, EdgeHost.definition, RegistrationToken.definition,

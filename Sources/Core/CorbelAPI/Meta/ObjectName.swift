@@ -43,6 +43,9 @@ public enum ObjectName {
     public static func layerSecret(_ layer: String, of cluster: String) -> String { "\(cluster).layer.\(layer)" }
     /// The Secret with what a cluster that has moved keeps of its first hub.
     public static func origin(_ cluster: String) -> String { "\(cluster).origin" }
+    /// The Secret from which the user data of a cluster's new machines is made.
+    public static func provisioning(_ cluster: String) -> String { "\(cluster).provisioning" }
+
     /// An EtcdSnapshot.
     public static func snapshot(_ suffix: String, of cluster: String) -> String { "\(cluster).\(suffix)" }
     /// The Secret with the hub's key pair for a cluster's snapshots; see ``SnapshotKeyEntry``.

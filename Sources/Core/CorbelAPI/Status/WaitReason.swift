@@ -37,6 +37,19 @@ public enum WaitReason: String, CaseIterable, FieldValue {
     /// A pool cannot be scaled to the requested size.
     case scaleRefused = "ScaleRefused"
 
+    // MARK: Providers and autoscaling
+
+    /// The provider refuses a request, or does not respond.
+    case providerFailed = "ProviderFailed"
+    /// A virtual machine is being created, or has not used its token yet.
+    case creatingInstance = "CreatingInstance"
+    /// A virtual machine is being deleted.
+    case deletingInstance = "DeletingInstance"
+    /// A virtual machine was powered off or deleted at the provider.
+    case instanceDown = "InstanceDown"
+    /// A pool cannot grow for pods that are not scheduled.
+    case autoscalingLimited = "AutoscalingLimited"
+
     // MARK: Joining
 
     /// The HostCluster is not provisioned.

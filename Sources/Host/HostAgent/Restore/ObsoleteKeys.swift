@@ -6,7 +6,7 @@ struct ObsoleteKeys {
     /// The prefix of the keys of all objects.
     static let root = "/registry/"
     private static let clusterAPIGroups = [
-        APIGroup.cluster, APIGroup.controlPlane, APIGroup.bootstrap, APIGroup.infrastructure,
+        APIGroup.cluster, APIGroup.controlPlane, APIGroup.bootstrap, APIGroup.infrastructure, APIGroup.providers,
     ]
 
     /// The namespace and the name of the EdgeCluster.

@@ -24,7 +24,7 @@ enum SiteRoles {
                 reading, of: [PolicyRule.any],
                 in: [
                     APIGroup.corbel, APIGroup.cluster, APIGroup.controlPlane, APIGroup.bootstrap,
-                    APIGroup.infrastructure,
+                    APIGroup.infrastructure, APIGroup.providers,
                 ])
         ]
         return role

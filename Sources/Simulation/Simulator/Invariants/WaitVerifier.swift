@@ -34,6 +34,7 @@ struct WaitVerifier {
         .restoreBlocked, .preparingRestore, .restoringCluster,
         .notAcknowledged, .kubernetesDown, .repairing, .layerContentMissing, .hookRunning, .hookFailed,
         .volumeSnapshotNotReady, .approvalBlocked, .clustersUnhealthy, .soaking, .queryUnavailable, .imageQuarantined,
+        .providerFailed, .creatingInstance, .deletingInstance, .instanceDown, .autoscalingLimited,
     ]
 
     /// The reasons whose subject may be missing.

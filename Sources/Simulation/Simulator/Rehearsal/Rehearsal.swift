@@ -93,6 +93,8 @@ public struct Rehearsal: Sendable {
             pool.minimum = nil
             pool.maximum = nil
             pool.spares = []
+            pool.machineTemplate = nil
+            pool.autoscaling = nil
             pool.hosts = hosts.filter { $0.pool == original.name }.map(\.name).sorted()
             return pool
         }

@@ -1,13 +1,15 @@
 extension EdgeCluster {
-    public var controlPlanePool: HostPool? { self.pools.first { $0.role == .controlPlane } }
+    public var controlPlanePool: HostPool? { self.pools.first { $0.role == .controlPlane }?.namingHosts(of: name) }
 
     /// The number of hosts that the pools request.
     public var desiredHosts: Int { scaled(self.pools).reduce(0) { $0 + $1.replicas } }
 
-    /// Returns `pools` with the counts of `status.scaledPools` applied to those that do not set `replicas`.
+    /// Returns `pools` with the counts of `status.scaledPools` applied to those that do not set `replicas`, and with
+    /// the names of provisioned hosts.
     public func scaled(_ pools: [HostPool]) -> [HostPool] {
         let counts = self.scaledPools
-        return pools.map { pool in
+        return pools.map { unnamed in
+            let pool = unnamed.namingHosts(of: name)
             guard !pool.setsReplicas, let count = counts[pool.name] else { return pool }
             var scaled = pool
             scaled.replicas = min(count, pool.hosts.count)

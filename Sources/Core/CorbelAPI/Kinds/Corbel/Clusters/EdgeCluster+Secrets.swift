@@ -34,7 +34,9 @@ extension EdgeCluster {
 
     /// The Secrets of users that control-plane hosts receive as they are.
     public var siteSecretNames: [String] {
-        variableSecretNames + [dnsKeySecretName, self.backup.bucket?.credentialsFrom?.name].compactMap(\.self)
+        let credentials: [SecretName?] = [self.backup.bucket?.credentialsFrom, self.infrastructure?.credentialsFrom]
+        let names: [String?] = [dnsKeySecretName] + credentials.map { $0?.name }
+        return variableSecretNames + names.compactMap(\.self)
     }
 
     /// All Secrets that the spec names.
@@ -45,6 +47,7 @@ extension EdgeCluster {
     /// The Secrets that are copied to the site, which needs them without the hub.
     public var copiedSecretNames: Set<String> {
         let userData = userDataSecretName == nil ? [] : [Self.userDataDocumentName(name)]
-        return Set(siteSecretNames + layerSecretNames + userData)
+        let provisioning: [String] = provisioningSecretName.map { [$0] } ?? []
+        return Set(siteSecretNames + layerSecretNames + userData).union(provisioning)
     }
 }

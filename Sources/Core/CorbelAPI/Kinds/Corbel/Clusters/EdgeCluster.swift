@@ -56,6 +56,9 @@ public struct EdgeCluster: TypedResource, JSONView {
             "status.usedApprovals",
             "The approvals in `spec.update` that have been used, by field. A digest approves only once.", .omitEmpty)
 
+        public let providerError = Field<String?>(
+            "status.providerError", "Why the hub cannot delete the machines of a cluster that is being deleted.")
+
         // What the hub decides.
         private let observedGeneration = FieldSchema(
             "status.observedGeneration", schema: FieldSchema.observedGeneration.schema, .hubToSite)
@@ -124,6 +127,9 @@ public struct EdgeCluster: TypedResource, JSONView {
         public let scaledPools = Field<[String: Int]>(
             "status.scaledPools", "The number of active hosts in each pool that was scaled, by pool name.",
             .each(.range(0...1000)), .omitEmpty, .siteToHub)
+        public let instances = Field<[InstanceRecord]>(
+            "status.instances", "The machines that have been requested from the provider.", .extensible,
+            .count(0...2 * EdgeCluster.hostLimit), .siteToHub)
         public let hostCount = Field<Int>("status.hosts", "The number of hosts in the cluster.", .siteToHub)
         public let readyHosts = Field<Int>("status.readyHosts", "The number of ready hosts.", .siteToHub)
         public let datastoreLeader = Field<String?>(

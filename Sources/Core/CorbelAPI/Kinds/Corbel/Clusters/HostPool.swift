@@ -4,7 +4,9 @@ public struct HostPool: NestedObject {
         public let name = Field<String>("name", "The pool's name.", .dnsLabel, .required)
         public let role = Field<Role>("role", "The role of the hosts.", ifAbsent: .worker, .required)
         public let requestedReplicas = Field<Int?>(
-            "replicas", "The number of active hosts. If unset, all named hosts are active until the pool is scaled.",
+            "replicas",
+            "The number of active hosts. If unset, the pool starts with all named hosts, or with `minReplicas` if it "
+                + "has `machineTemplate` or `autoscaling`.",
             .range(0...1000))
         public let minimum = Field<Int?>(
             "minReplicas", "The minimum number of hosts. Scaling below it is refused.", .range(0...1000))
@@ -59,9 +61,12 @@ public struct HostPool: NestedObject {
     }
 
     /// The number of active hosts: the number that the pool was scaled to, else `requestedReplicas`, else all `hosts`
-    /// up to `maximum`. Setting it scales this value without changing `json`.
+    /// up to `maximum`, or the `minimum` if it is elastic. Setting it scales this value without changing `json`.
     public var replicas: Int {
-        get { scaledReplicas ?? self.requestedReplicas ?? min(self.hosts.count, self.maximum ?? Int.max) }
+        get {
+            if let count = scaledReplicas ?? self.requestedReplicas { return count }
+            return isElastic ? self.minimum ?? 0 : min(self.hosts.count, self.maximum ?? Int.max)
+        }
         set { scaledReplicas = newValue }
     }
 
