@@ -181,6 +181,12 @@ let package = Package(
         module(
             "Cluster/Revisions", ["CorbelAPI", "Digests", "APIMachinery", "Disruption", "Distributions"],
             settings: optimised),
+        module(
+            "Cluster/Provisioning",
+            [
+                "CorbelAPI", "Effects", "APIMachinery", "ControlLoop", "ControllerRuntime", "ResourceClient",
+                "ClusterControllers", "Providers", "Revisions", logging,
+            ]),
 
         module("Host/CloudConfig", ["CorbelAPI", "APIMachinery"]),
         module("Host/Datastores", ["CorbelAPI", "Effects", "Distributions", "HostStateMachine"]),
@@ -192,7 +198,7 @@ let package = Package(
                 "ControllerRuntime", "HTTPServer", "KubeClient", "ResourceClient", "WebUI", "Bundles", "ContentStore",
                 "ImageFormat", "OCI", "Registry", "RegistryClient", "Snapshots", "ClusterControllers", "HubSync",
                 "Revisions", "CloudConfig", "Datastores", "Distributions", "HostDisk", "HostStateMachine", "LocalUI",
-                logging,
+                "Providers", "Provisioning", logging,
             ]),
         module("Host/HostDisk", ["CorbelAPI", "Digests", "Effects", "HostStateMachine"]),
         module("Host/HostLinux", ["CorbelAPI", "Digests", "Effects", "HostDisk", "HostStateMachine"]),
@@ -260,7 +266,7 @@ let package = Package(
             "Hub/HostRegistration",
             [
                 "CorbelAPI", "Effects", "PKI", "APIMachinery", "APIServer", "ControlLoop", "ResourceClient", "HubSync",
-                logging,
+                "Provisioning", logging,
             ]),
         module(
             "Hub/Hub",
@@ -270,7 +276,8 @@ let package = Package(
                 "ResourceClient", "ResourceStore", "StoreEtcd", "StoreSQLite", "ContentStore", "Helm", "OCI", "Packs",
                 "Registry", "Snapshots", "Alerts", "ClusterControllers", "EdgeClusterController", "FleetRollouts",
                 "HubSync", "ObjectChecks", "Planning", "Profiles", "Revisions", "Distributions", "ImageBuilder",
-                "Accounts", "Administration", "Audit", "Console", "HostRegistration", "Identity", logging,
+                "Accounts", "Administration", "Audit", "Console", "HostRegistration", "Identity", "Providers",
+                "Provisioning", logging,
             ]),
         module(
             "Hub/Identity",

@@ -78,7 +78,7 @@ extension Layering {
             pure("ClusterControllers"), pure("Disruption"), pure("EdgeClusterController"), pure("HubSync"),
             pure("Alerts"), pure("FleetRollouts"), pure("Profiles"),
             pure("ObjectChecks"), pure("Reports"), pure("Revisions"),
-            shell("Planning"), shell("Providers"),
+            shell("Planning"), shell("Providers"), shell("Provisioning"),
 
             pure("CloudConfig"), pure("Distributions"), pure("HostStateMachine"),
             shell("Datastores"), shell("HostAgent"), shell("HostDisk"), shell("HostLinux"), shell("ImageBuilder"),

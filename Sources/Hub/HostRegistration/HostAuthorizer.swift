@@ -145,7 +145,7 @@ public struct HostAuthorizer: Authorizer {
         if let cluster = try await cluster(of: host, edgeHost.consumerCluster) {
             context.isControlPlane = cluster.isOfControlPlane(host.name)
             context.mayReport = isRestored(cluster) ? cluster.mayReport(host.name) : context.isControlPlane
-            context.siteSecrets = cluster.siteSecretNames
+            context.siteSecrets = cluster.siteSecretNames + [cluster.provisioningSecretName].compactMap(\.self)
             context.restoreKey = edgeHost.restoreRequest.flatMap { $0.clusterName == cluster.name ? $0.keySecret : nil }
             if context.restoreKey != nil { context.restoreSnapshot = edgeHost.restoreRequest?.snapshotName }
         }

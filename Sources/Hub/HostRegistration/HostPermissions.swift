@@ -14,7 +14,7 @@ enum HostPermissions {
         var isControlPlane = false
         /// Whether the host may report what the site runs.
         var mayReport = false
-        /// The Secrets that supply the cluster's sensitive variables and its DNS key.
+        /// The Secrets that supply the cluster's sensitive variables and its credentials.
         var siteSecrets: [String] = []
         /// The Secret with the key of the snapshot that the host has to restore.
         var restoreKey: String?

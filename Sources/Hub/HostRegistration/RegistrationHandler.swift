@@ -4,6 +4,7 @@ import CorbelAPI
 public import Effects
 import HubSync
 public import PKI
+import Provisioning
 public import ResourceClient
 
 /// Issues certificates to hosts, opens their sessions, and receives their responses to users' requests.
@@ -112,6 +113,13 @@ public struct RegistrationHandler: RequestHandler {
         let name = try Self.name(in: body)
         let host: EdgeHost
         if let text = body["token"]?.stringValue {
+            // The token of a provisioned machine has the hub approve its key, which pairs the host at its next attempt.
+            let key = EdgeHost.key(namespace: Self.namespace(in: body), name: name)
+            if try await client.redeem(text, of: key, for: signingRequest.publicKeyDigest),
+                try await !client.exists(key)
+            {
+                throw StatusError(.serviceUnavailable, "the hub is creating the EdgeHost \(name); try again")
+            }
             do {
                 host = try await registerByToken(text, name, signingRequest, labels: Self.labels(in: body))
             } catch let error as StatusError where error.reason == .unauthorized {

@@ -76,7 +76,8 @@ public struct InstanceController: Sendable {
         var pass = InstancePass(scope, cluster, secret, found: found, now: now)
         if side == .hub { pass.maintainFinalizer() }
         guard found != nil, usesProvider(for: cluster) else {
-            return Plan(mutations: pass.decision.mutations, calls: [], delay: .seconds(side == .hub ? 300 : 5))
+            let isIdle = side == .hub && pass.decision.isEmpty
+            return Plan(mutations: pass.decision.mutations, calls: [], delay: .seconds(isIdle ? 300 : 5))
         }
         if side == .hub, cluster.isDeleting {
             deleteAll(&pass)

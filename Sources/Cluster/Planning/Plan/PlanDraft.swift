@@ -107,11 +107,27 @@ public struct PlanDraft: Sendable {
             plan.site = try await input.planning.workloads(at: input.cluster.key)
         }
         let successors = MembershipChange.successors(in: plan.membership)
-        let checked = plan.site.adding(to: content, for: plan.plan, leaving: leaving, successors: successors)
+        var checked = plan.site.adding(to: content, for: plan.plan, leaving: leaving, successors: successors)
+        let ofProvider = try await providerFindings(of: input)
+        if !ofProvider.isEmpty {
+            checked = checked ?? ContentCheck()
+            checked?.findings += ofProvider
+        }
         plan.preflight = input.preflight(of: plan, content: checked, now: now)
         if let failure = plan.objectFailure { report.failed.append(failure) }
         report.clusters.append(plan)
         inputs.append(input)
+    }
+
+    /// Checks the provider of a cluster that is being created, or whose spec or credentials change.
+    private func providerFindings(of input: PlanInput) async throws -> [PreflightFinding] {
+        guard let infrastructure = input.cluster.infrastructure else { return [] }
+        let key = Secret.key(namespace: input.cluster.namespace, name: infrastructure.credentialsFrom?.name ?? "")
+        let secret = snapshot.objects[key]
+        let isSettled = input.before?.isProvisioning == false && input.before?.spec == input.cluster.spec
+        if isSettled, secret == snapshot.live[key] { return [] }
+        let request = PlanRequest(cluster: input.cluster, objects: secret.map { [$0] } ?? [])
+        return try await input.planning.checkProvider(request)
     }
 
     /// Rehearses the change of each plan. Clusters that cannot be rehearsed keep their plans without a forecast.

@@ -57,6 +57,13 @@ public final class PlanningClient: PlanningService {
         return ContentCheck(json: response)
     }
 
+    public func checkProvider(_ request: PlanRequest) async throws -> [PreflightFinding] {
+        let response = try await reporting("checking the provider of \(request.cluster.name)") {
+            try await self.post("provider", request)
+        }
+        return ContentCheck(json: response).findings
+    }
+
     public func workloads(at cluster: ObjectKey) async throws -> SiteWorkloads {
         let response = try await reporting("requesting the workloads of \(cluster.name) from its site") {
             try await self.post("workloads", ["name": .string(cluster.name)], in: cluster.namespace)

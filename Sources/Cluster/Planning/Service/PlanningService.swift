@@ -11,6 +11,10 @@ public protocol PlanningService: Sendable {
     /// Checks the objects and container images that a planned revision adds to a cluster, or changes.
     func check(_ revision: ClusterRevision, of cluster: EdgeCluster) async throws -> ContentCheck
 
+    /// Has the cluster's provider check the machine templates. The request's only object is the Secret with the
+    /// credentials.
+    func checkProvider(_ request: PlanRequest) async throws -> [PreflightFinding]
+
     /// Requests the workloads of an EdgeCluster from its site. The report says why if that is not possible.
     func workloads(at cluster: ObjectKey) async throws -> SiteWorkloads
 

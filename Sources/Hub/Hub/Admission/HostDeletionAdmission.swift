@@ -1,4 +1,5 @@
 import APIServer
+import ClusterControllers
 import CorbelAPI
 import Effects
 import ResourceClient
@@ -17,6 +18,8 @@ struct HostDeletionAdmission: AdmissionPlugin {
 
     func admitDeletion(of object: Unstructured, by user: UserInfo) async throws {
         let host = EdgeHost(object)
+        // Its machine is gone, and `ProviderAdmission` keeps others from taking its name.
+        if host.annotation(Annotation.instance) != nil, user.name == HubServer.systemUser.name { return }
         // The claim is stale if the cluster was deleted by removing its finalizer, or has left for another hub.
         if let cluster = host.consumerCluster,
             let claimant = try await client.find(EdgeCluster.self, namespace: host.namespace, name: cluster),

@@ -26,7 +26,7 @@ enum HubAdmission {
             FIPSAdmission(),
             EndpointAdmission(client: client), SitePropertiesAdmission(client: client, authorizer: access.authorizer),
             SecretReferenceAdmission(authorizer: access.authorizer),
-            HostNameAdmission(), HostKeyAdmission(client: client),
+            HostNameAdmission(), ProviderAdmission(client: client), HostKeyAdmission(client: client),
             HostDeletionAdmission(client: client, time: time), ProjectAdmission(client: client),
             BackupPolicyAdmission(), unlessArriving(SnapshotAdmission(client: client)),
             UnreadFieldAdmission(), EditAdmission(client: client),

@@ -29,6 +29,8 @@ struct HubControllers: Sendable {
     let resolver: HubResolver
     let catalogs: CatalogSync
     let notifier: Notifier
+    /// Creates and deletes virtual machines until it is cancelled.
+    let provision: @Sendable () async throws -> Void
     /// Runs under the lease if several hubs share a store; `nil` if ``HubServer`` runs it without one.
     let housekeeping: Housekeeping?
     let time: any TimeSource
@@ -57,7 +59,7 @@ struct HubControllers: Sendable {
             let queries = HaltQueryService(client: client, sender: notifier.sender, time: time, logger: logger)
             try await runTogether([
                 runner.run, catalogs.run, background.run, housekeeping?.run, forecasts?.run, outdated.run, notifier.run,
-                queries.run,
+                queries.run, provision,
             ])
         }
     }

@@ -9,6 +9,7 @@ import OCI
 import Packs
 import Planning
 import Profiles
+import Provisioning
 import ResourceClient
 import Revisions
 import YAML
@@ -28,6 +29,7 @@ struct HubResolver: PlanningService {
     let client: any ResourceClient
     let layers: LayerContentCache
     let checker: ContentChecker
+    let providers: ProviderAccess
     private let registry: any ContentStore
     private let importer: any PackImporter
     private let fulfiller: RequestFulfiller
@@ -44,12 +46,13 @@ struct HubResolver: PlanningService {
     ///   values gets a new revision.
     init(
         client: any ResourceClient, registry: any ContentStore, importer: any PackImporter, helm: Helm,
-        secret: [UInt8], dryRuns: SiteDryRuns, time: any TimeSource
+        secret: [UInt8], dryRuns: SiteDryRuns, providers: ProviderAccess, time: any TimeSource
     ) {
         self.client = client
         self.registry = registry
         self.importer = importer
         self.secret = secret
+        self.providers = providers
         layers = LayerContentCache(source: registry)
         checker = ContentChecker(client: client, layers: layers, registry: registry, dryRuns: dryRuns)
         fulfiller = RequestFulfiller(registry: registry, helm: helm, time: time)
@@ -82,6 +85,10 @@ struct HubResolver: PlanningService {
 
     func check(_ revision: ClusterRevision, of cluster: EdgeCluster) async throws -> ContentCheck {
         try await checker.check(revision, of: cluster)
+    }
+
+    func checkProvider(_ request: PlanRequest) async throws -> [PreflightFinding] {
+        await providers.findings(of: request.cluster, credentials: request.list(Secret.self).first)
     }
 
     func workloads(at cluster: ObjectKey) async throws -> SiteWorkloads { try await checker.workloads(at: cluster) }

@@ -1,6 +1,8 @@
+import APIMachinery
 import APIServer
 import CorbelAPI
 import Digests
+import EdgeClusterController
 import Planning
 import ResourceClient
 import Revisions
@@ -12,6 +14,7 @@ import Revisions
 ///     POST /plan/v1/namespaces/<namespace>/check     {"cluster", "revision"}, and a `ContentCheck` in response
 ///     POST /plan/v1/namespaces/<namespace>/workloads {"name"} of a cluster, and its `SiteWorkloads` in response
 ///     POST /plan/v1/namespaces/<namespace>/packs     as `resolve`; responds with the {"packs"} that it imports
+///     POST /plan/v1/namespaces/<namespace>/provider  as `resolve`; responds with the {"findings"} of the provider
 ///     POST /plan/v1/namespaces/<namespace>/hub       responds with the `HubDescription`, for a move
 ///
 /// The response to `resolve` is a `PlanResolution`, or `{"missing": [digest]}` if objects have to be sent first. The
@@ -63,6 +66,8 @@ struct PlanningHandler: RequestHandler {
                 return ["packs": .array(try await resolver.importedPacks(request).map(\.json))]
             }
         case "check": return try await check(body, by: user, in: namespace).json
+        case "provider":
+            return try await withRequest(body, by: user, in: namespace) { try await checkProvider($0, by: user).json }
         case "hub":
             try await authorizer.require(user, mayMoveIn: namespace)
             return try await describe(namespace).json
@@ -88,6 +93,17 @@ struct PlanningHandler: RequestHandler {
         var result = try await resolver.checker.check(revision, of: cluster, usesSite: usesSite)
         if let finding = try await resolver.checker.quarantineFinding(revision, of: cluster) {
             result.findings.append(finding)
+        }
+        return result
+    }
+
+    /// Contacts a provider only as a cluster that the user could store would.
+    private func checkProvider(_ request: PlanRequest, by user: UserInfo) async throws -> ContentCheck {
+        var result = ContentCheck()
+        guard await mayUseSite(of: request.cluster.key, user) else { return result }
+        try EdgeCluster.definition.requireValid(Unstructured(request.cluster), old: nil)
+        if ClusterValidation.problems(of: request.cluster).isEmpty {
+            result.findings = try await resolver.checkProvider(request)
         }
         return result
     }

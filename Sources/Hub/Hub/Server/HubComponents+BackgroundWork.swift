@@ -4,6 +4,7 @@ import Daemon
 import EffectsLinux
 import HostRegistration
 import PKI
+import Provisioning
 
 extension HubComponents {
     /// Returns the services that work without a request, in the order in which they start.
@@ -30,6 +31,12 @@ extension HubComponents {
             client: client, rehearser: environment.rehearser, registry: registry, resolver: resolver,
             catalogs: CatalogSync(client: client, importer: importer, time: time, logger: logger),
             notifier: makeNotifier(),
+            provision: {
+                try await HubProvisioning(
+                    client: client, access: resolver.providers, random: environment.random, logger: logger,
+                    describe: { try await assignment() }
+                ).run()
+            },
             housekeeping: housekeeping, time: time, random: environment.random, logger: logger)
     }
 

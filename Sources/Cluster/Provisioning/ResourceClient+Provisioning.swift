@@ -1,0 +1,47 @@
+import APIMachinery
+import ClusterControllers
+import ControlLoop
+import ControllerRuntime
+public import CorbelAPI
+import Logging
+public import ResourceClient
+
+extension ResourceClient {
+    /// Binds the token of a provisioned machine to a key, at the cluster's owner. The same key may repeat this.
+    ///
+    /// - Returns: `false` if the token is not that of the host, or another key has used it.
+    public func redeem(_ token: String, of host: ObjectKey, for keyDigest: String) async throws -> Bool {
+        // Anyone can send these names, and they become parts of a path.
+        guard let cluster = ProvisioningSecret.cluster(ofToken: token),
+            [host.namespace, host.name, cluster].allSatisfy({ NameSyntax.subdomainProblem($0) == nil })
+        else { return false }
+        let stored = try await find(Secret.self, namespace: host.namespace, name: ObjectName.provisioning(cluster))
+        let name = ObjectName.machine(host.name, of: cluster)
+        guard let machine = try await find(Machine.self, namespace: host.namespace, name: name),
+            machine.clusterName == cluster,
+            let bound = ProvisioningSecret(stored)?.redeem(token, of: machine, for: keyDigest)
+        else { return false }
+        // Of two keys at the same time, one gets a conflict.
+        if bound != machine { _ = try await update(bound, by: "corbel-provisioner") }
+        return true
+    }
+
+    /// Lists one kind after the other.
+    func objects(of kinds: [GroupKind], _ options: ListOptions) async throws -> [Unstructured] {
+        var objects: [Unstructured] = []
+        for kind in kinds { objects += try await list(kind, options).items }
+        return objects
+    }
+
+    /// Tries each write. The next pass decides again on those that fail.
+    func attempt(_ mutations: [Mutation], logger: Logger) async {
+        for mutation in mutations {
+            do {
+                try await MutationWriter(client: self, manager: "corbel-provisioner").write(mutation)
+            } catch {
+                let isExpected = Task.isCancelled || (error as? StatusError)?.reason == .conflict
+                logger.log(level: isExpected ? .debug : .warning, "a write failed", metadata: ["error": "\(error)"])
+            }
+        }
+    }
+}
