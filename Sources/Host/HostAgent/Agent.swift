@@ -80,7 +80,12 @@ public struct Agent: Sendable {
         if configuration.hubURL.isEmpty { await Signal().wait() }
         await localManagement?.follower.registered.wait()
         try Task.checkCancellation()
-        let labels = await host.site.userData()?.registration.labels ?? [:]
+        let given = await host.site.userData()?.registration
+        if let join = given?.join {
+            try await SiteRegistration(configuration: configuration, effects: effects, hub: host.hub, logger: logger)
+                .run(join)
+        }
+        let labels = given?.labels ?? [:]
         let registration = try await host.hub.register(labels: labels) { status in
             host.state.change { $0.registration = status }
         }
@@ -282,6 +287,7 @@ private struct AgentServices: Sendable {
         try await runTogether([
             { try await supervise("hub session") { try await session.run() } },
             { try await supervise("hub relay", relay.run) }, requests.run,
+            InstanceReporter(namespace: registration.namespace, access: access).run,
         ])
     }
 

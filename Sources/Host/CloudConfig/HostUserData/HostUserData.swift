@@ -38,6 +38,8 @@ public struct HostUserData: Sendable {
         public var idPaths: [String] = []
         /// Whether the hub runs on the site's own hosts, so that a technician links the host to it.
         public var isLocal = false
+        /// The site that has created the machine, and that takes its token in place of the hub.
+        public var join: JSONValue?
     }
 
     /// - Throws: ``StatusError`` (`Invalid`) that names each invalid key of `corbel`, `stylus` and `install` as it is
@@ -70,7 +72,7 @@ public struct HostUserData: Sendable {
             token: corbel["hub", "token"]?.stringValue, project: corbel["project"]?.stringValue,
             name: corbel["name"]?.stringValue, prefix: corbel["prefix"]?.stringValue,
             labels: corbel["labels"]?.stringMap ?? [:], idPaths: corbel["idPaths"]?.stringList ?? [],
-            isLocal: corbel["managementMode"] == "local")
+            isLocal: corbel["managementMode"] == "local", join: corbel["join"])
         install = InstallOptions(document["install"] ?? [:], &found)
         problems += found.map(Self.withoutSecret)
         var rest = document
@@ -126,7 +128,13 @@ public struct HostUserData: Sendable {
             "project": .name(""), "name": .name(""), "prefix": Schema.name("").length(1...20), "labels": .strings(""),
             "idPaths": Schema.array("", of: Schema(.string).matching("^/.+$", "an absolute path")).items(0...8),
             "site": SiteProperties.fieldSchema, "localUI": .object("", ["port": .integer("", 0...65535)]),
-            "managementMode": .string("", oneOf: ["central", "local"]),
+            "managementMode": .string("", oneOf: ["central", "local"]), "provisioned": .boolean(""),
+            "join": .object(
+                "", required: ["endpoints", "caBundle", "hostCA", "revisionKey"],
+                [
+                    "endpoints": .array("", of: Schema(.string)), "caBundle": Schema(.string),
+                    "hostCA": Schema(.string), "revisionKey": Schema(.string),
+                ]),
         ])
 
     /// Omits a value that may be, or contain, a token or a password: one of the wrong type, or a URL with a user.

@@ -213,7 +213,7 @@ struct ActionExecutor: Sendable {
             if node == nil, try await !stages.hasOwnUserData() { return }
             await stages.logging("the stage reconcile failed") {
                 try await stages.reconcile(
-                    node?.stages ?? StageDocuments(), administratorKeys: node?.administratorKeys ?? [])
+                    node?.stages ?? StageDocuments(), administratorKeys: node?.administratorKeys)
             }
         }
     }

@@ -166,7 +166,7 @@ actor HubLink {
         }
     }
 
-    private func token() async throws -> String? {
+    func token() async throws -> String? {
         guard let file = configuration.tokenFile else { return nil }
         // The hub recognizes a host that has lost its certificate by its key.
         if try await !files.exists(file), try await store.hasKey() { return nil }
@@ -316,11 +316,16 @@ actor HubLink {
     func snapshots(in bucket: SnapshotBucket, secret: Secret) throws -> BucketSnapshots {
         try BucketSnapshots(bucket, secret: secret, time: time) { identity, url in
             let origin = url.split(separator: "/").prefix(2).joined(separator: "//")
-            var routed = identity.routed(to: ProxyURL(origin)?.host ?? "", by: site)
-            // Any CA bundle replaces the system's trust store, which a public service needs.
-            if identity.caBundle.isEmpty { routed.caBundle = [] }
-            return try makeHTTPClient(routed)
+            return try externalClient(identity, of: ProxyURL(origin)?.host ?? "")
         }
+    }
+
+    /// Returns a client of a server outside the site, through the site's proxy.
+    func externalClient(_ identity: ClientIdentity, of host: String) throws -> any HTTPClient {
+        var routed = identity.routed(to: host, by: site)
+        // Any CA bundle replaces the system's trust store, which a public service needs.
+        if identity.caBundle.isEmpty { routed.caBundle = [] }
+        return try makeHTTPClient(routed)
     }
 
     /// Returns why a heartbeat fails over a new, direct connection; `nil` if it succeeds.

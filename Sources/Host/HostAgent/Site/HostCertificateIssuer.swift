@@ -4,17 +4,20 @@ import CorbelAPI
 import Effects
 import Logging
 import PKI
+import Provisioning
 import ResourceClient
 
 /// Issues certificates of the site to hosts whose certificate from the hub has expired, on a control-plane host.
 ///
 ///     POST /certificate   a signing request as PEM; the response is the certificate as PEM
+///     POST /register      {"name", "token", "publicKeyDigest"} of a machine that the site has created
 ///
 /// The client is anonymous, since all of its certificates may have expired. The request's signature authenticates it:
 /// the site signs only the key that the hub has last reported for that host (`status.hostKeys` of the EdgeCluster). A
 /// replayed request yields a certificate that is useless without the key.
 struct HostCertificateIssuer: RequestHandler {
     static let path = "/certificate"
+    static let registrationPath = "/register"
 
     /// How long a revoked host keeps such a certificate.
     private static let validity = Duration.seconds(86_400)
@@ -32,8 +35,11 @@ struct HostCertificateIssuer: RequestHandler {
     let logger: Logger
 
     func handle(_ request: APIRequest) async -> APIResponse {
-        guard request.path == Self.path, request.method == "POST" else { return await others.handle(request) }
+        guard [Self.path, Self.registrationPath].contains(request.path), request.method == "POST" else {
+            return await others.handle(request)
+        }
         do {
+            if request.path == Self.registrationPath { return try await register(request.body) }
             let certificate = try await issue(try SigningRequest(pem: PEM(bytes: request.body)))
             return .document(.init(contentType: "application/pem-certificate-chain", body: certificate))
         } catch {
@@ -41,12 +47,31 @@ struct HostCertificateIssuer: RequestHandler {
         }
     }
 
+    private func register(_ bytes: [UInt8]) async throws -> APIResponse {
+        guard let site = try await site() else { throw StatusError(.serviceUnavailable, "this host has no API server") }
+        let body: [String: String] = (try? JSONValue(parsing: bytes))?.stringMap ?? [:]
+        guard let name = body["name"], let token = body["token"], let key = body["publicKeyDigest"],
+            key.utf8.count == 64, key.allSatisfy({ "0123456789abcdef".contains($0) }),
+            try await site.redeem(token, of: EdgeHost.key(namespace: namespace, name: name), for: key)
+        else { throw StatusError(.forbidden, "the token is not that of this host, or another machine has used it") }
+        return .document(.init(body: Array("{}".utf8)))
+    }
+
+    /// Returns the key of each host. The hub may still report that of a provisioned machine's predecessor.
+    private static func keys(of cluster: EdgeCluster) -> [String: String] {
+        var keys = cluster.hostKeys
+        for record in cluster.instances {
+            keys[record.host] = cluster.revokedHosts.contains(record.host) ? nil : record.publicKeyDigest
+        }
+        return keys
+    }
+
     /// Returns the certificate as PEM.
     ///
     /// - Throws: `forbidden` unless the request is for a host's name, without groups, and signed with its key.
     func issue(_ request: SigningRequest) async throws -> [UInt8] {
         guard let site = try await site() else { throw StatusError(.serviceUnavailable, "this host has no API server") }
-        let known = try await site.list(EdgeCluster.self, namespace: namespace).flatMap { $0.hostKeys }
+        let known = try await site.list(EdgeCluster.self, namespace: namespace).flatMap(Self.keys(of:))
         let host = known.first { host in
             let subject = CertificateSubject(commonName: EdgeHost.userName(namespace: namespace, name: host.key))
             return host.value == request.publicKeyDigest && subject == request.claimedSubject

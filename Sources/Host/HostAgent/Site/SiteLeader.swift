@@ -5,6 +5,8 @@ import CorbelAPI
 import Effects
 import Logging
 import PKI
+import Providers
+import Provisioning
 import ResourceClient
 
 /// Runs the site's reconcilers on the one control-plane host that holds the site's lease, and the link that copies spec
@@ -78,7 +80,16 @@ struct SiteLeader: Sendable {
             hub: { await hub.cachingClient() }, directory: access.directory, effects: effects, logger: logger)
         try await runTogether([
             runner.run, { try await runLink(site) }, publisher.run, policy.run, endpoint.run,
+            { try await keepRunning("provisioning", time: effects.time, logger: logger) { try await provision(site) } },
         ])
+    }
+
+    private func provision(_ site: any ResourceClient) async throws {
+        let factory = ProviderFactory(
+            files: effects.files, commands: effects.commands, time: effects.time, random: effects.random,
+            httpClient: { try await hub.externalClient($0, of: $1) })
+        let providers = ProviderAccess(time: effects.time) { try factory.make($0, credentials: $1) }
+        try await SiteProvisioning(namespace: registration.namespace, site: site, access: providers, logger: logger).run()
     }
 
     /// Compares the site with the hub's objects in the cache every few seconds, and as soon as one of them changes,

@@ -70,6 +70,16 @@ public struct HostStages: Sendable {
         try await boot.record(stage, failure: nil)
     }
 
+    /// Removes the cluster's SSH keys from the user data of a provisioned machine. They could never be revoked there.
+    func removeProvisionedKeys() async throws {
+        let path = "\(boot.dataDirectory)/\(DiskContent.userDataFile)"
+        guard try await files.exists(path) else { return }
+        var document = try JSONValue(parsing: try await files.read(path, limit: 8 << 20))
+        guard document["corbel", "provisioned"] == true, document["ssh_authorized_keys"] != nil else { return }
+        document["ssh_authorized_keys"] = nil
+        try await files.writeDurably(path, document.encoded, mode: 0o600)
+    }
+
     /// Returns the host's own user data; empty if it has none.
     func ownSources() async throws -> [StageSource] {
         let path = "\(boot.dataDirectory)/\(DiskContent.userDataFile)"

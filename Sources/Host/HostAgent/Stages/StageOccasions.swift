@@ -61,8 +61,12 @@ struct StageOccasions: Sendable {
 
     /// Runs `reconcile`, and removes the users and keys that no document has any more. A failure counts against the
     /// host's health until the next run succeeds.
-    func reconcile(_ documents: StageDocuments, administratorKeys: [String] = []) async throws {
+    ///
+    /// - Parameter keys: The cluster's SSH keys; `nil` on a host without a cluster.
+    func reconcile(_ documents: StageDocuments, administratorKeys keys: [String]? = nil) async throws {
+        let administratorKeys = keys ?? []
         try await stages.recording(.reconcile) {
+            if keys != nil { try await stages.removeProvisionedKeys() }
             let sources = try await stages.ownSources() + documents.sources
             do {
                 try await stages.run(.reconcile, from: sources)

@@ -1,0 +1,33 @@
+import CorbelAPI
+import Effects
+import ResourceClient
+
+/// Reports the site's instances to the hub from every control-plane host. The link does so too, but a leader that was
+/// created while the hub was down cannot reach the hub until another host has reported its key.
+struct InstanceReporter: Sendable {
+    let namespace: String
+    let access: SiteAccess
+
+    /// Runs until it is cancelled.
+    func run() async throws {
+        while true {
+            try await access.effects.time.sleep(for: .seconds(30))
+            // The session and the health checks report a hub or a site that is down.
+            try? await report()
+        }
+    }
+
+    private func report() async throws {
+        guard let site = try await access.administrator(),
+            let known = try await site.list(EdgeCluster.self, namespace: namespace).first, !known.instances.isEmpty
+        else { return }
+        let hub = await access.hub.cachingClient()
+        var original = EdgeCluster(try await hub.get(known.key))
+        guard original.instances != known.instances else { return }
+        // Read after the hub's object, so that an older report never replaces a newer one.
+        let copy = EdgeCluster(try await site.get(known.key))
+        guard copy.isAtSite, original.isRestored || original.isAtSite && copy.epoch >= original.epoch else { return }
+        original.instances = copy.instances
+        _ = try await hub.updateStatus(original, by: "site-link")
+    }
+}
