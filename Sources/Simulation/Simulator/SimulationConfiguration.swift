@@ -22,6 +22,9 @@ public struct SimulationConfiguration: Sendable {
             self.spares = spares
         }
 
+        /// Whether a provider creates the hosts, whose names are then all that the pools allow.
+        var isProvisioned = false
+
         var hosts: [String] { controlPlane + workers }
         var machines: [String] { hosts + spares }
     }
@@ -52,6 +55,9 @@ public struct SimulationConfiguration: Sendable {
 
     public init(clusters: [Cluster]) { self.clusters = clusters }
 
+    /// Whether a provider creates the hosts of the only cluster.
+    var hasProvider: Bool { clusters.first?.isProvisioned == true }
+
     /// Whether DaemonSets have pods, as they do in a rehearsal. Elsewhere, one system pod on each node stands for them.
     var runsDaemonSets: Bool { pools != nil }
 
@@ -68,6 +74,14 @@ public struct SimulationConfiguration: Sendable {
     public static let one = SimulationConfiguration(clusters: [
         Cluster("edge", controlPlane: ["a", "b", "c"], workers: ["d", "e"], spares: ["f", "g"])
     ])
+
+    /// A cluster of virtual machines: three for the control plane, and one to three workers.
+    public static let cloud: SimulationConfiguration = {
+        var cluster = Cluster(
+            "edge", controlPlane: (1...3).map { "edge-masters-\($0)" }, workers: (1...3).map { "edge-workers-\($0)" })
+        cluster.isProvisioned = true
+        return SimulationConfiguration(clusters: [cluster])
+    }()
 
     /// Five clusters of one to seven hosts, twenty in total, at one hub, with six spares.
     public static let mixed = SimulationConfiguration(clusters: [

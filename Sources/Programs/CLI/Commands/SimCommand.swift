@@ -33,7 +33,10 @@ struct SimCommand: TerminalCommand {
     var limit: DurationArgument?
 
     @Option(
-        help: "one: a cluster of five hosts. mixed: five clusters of one to seven hosts. dqlite: those, with dqlite.")
+        help: """
+            one: a cluster of five hosts. mixed: five clusters of one to seven hosts. dqlite: those, with dqlite. \
+            cloud: virtual machines.
+            """)
     var world = SimulationWorld.one
 
     @Flag(help: "Run each seed twice, and check that both runs have the same trace.")

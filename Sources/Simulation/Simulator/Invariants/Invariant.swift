@@ -29,4 +29,10 @@ enum Invariants {
         PivotLossInvariant(), JoinInvariant(), CertificateInvariant(), SerialRenewalInvariant(), TaskChurnInvariant(),
         SchemaInvariant(), FleetRolloutInvariant(),
     ]
+
+    /// The others take a host's name for one machine, with one disk and one history.
+    static let withProvider: [any Invariant] = [
+        InstanceInvariant(), QuorumInvariant(), BudgetInvariant(), SingleOwnerInvariant(), JoinInvariant(),
+        WaitExplanationInvariant(), SchemaInvariant(),
+    ]
 }

@@ -8,6 +8,10 @@ extension Script {
     public init(drawnFrom seed: UInt64, for configuration: SimulationConfiguration) {
         self.init(seed: seed)
         var rng = SeededGenerator(seed: seed ^ 0x5709_1E5E_ED00_0001)
+        if configuration.hasProvider {
+            drawWithProvider(&rng, configuration.clusters[0])
+            return
+        }
         var timingRNG = SeededGenerator(seed: seed ^ 0x7131_0000_0000_0001)
         let clusters = configuration.clusters
         let hosts = clusters.flatMap(\.machines)

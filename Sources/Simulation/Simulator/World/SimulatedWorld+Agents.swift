@@ -80,6 +80,9 @@ extension SimulatedWorld {
         // A learner cannot list members, so its host does not know its member ID.
         let knowsMember = machines[host].disk.hasDatastoreMember && !delivery.learners.contains(host)
         updated.datastore = knowsMember ? etcdStatus(of: host, delivery) : nil
+        if configuration.hasProvider, knowsMember {
+            updated.apiServer = APIServerAddress(endpoint: "\(Self.address(of: host)):6443", caBundle: "CA")
+        }
         machines[host].agent.report?.write(into: &updated)
         if updated != seen {
             do {
@@ -95,7 +98,8 @@ extension SimulatedWorld {
     }
 
     private func canReach(_ server: APIServerID, to host: Int) -> Bool {
-        server == .hub
+        if provider.tokens[host] != nil { return false }
+        return server == .hub
             ? linkIsUp(to: machines[host].site) && !isCutOffFromHub(host)
             : machines[host].disk.knowsSite && canReachSite(host)
     }

@@ -27,7 +27,7 @@ extension SimulatedWorld {
         }
     }
 
-    private func server(of id: ProcessID) -> APIServerID {
+    func server(of id: ProcessID) -> APIServerID {
         switch id {
         case .hub: .hub
         case .site(let host): .site(machines[host].site)
@@ -85,7 +85,7 @@ extension SimulatedWorld {
         }
     }
 
-    private func canReachServer(_ id: ProcessID) -> Bool {
+    func canReachServer(_ id: ProcessID) -> Bool {
         switch id {
         case .hub: hubIsUp
         case .site(let host): canReachSite(host) && certificatesAreValid(on: host)
@@ -131,7 +131,7 @@ extension SimulatedWorld {
         }
     }
 
-    private mutating func write(
+    mutating func write(
         _ mutation: Mutation, by id: ProcessID, _ author: String
     ) -> ControllerStateMachine.WriteResult {
         guard canReachServer(id) else { return .noResponse }

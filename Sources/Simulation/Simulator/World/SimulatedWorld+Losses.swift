@@ -8,6 +8,7 @@ extension SimulatedWorld {
     mutating func lose(_ host: Int) {
         log("\(machines[host].name) is lost permanently")
         machines[host].isLost = true
+        provider.instances.removeAll { $0.host == host }
         cutPower(host)
         discardEtcdWithoutMembers(of: machines[host].site)
     }
@@ -18,7 +19,7 @@ extension SimulatedWorld {
     mutating func replaceLostHosts(of site: Int, waitsForSpares: Bool) {
         let lost = sites[site].hosts.filter { machines[$0].isLost }
         if lost.isEmpty { return }
-        for host in lost {
+        for host in lost where !configuration.hasProvider {
             let name = machines[host].name
             revoke(name)
             let pool = clusterAtHub(site).pools.first { $0.hosts.contains(name) }

@@ -110,6 +110,7 @@ extension SimulatedWorld {
     mutating func stepLink(to site: Int) {
         schedule(.link(site: site), in: Self.linkInterval)
         if site == 0 { checkHeartbeats() }
+        if configuration.hasProvider { stepProvider() }
         observe(.timePassed(site: site))
         guard linkIsUp(to: site), isUp(site: site) else { return }
         importPivot(to: site)
@@ -128,7 +129,7 @@ extension SimulatedWorld {
     }
 
     /// Whether the hub accepts what a host reports for its site.
-    private func mayReport(_ host: Int, for site: Int) -> Bool {
+    func mayReport(_ host: Int, for site: Int) -> Bool {
         let (cluster, name) = (clusterAtHub(site), machines[host].name)
         let registered = hub.get(EdgeHost.self, namespace: Self.namespace, name: name)
         guard let registered, !registered.isRevoked, registered.consumerCluster == cluster.name else { return false }

@@ -28,6 +28,7 @@ struct SimulatedWorld: Sendable {
     var hub = SimulatedAPIServer("hub")
     var sites: [SimulatedSite] = []
     var machines: [SimulatedMachine] = []
+    var provider = SimulatedProvider()
     /// The controller process of the hub, and that of each host that leads its site.
     var hubProcess: ControllerProcess?
     var siteProcesses: [ControllerProcess?] = []
@@ -71,7 +72,7 @@ struct SimulatedWorld: Sendable {
         self.configuration = configuration
         rng = SeededGenerator(seed: seed)
         trace = Trace(from: Self.start, keepsLines: keepsTrace)
-        invariants = Invariants.all
+        invariants = configuration.hasProvider ? Invariants.withProvider : Invariants.all
         eventQueue.schedule(.hubStarts, at: now)
         for cluster in configuration.clusters { add(cluster) }
         siteProcesses = machines.map { _ in nil }
@@ -89,6 +90,9 @@ struct SimulatedWorld: Sendable {
         eventQueue.schedule(.kubernetes(site: site), at: now + .seconds(10))
         eventQueue.schedule(.link(site: site), at: now + .seconds(5))
         for host in first..<machines.count {
+            // There is no machine until the provider creates one.
+            machines[host].isLost = cluster.isProvisioned
+            if cluster.isProvisioned { continue }
             eventQueue.schedule(.powerOn(host), at: now + .milliseconds(10))
             var registered = EdgeHost(namespace: Self.namespace, name: machines[host].name)
             registered.isApproved = true
@@ -113,7 +117,7 @@ struct SimulatedWorld: Sendable {
         let workers = cluster.workers.isEmpty ? [] : [Self.pool("workers", role: .worker, hosts: cluster.workers)]
         object.pools = configuration.pools ?? [controlPlane] + workers
         object.updatePolicy = configuration.updatePolicy
-        return object
+        return cluster.isProvisioned ? Self.provisioned(object) : object
     }
 
     static func pool(_ name: String, role: HostPool.Role, hosts: [String]) -> HostPool {

@@ -1,0 +1,38 @@
+import Testing
+
+@testable import Simulator
+
+@Suite("Clusters of virtual machines")
+struct ProviderScenarioTests {
+    @Test("Without its hub, a site replaces deleted machines and scales; a deletion leaves none")
+    func lifeCycle() {
+        var script = Script(seed: 1)
+        script.startsBare = true
+        let events: [(Int, Script.Event)] = [
+            (1200, .fault(.hubKilled(off: .seconds(2400)))), (1210, .fault(.lost(host: "edge-masters-1"))),
+            (1220, .fault(.lost(host: "edge-workers-1"))), (2000, .action(.scale(pool: "workers", to: 2), cluster: nil)),
+            (2600, .action(.scale(pool: "workers", to: 1), cluster: nil)), (3900, .action(.delete, cluster: nil)),
+        ]
+        for (seconds, event) in events { script.schedule(event, in: .seconds(seconds)) }
+        let result = Simulation(script, configuration: .cloud, keepsTrace: true).run()
+        #expect(result.violations.isEmpty, "\(result.violations)")
+        let alone = result.trace.drop { !$0.hasSuffix("the hub is killed") }.prefix { !$0.hasSuffix("the hub starts") }
+        let counts = [" has joined", "provider creates", "provider deletes"].map { text in
+            alone.count { $0.contains(text) }
+        }
+        #expect(counts == [3, 3, 1])
+    }
+
+    @Test("No invariant is violated", arguments: UInt64(1)...4)
+    func invariantsHold(seed: UInt64) {
+        let result = Simulation(seed: seed, configuration: .cloud).run()
+        #expect(result.violations.isEmpty, "seed \(seed): \(result.violations)")
+    }
+
+    @Test("A second machine of a host is a violation")
+    func findsDuplicate() {
+        var world = SimulatedWorld(seed: 1, configuration: .cloud)
+        world.provider.instances = ["a", "b"].map { .init(name: $0, host: 0, isFromHub: false) }
+        #expect(InstanceInvariant().observe(.timePassed(site: 0), in: world).count == 1)
+    }
+}
