@@ -15,7 +15,8 @@ public enum ClusterValidation {
                 of: MaintenanceWindow.fields.duration, in: window, at: "spec.update.windows[\(index)]",
                 MaintenanceWindows.durationSeconds)
         }
-        let own: [FieldError] = ([ObjectName.problem(ofOwner: cluster.name), hostCountProblem(of: cluster)] + limits + windows)
+        let own: [FieldError] =
+            ([ObjectName.problem(ofOwner: cluster.name), hostCountProblem(of: cluster)] + limits + windows)
             .compactMap(\.self) + healthProblems(of: cluster.healthPolicy) + keyProblems(of: cluster)
             + (cluster.network?.dynamicDNSProblems ?? [])
         return own + providerProblems(of: cluster)

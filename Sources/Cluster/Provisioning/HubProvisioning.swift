@@ -44,12 +44,10 @@ public actor HubProvisioning {
     }
 
     private nonisolated func follow() async throws {
-        try await Reflector(client: client, time: access.time, logger: logger).listAndWatch(EdgeCluster.groupKind) {
-            objects in
-            for object in objects { await self.observe(EdgeCluster(object)) }
-        } change: { object, _ in
-            await self.observe(EdgeCluster(object))
-        }
+        // A pass finds out that its cluster is gone.
+        try await Reflector(client: client, time: access.time, logger: logger).streamAndWatch(
+            EdgeCluster.groupKind, item: { await self.observe(EdgeCluster($0)) }, listed: { _, _ in },
+            change: { object, _ in await self.observe(EdgeCluster(object)) })
     }
 
     private nonisolated func startPasses() async throws {

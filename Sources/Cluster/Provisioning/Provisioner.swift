@@ -48,7 +48,8 @@ public struct Provisioner: Sendable {
     private func read(_ cluster: EdgeCluster) async throws -> [Unstructured] {
         var kinds = [Machine.groupKind, HostMachine.groupKind, Cluster.groupKind]
         if let provider = cluster.infrastructure?.provider { kinds += [provider.clusterKind, provider.templateKind] }
-        var objects = try await client.objects(of: kinds, ListOptions(namespace: cluster.namespace, ofCluster: cluster.name))
+        var objects = try await client.objects(
+            of: kinds, ListOptions(namespace: cluster.namespace, ofCluster: cluster.name))
         objects += try await client.objects(of: [Node.groupKind], ListOptions())
         if let name = cluster.pendingRestore?.hostName,
             let host = try await client.find(EdgeHost.key(namespace: cluster.namespace, name: name))

@@ -74,7 +74,8 @@ public struct SupportArchive: Sendable {
             ClusterUpdate.definition, ClusterRevision.definition, EtcdSnapshot.definition, ClusterRestore.definition,
             AlertLog.definition,
         ]
-        for kind in own + (cluster.isAtSite ? [] : EditRules.kinds) {
+        let derived = EditRules.kinds.filter { $0.group != APIGroup.providers }
+        for kind in own + (cluster.isAtSite ? [] : derived) {
             try await collect("hub/\(kind.plural).json") {
                 let objects = try await Self.list(kind.groupKind, of: cluster, client: client)
                 if kind.groupKind == ClusterUpdate.groupKind { updates = objects.map { ClusterUpdate($0) } }

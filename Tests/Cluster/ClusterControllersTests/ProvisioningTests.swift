@@ -65,7 +65,9 @@ struct ProvisioningTests {
         return updated(mutations).map { MachineDeployment($0).replicas } ?? nodes
     }
 
-    @Test("A pool grows by what pods need, up to its limit", arguments: [([1], 1), ([1, 1, 1], 2), ([2, 2, 2], 3), ([3], 1)])
+    @Test(
+        "A pool grows by what pods need, up to its limit",
+        arguments: [([1], 1), ([1, 1, 1], 2), ([2, 2, 2], 3), ([3], 1)])
     func grows(requests: [Int], count: Int) {
         let pending = requests.enumerated().map { pod("p\($0.offset)", cpu: $0.element) }
         #expect(scaled(nodes: 1, pending + [pod("running", cpu: 1, on: "w0")]) == count)

@@ -37,7 +37,9 @@ struct ReferenceTests {
 /// The Markdown blocks of the API reference: a table of fields for each of Corbel's own kinds.
 private enum APIReference {
     static var blocks: [String] {
-        let groups = [APIGroup.corbel, APIGroup.controlPlane, APIGroup.bootstrap, APIGroup.infrastructure, APIGroup.providers]
+        let groups = [
+            APIGroup.corbel, APIGroup.controlPlane, APIGroup.bootstrap, APIGroup.infrastructure, APIGroup.providers,
+        ]
         let kinds = groups.flatMap { group in
             ResourceRegistry.hub.definitions.filter { $0.group == group }.sorted { $0.kind < $1.kind }
         }

@@ -10,7 +10,8 @@ struct ProviderScenarioTests {
         script.startsBare = true
         let events: [(Int, Script.Event)] = [
             (1200, .fault(.hubKilled(off: .seconds(2400)))), (1210, .fault(.lost(host: "edge-masters-1"))),
-            (1220, .fault(.lost(host: "edge-workers-1"))), (2000, .action(.scale(pool: "workers", to: 2), cluster: nil)),
+            (1220, .fault(.lost(host: "edge-workers-1"))),
+            (2000, .action(.scale(pool: "workers", to: 2), cluster: nil)),
             (2600, .action(.scale(pool: "workers", to: 1), cluster: nil)), (3900, .action(.delete, cluster: nil)),
         ]
         for (seconds, event) in events { script.schedule(event, in: .seconds(seconds)) }

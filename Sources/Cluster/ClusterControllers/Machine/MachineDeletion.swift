@@ -32,7 +32,7 @@ struct MachineDeletion {
     func advance(_ decision: inout Decision) {
         guard machine.finalizers.contains(Machine.finalizer) else { return }
         let leaving = drain(&decision) ?? detach(&decision) ?? leaveDatastore(&decision)
-        let step = leaving ?? deleteHost(&decision)            ?? awaitInstance() ?? deleteNode(&decision)
+        let step = leaving ?? deleteHost(&decision) ?? awaitInstance() ?? deleteNode(&decision)
         guard let step else { return decision.removeFinalizer(Machine.finalizer, from: machine) }
         var status = machine
         status.phase = .deleting

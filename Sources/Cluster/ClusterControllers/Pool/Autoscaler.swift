@@ -98,7 +98,8 @@ public struct Autoscaler: Sendable {
     }
 
     /// Returns the nodes, followed by the hosts that have yet to join.
-    private mutating func candidates(of pools: [HostPool], _ site: SiteWorkloads, _ scope: ClusterScope) -> [Candidate] {
+    private mutating func candidates(of pools: [HostPool], _ site: SiteWorkloads, _ scope: ClusterScope) -> [Candidate]
+    {
         let placed = Dictionary(grouping: site.pods) { $0.nodeName ?? "" }
         var all = site.nodes.map { Candidate(node: $0, pods: placed[$0.name] ?? []) }
         samples = samples.filter { sample in pools.contains { $0.name == sample.key } }

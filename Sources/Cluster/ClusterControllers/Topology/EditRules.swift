@@ -7,11 +7,12 @@ public import CorbelAPI
 /// The rules prevent mistakes, and are no security boundary.
 public struct EditRules: Sendable {
     /// The kinds that the rules apply to.
-    public static let kinds = [
-        Cluster.definition, HostCluster.definition, EdgeControlPlane.definition, MachineDeployment.definition,
-        MachineSet.definition, MachineHealthCheck.definition, Machine.definition, HostConfig.definition,
-        HostMachine.definition,
-    ] + ProviderType.definitions
+    public static let kinds =
+        [
+            Cluster.definition, HostCluster.definition, EdgeControlPlane.definition, MachineDeployment.definition,
+            MachineSet.definition, MachineHealthCheck.definition, Machine.definition, HostConfig.definition,
+            HostMachine.definition,
+        ] + ProviderType.definitions
 
     /// The keys of `spec` that users may always edit, by the plural of the kind.
     static let editable = [

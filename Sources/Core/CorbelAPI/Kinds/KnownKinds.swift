@@ -1,11 +1,13 @@
 extension ResourceRegistry {
     /// The Cluster API and Corbel kinds that make up a cluster. The cluster's owner stores their objects, so
     /// they move with the pivot.
-    private static let clusterKinds: [ResourceDefinition] = [
-        Cluster.definition, Machine.definition, MachineSet.definition, MachineDeployment.definition,
-        MachineHealthCheck.definition, EdgeControlPlane.definition, HostConfig.definition,
-        HostConfigTemplate.definition, HostCluster.definition, HostMachine.definition, HostMachineTemplate.definition,
-    ] + ProviderType.definitions
+    private static let clusterKinds: [ResourceDefinition] =
+        [
+            Cluster.definition, Machine.definition, MachineSet.definition, MachineDeployment.definition,
+            MachineHealthCheck.definition, EdgeControlPlane.definition, HostConfig.definition,
+            HostConfigTemplate.definition, HostCluster.definition, HostMachine.definition,
+            HostMachineTemplate.definition,
+        ] + ProviderType.definitions
 
     private static let corbelKinds: [ResourceDefinition] = [
         ClusterProfile.definition, EdgeCluster.definition, EdgeHost.definition, RegistrationToken.definition,

@@ -89,7 +89,8 @@ struct SiteLeader: Sendable {
             files: effects.files, commands: effects.commands, time: effects.time, random: effects.random,
             httpClient: { try await hub.externalClient($0, of: $1) })
         let providers = ProviderAccess(time: effects.time) { try factory.make($0, credentials: $1) }
-        try await SiteProvisioning(namespace: registration.namespace, site: site, access: providers, logger: logger).run()
+        try await SiteProvisioning(namespace: registration.namespace, site: site, access: providers, logger: logger)
+            .run()
     }
 
     /// Compares the site with the hub's objects in the cache every few seconds, and as soon as one of them changes,

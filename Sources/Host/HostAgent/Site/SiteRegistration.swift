@@ -23,7 +23,8 @@ struct SiteRegistration: Sendable {
         else { return }
         let site = SiteAddress(endpoints: given.endpoints, caBundle: given.caBundle)
         let key = try await store.key(logger: logger).publicKeyDigest
-        try await send(["name": .string(configuration.name), "token": .string(token), "publicKeyDigest": .string(key)], to: site)
+        try await send(
+            ["name": .string(configuration.name), "token": .string(token), "publicKeyDigest": .string(key)], to: site)
         try await SiteDirectory(configuration, files: effects.files).learn(site)
         try await store.save(revisionKey: SignatureVerifier(pem: PEM(text: join["revisionKey"]?.stringValue ?? "")))
         try await store.save(

@@ -61,7 +61,8 @@ struct HubComponents: Sendable {
         // Unlike the signing keys, the CA's key lasts as long as the hub. Its backups and its peers have it too.
         resolver = HubResolver(
             client: client, registry: registry, importer: importer, helm: Helm.installed,
-            secret: try keys.ca.privateKey.bytes, dryRuns: SiteDryRuns(messenger), providers: environment.providers, time: time)
+            secret: try keys.ca.privateKey.bytes, dryRuns: SiteDryRuns(messenger), providers: environment.providers,
+            time: time)
     }
 
     var identity: HubIdentity {

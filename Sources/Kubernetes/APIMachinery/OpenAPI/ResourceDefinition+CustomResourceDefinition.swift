@@ -20,7 +20,8 @@ extension ResourceDefinition {
     /// kinds and those of providers have them. Source: "Provider contract", section "API version labels", of
     /// Cluster API's documentation.
     private var contractLabels: [String: String] {
-        let isOfClusterAPI = [APIGroup.cluster, APIGroup.providers].contains(group) || group.hasSuffix("." + APIGroup.cluster)
+        let isOfClusterAPI =
+            [APIGroup.cluster, APIGroup.providers].contains(group) || group.hasSuffix("." + APIGroup.cluster)
         return isOfClusterAPI ? ["\(APIGroup.cluster)/v1beta2": version] : [:]
     }
 

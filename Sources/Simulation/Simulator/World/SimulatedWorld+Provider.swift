@@ -73,7 +73,8 @@ extension SimulatedWorld {
         else { return }
         var controller = known?.controller ?? InstanceController(at: id == .hub ? .hub : .site)
         let own = provider.instances.filter { $0.name.hasPrefix(secret.owner) }
-        var found: Result<[Instance], ProviderError> = .success(own.map { Instance(id: $0.name, name: $0.name, power: .on) })
+        var found: Result<[Instance], ProviderError> = .success(
+            own.map { Instance(id: $0.name, name: $0.name, power: .on) })
         if let error = providerTimeout() { found = .failure(error) }
         let scope = ClusterScope(self[server].snapshot, namespace: Self.namespace, name: sites[0].cluster)
         let plan = controller.plan(scope, secret, found: found, now: wallClock(of: id.host), uptime: now - Self.start)
@@ -104,7 +105,6 @@ extension SimulatedWorld {
             let server: APIServerID = corbel["join"] == nil ? .hub : .site(0)
             provider.tokens[host] = (corbel["hub", "token"]?.stringValue ?? "", server)
             machines[host].disk = SimulatedDisk(image: configuration.image)
-            machines[host].disk.knowsSite = server != .hub
             machines[host].downSince = nil
             machines[host].isLost = false
             powerOn(host)
@@ -119,7 +119,8 @@ extension SimulatedWorld {
     private mutating func redeemToken(of host: Int) {
         guard let token = provider.tokens[host], machines[host].agentIsUp,
             token.server == .hub ? linkIsUp(to: 0) : canReachSite(host),
-            let machine = self[token.server].get(Machine.self, namespace: Self.namespace, name: machines[host].key.name),
+            let machine = self[token.server].get(
+                Machine.self, namespace: Self.namespace, name: machines[host].key.name),
             let secret = ProvisioningSecret(provisioningSecret(at: token.server)),
             let bound = secret.redeem(token.text, of: machine, for: String(token.text.suffix(64))),
             (try? perform(.update(Unstructured(bound)), on: token.server, "registration")) != nil

@@ -61,7 +61,9 @@ public struct HostPool: NestedObject {
     }
 
     /// The number of active hosts: the number that the pool was scaled to, else `requestedReplicas`, else all `hosts`
-    /// up to `maximum`, or the `minimum` if it is elastic. Setting it scales this value without changing `json`.
+    /// up to `maximum`, or the `minimum` if it is elastic.
+    ///
+    /// Setting it scales this value without changing `json`.
     public var replicas: Int {
         get {
             if let count = scaledReplicas ?? self.requestedReplicas { return count }
