@@ -33,6 +33,7 @@ help:
 	@echo 'make browser-test-short  the console in a real browser, with a hub alone'
 	@echo 'make browser-test the same, then with a real cluster and the demo; ONLY=word selects some'
 	@echo 'make vm-test      hosts as virtual machines: installs, upgrades, faults and power cuts; ONLY=word selects some'
+	@echo 'make provider-test  the providers against libvirt, vcsim, moto and the API description of GCP; PROVIDERS=AWS selects'
 	@echo 'make root         prints a root tree of the Debian recipe RECIPE=debian-12, made without a container engine'
 	@echo 'make format       formats the Swift sources in place'
 	@echo 'make reference    regenerates the API and CLI reference in docs/reference'
@@ -178,6 +179,24 @@ vm-test: packages $(PYTHONS)/Machines/installed
 	@$(MAKE) install-packages PACKAGES='qemu-efi-aarch64 qemu-system-arm'
 	for program in $(PROGRAMS); do swift build --product "$$program"; done
 	$(AS_ROOT) $(PYTHONS)/Machines/bin/python -B -m pytest Tests/Machines -k '$(ONLY)'
+
+# The servers of the providers run in namespaces without a network, and end with them.
+PROVIDERS ?= Libvirt VSphere AWS GCP Webhook
+
+.PHONY: provider-test libvirt
+provider-test: packages libvirt $(TOOLS)/vcsim $(PYTHONS)/Providers/installed
+	swift build --build-tests
+	$(AS_ROOT) CORBEL_PROVIDERS='$(PROVIDERS)' unshare --net --pid --mount-proc --kill-child \
+	    sh -ec 'ip link set lo up; PATH=$(PYTHONS)/Providers/bin:$$PATH "$$@"; exit' sh \
+	    .build/debug/corbelPackageTests.xctest --testing-library swift-testing --filter ProviderContractTests
+
+# None of these packages starts a service.
+libvirt:
+	@$(MAKE) install-packages PACKAGES='dnsmasq-base iproute2 iptables libvirt-clients libvirt-daemon qemu-system-x86 qemu-utils'
+
+$(TOOLS)/vcsim: Tests/Providers/vcsim.go
+	@$(MAKE) install-packages PACKAGES='golang-go golang-github-vmware-govmomi-dev'
+	GO111MODULE=off GOPATH=/usr/share/gocode go build -o $@ $<
 
 # Prints only the directory, for `corbel image build --from`.
 RECIPE ?= debian-12
@@ -339,7 +358,7 @@ e2e:
 	@$(LAB_PYTHON) python3 Tests/EndToEnd/run.py --list
 else
 NEEDS_BROWSER := $(filter local-ui local-cluster appliance,$(SCENARIO))
-e2e: lab packages $(if $(NEEDS_BROWSER),browser) $(if $(filter terraform,$(SCENARIO)),$(TOFU) $(TOFU_PROVIDERS))
+e2e: lab packages $(filter libvirt,$(SCENARIO)) $(if $(NEEDS_BROWSER),browser) $(if $(filter terraform,$(SCENARIO)),$(TOFU) $(TOFU_PROVIDERS))
 	@$(AS_ROOT) $(WITH_TOFU) $(if $(NEEDS_BROWSER),$(PYTHONS)/Browser/bin/)python3 Tests/EndToEnd/run.py $(SCENARIO)
 endif
 

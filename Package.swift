@@ -176,7 +176,7 @@ let package = Package(
         module(
             "Cluster/Profiles",
             ["CorbelAPI", "Digests", "YAML", "APIMachinery", "OCI", "Revisions", "CloudConfig", "Distributions"]),
-        module("Cluster/Providers", ["CorbelAPI"]),
+        module("Cluster/Providers", ["CorbelAPI", "Effects", "PKI", "Registry"]),
         module("Cluster/Reports", ["CorbelAPI", "APIMachinery", "ClusterControllers", "Revisions"]),
         module(
             "Cluster/Revisions", ["CorbelAPI", "Digests", "APIMachinery", "Disruption", "Distributions"],
@@ -426,6 +426,9 @@ let package = Package(
         tests(
             "Cluster/ProfilesTests",
             ["CorbelAPI", "YAML", "ClusterControllers", "Profiles", "Revisions", "HostStateMachine", "TestSupport"]),
+        tests(
+            "Cluster/ProvidersTests",
+            ["CorbelAPI", "Effects", "EffectsLinux", "Networking", "Providers", "TestSupport"]),
         tests("Cluster/ReportsTests", ["CorbelAPI", "Reports"]),
         tests("Cluster/FleetRolloutsTests", ["CorbelAPI", "ControlLoop", "FleetRollouts", "Reports"]),
         tests("Cluster/RevisionsTests", ["CorbelAPI", "Revisions"]),

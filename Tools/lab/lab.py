@@ -68,7 +68,7 @@ class Lab:
         files = {"user-data.json": json.dumps(user_data)} if user_data else self._files(host, token)
         if trusted_key:
             files["trusted-keys/lab.pem"] = trusted_key.read_text()
-        files["machine/etc/hostname"] = f"{host.name}\n"
+        files["machine/etc/hostname"] = field(user_data or {}, "corbel", "name", default=host.name) + "\n"
         files["machine/etc/systemd/network/10-static.network"] = network.networkd_configuration(host.address)
         host.disk.create(system or systems.system(FIRST_VERSION), files)
         host.power_on()
@@ -99,7 +99,8 @@ class Lab:
     def wait_until(self, observe: Callable[[], "Observation"], seconds: float, show) -> "Observation":
         """Like the function `wait_until`, but raises a LabError as soon as a host cannot boot."""
         def check_and_show(seen):
-            for host in self.hosts.values():
+            # A provider adds hosts from another thread.
+            for host in list(self.hosts.values()):
                 host.check()
             show(seen)
 
@@ -156,7 +157,7 @@ class Lab:
 
     def save_logs(self):
         """Adds the hosts' journals and the state of hub and site to the logs in the lab's directory."""
-        for host in self.hosts.values():
+        for host in list(self.hosts.values()):
             host.save_logs()
         kinds = "edgeclusters,clusterupdates,hostmachines"
         queries = {

@@ -20,6 +20,12 @@ extension ClusterValidation {
         if !pool.hosts.isEmpty || !pool.spares.isEmpty {
             errors.append(.forbidden("\(field).machineTemplate", "a pool has either this, or hosts and spares"))
         }
+        if pool.role == .controlPlane, infrastructure.provider == .aws || infrastructure.provider == .gcp,
+            let host = cluster.network?.controlPlaneEndpoint?.host, IPAddress(host) != nil
+        {
+            let detail = "must be a DNS name, since a cloud's network ignores the announcements of a virtual IP"
+            errors.append(.invalid("spec.network.controlPlaneEndpoint.host", .string(host), detail))
+        }
         if pool.autoscaling != nil {
             if pool.maximum == nil { errors.append(.required("\(field).maxReplicas", "must limit autoscaling")) }
         } else if !pool.setsReplicas, pool.minimum == nil || pool.maximum == nil {

@@ -21,7 +21,7 @@ public struct BucketSnapshots: Sendable {
         }
         let entries = secret.encodedData.compactMapValues(Base64.decode)
         let values = entries.mapValues { String(decoding: $0, as: UTF8.self).filter { !$0.isWhitespace } }
-        guard let credentials = try? S3Credentials(environment: values) else {
+        guard let credentials = try? AWSCredentials(environment: values) else {
             throw StatusError(
                 .invalid, "the Secret \(secret.name) needs the entries AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
         }

@@ -1,4 +1,6 @@
 public import CorbelAPI
+import Crypto
+import CryptoExtras
 
 /// A JSON Web Token in compact form (RFC 7519). Nothing in it can be trusted until its signature is verified.
 public struct JSONWebToken: Sendable {
@@ -40,6 +42,15 @@ public struct JSONWebToken: Sendable {
 }
 
 extension JSONWebToken {
+    /// Returns a token with these claims, signed with RS256; `nil` unless `key` is an RSA key of at least 2048 bits.
+    public static func sign(_ claims: JSONValue, with key: PEM) -> String? {
+        let header: JSONValue = ["alg": "RS256", "typ": "JWT"]
+        let text = Base64URL.encode(header.encoded) + "." + Base64URL.encode(claims.encoded)
+        let signature = try? _RSA.Signing.PrivateKey(pemRepresentation: key.text)
+            .signature(for: SHA256.hash(data: Array(text.utf8)), padding: .insecurePKCS1v1_5)
+        return signature?.withUnsafeBytes { text + "." + Base64URL.encode(Array($0)) }
+    }
+
     /// Verifies an ID token (OpenID Connect Core 1.0, section 3.1.3.7), and returns its claims.
     ///
     /// - Throws: `unauthorized` unless `issuer` issued the token to the client `audience`, one of `keys` signed it, and

@@ -10,7 +10,7 @@ public struct BucketConfiguration: Sendable {
     let environment: [String: String]
 
     /// - Parameters:
-    ///   - credentialsFile: A file with the variables of `S3Credentials`; without it, they come from `environment`.
+    ///   - credentialsFile: A file with the variables of `AWSCredentials`; without it, they come from `environment`.
     ///   - caFile: The CA bundle of the server; `nil` for the system's trust store.
     public init(_ location: S3Location, credentialsFile: String?, caFile: String?, environment: [String: String]) {
         self.location = location
@@ -25,7 +25,7 @@ public struct BucketConfiguration: Sendable {
             guard let path else { return [] }
             return try await files.read(path, limit: 1 << 20)
         }
-        let credentials = try S3Credentials(
+        let credentials = try AWSCredentials(
             environment: environment, file: String(decoding: try await read(credentialsFile), as: UTF8.self))
         let http = try TLSHTTPClient(ClientIdentity(caBundle: try await read(caFile)), usesHTTP2: false)
         let storage = S3Storage(location, credentials: credentials, http: http, time: time)

@@ -8,7 +8,7 @@ struct S3Bucket: Sendable {
     private static let timeout = Duration.seconds(300)
 
     let location: S3Location
-    let credentials: S3Credentials
+    let credentials: AWSCredentials
     let http: any HTTPClient
     let time: any TimeSource
 
@@ -92,7 +92,7 @@ struct S3Bucket: Sendable {
         let query = FormEncoding.encode(query.sorted { $0.key < $1.key }.map { (name: $0.key, value: $0.value) })
         let headers = credentials.sign(
             method, path: path(of: key), query: query, fields: fields.merging(["host": location.host]) { $1 },
-            body: body, at: time.now)
+            body: body, service: "s3", at: time.now)
         let url = "\(location.scheme)://\(location.host)\(path(of: key))" + (query.isEmpty ? "" : "?\(query)")
         return HTTPRequest(method, url, headers: headers, body: body, timeout: Self.timeout)
     }

@@ -13,7 +13,7 @@ public struct S3Storage: RegistryStorage {
 
     private let bucket: S3Bucket
 
-    public init(_ location: S3Location, credentials: S3Credentials, http: any HTTPClient, time: any TimeSource) {
+    public init(_ location: S3Location, credentials: AWSCredentials, http: any HTTPClient, time: any TimeSource) {
         bucket = S3Bucket(location: location, credentials: credentials, http: http, time: time)
     }
 

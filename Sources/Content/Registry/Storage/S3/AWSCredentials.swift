@@ -1,9 +1,9 @@
-import CorbelAPI
+public import CorbelAPI
 import Digests
-import Effects
+public import Effects
 
-/// An access key for S3-compatible storage, and the region that requests are signed for.
-public struct S3Credentials: Sendable {
+/// An access key for AWS or S3-compatible storage, and the region that requests are signed for.
+public struct AWSCredentials: Sendable {
     private let accessKeyID: String
     private let secretAccessKey: String
     private let sessionToken: String?
@@ -35,8 +35,9 @@ public struct S3Credentials: Sendable {
     ///   - path: The percent-encoded path.
     ///   - query: The percent-encoded query, sorted by name.
     ///   - fields: The fields to sign, `host` included, with their names in lower case.
-    func sign(
-        _ method: String, path: String, query: String, fields: [String: String], body: [UInt8], at now: Timestamp
+    public func sign(
+        _ method: String, path: String, query: String, fields: [String: String], body: [UInt8], service: String,
+        at now: Timestamp
     ) -> [HTTPRequest.Header] {
         let time = now.rfc3339.filter { $0 != "-" && $0 != ":" }
         let bodyHash = SHA256Digest.hexadecimal(of: body)
@@ -47,7 +48,7 @@ public struct S3Credentials: Sendable {
         let sorted = fields.sorted { $0.key < $1.key }
         let names = sorted.map(\.key).joined(separator: ";")
         let request = [method, path, query, sorted.map { "\($0.key):\($0.value)\n" }.joined(), names, bodyHash]
-        let scope = [String(time.prefix(8)), region, "s3", "aws4_request"]
+        let scope = [String(time.prefix(8)), region, service, "aws4_request"]
         let requestHash = SHA256Digest.hexadecimal(of: Array(request.joined(separator: "\n").utf8))
         let text = "AWS4-HMAC-SHA256\n\(time)\n\(scope.joined(separator: "/"))\n\(requestHash)"
         let signature = (scope + [text]).reduce(Array("AWS4\(secretAccessKey)".utf8)) { key, part in
