@@ -7,6 +7,7 @@ import Glibc
 import HostAgent
 import HostLinux
 import Logging
+import Networking
 
 /// The entry point of `corbel-agent`. On an error, it prints the error and exits with 1.
 @main
@@ -38,7 +39,11 @@ struct CorbelAgent {
         logFormat.bootstrap()
         do {
             if configuration == "\(FirstBoot.dataDirectory)/agent.json" {
-                try await NewHostCommands.firstBoot(in: FirstBoot.dataDirectory).configure()
+                let boot = NewHostCommands.firstBoot(in: FirstBoot.dataDirectory)
+                if try await boot.readCloudUserData(http: { try TLSHTTPClient(ClientIdentity()) }) {
+                    return try await SystemdPower(commands: SubprocessRunner(), files: LinuxFiles()).reboot()
+                }
+                try await boot.configure()
             }
             try await AgentProcess(configuration: configuration).run()
         } catch {

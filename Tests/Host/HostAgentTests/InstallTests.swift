@@ -133,4 +133,33 @@ struct InstallTests {
         try await boot.configure()
         #expect(files.texts.filter { $0.key.hasPrefix("/data") && $0.value.contains("secret") }.count == 1)
     }
+
+    @Test(
+        "A platform's user data is adopted, in a cloud with one reboot", arguments: [GuestPlatform.vmware, .aws, .gcp])
+    func platform(_ platform: GuestPlatform) async throws {
+        let files = MemoryFiles([
+            "/data/user-data.json": "{}", "/data/installer-user-data.json": "{}",
+            "/sys/class/dmi/id/sys_vendor": platform.rawValue + "\n",
+        ])
+        let userData = Array("#cloud-config\n{\"corbel\": {\"name\": \"given\"}}".utf8)
+        let outputs = [
+            "up": #"[{"addr_info": [{"family": "inet", "scope": "global", "local": "10.0.0.2"}]}]"#,
+            "info-get guestinfo.userdata": Base64.encode(userData) + "\n",
+        ]
+        let commands = RecordedCommands {
+            CommandResult(.exited(0), output: Array((outputs[$0.arguments.last ?? ""] ?? "").utf8))
+        }
+        let http = ScriptedHTTPClient { request in
+            if request.method == "PUT" { return HTTPResponse(status: 200, body: Array("token".utf8)) }
+            let isAllowed = request.headers.first?.value == (platform == .aws ? "token" : "Google")
+            return HTTPResponse(status: isAllowed ? 200 : 401, body: userData)
+        }
+        let boot = FirstBoot(
+            directory: "/data", files: files, commands: commands, time: ManualClock(), logger: Logger(label: "test"))
+        for expected in [platform.isCloud, false] {
+            try await boot.readSiteUserData()
+            let reboots = try await boot.readCloudUserData { http }
+            #expect(reboots == expected && files.texts["/data/user-data.json"]?.contains("given") == true)
+        }
+    }
 }

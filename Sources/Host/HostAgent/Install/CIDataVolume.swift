@@ -2,7 +2,7 @@ import CloudConfig
 import CorbelAPI
 import Effects
 
-/// A site's user data on a CD or a USB stick with the label `cidata`.
+/// A site's user data on a CD or a USB stick with the label `cidata`, or from a ``GuestPlatform``.
 struct CIDataVolume: Sendable {
     private static let mountPoint = "/run/corbel-cidata"
 

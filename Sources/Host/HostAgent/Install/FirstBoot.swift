@@ -39,14 +39,37 @@ public struct FirstBoot: Sendable {
     /// and the network, at each boot until the host is configured.
     public func readSiteUserData() async throws {
         guard try await files.exists(installerPath) else { return }
+        let platform = await GuestPlatform.detect(files: files)
+        if platform?.isCloud == true { return }
+        if platform == .vmware, let volume = await GuestPlatform.guestInfo(commands: commands) {
+            return try await adopt(volume)
+        }
         let registration = try HostUserData(try await document(at: userDataPath)).registration
         let hasHub = registration.hubURL != nil || registration.isLocal
         for poll in 0..<(hasHub ? 1 : Self.polls) {
             if poll > 0 { try await time.sleep(for: Self.pollInterval) }
             guard let volume = try await CIDataVolume.find(files: files, commands: commands) else { continue }
-            let merged = try volume.merged(over: try await document(at: installerPath))
-            return try await files.writeDurably(userDataPath, merged.encoded, mode: 0o600)
+            return try await adopt(volume)
         }
+    }
+
+    /// Merges the user data of a new instance in a cloud over that of its image, once the network is up.
+    ///
+    /// - Returns: Whether the host must reboot, because its stages and site properties have run with other user data.
+    public func readCloudUserData(http: @Sendable () throws -> any HTTPClient) async throws -> Bool {
+        guard try await files.exists(installerPath), try await !files.exists(path),
+            let platform = await GuestPlatform.detect(files: files), platform.isCloud
+        else { return false }
+        _ = try await address()
+        guard let volume = try await platform.userData(http: http()) else { return false }
+        let before = try await document(at: userDataPath)
+        try await adopt(volume)
+        return try await document(at: userDataPath) != before
+    }
+
+    private func adopt(_ volume: CIDataVolume) async throws {
+        let merged = try volume.merged(over: try await document(at: installerPath))
+        try await files.writeDurably(userDataPath, merged.encoded, mode: 0o600)
     }
 
     /// Writes `agent.json`, the hub's CA, the token and the host name, once the host has an address. Does nothing on a
