@@ -89,6 +89,22 @@ struct ClusterEditingTests {
         try await console.client.find(EdgeCluster.self, namespace: "default", name: name)
     }
 
+    @Test("A provider's form has only its own settings, and makes pools of machines")
+    func createsMachines() async throws {
+        let (console, path) = (try await makeConsole(), "/clusters/new?project=default")
+        let first = ["profiles.name": "north", "profiles.base": "infra-2.0.0", "profiles.provider": "AWS"]
+        let form = await submit([first, [:]], to: path, in: console)
+        #expect(form.text.contains("hosts.region") && !form.text.contains("hosts.cpus"))
+        let machines = [
+            "hosts.region": "eu-west-1", "hosts.credentials": "aws", "hosts.image": "ami-1", "hosts.diskGiB": "120",
+            "hosts.network": "subnet-1", "hosts.instanceType": "m5.large", "hosts.control-plane-count": "1",
+            "hosts.worker-limit": "4",
+        ]
+        let network = ["network.pods": "10.1.0.0/16", "network.services": "10.2.0.0/16"]
+        let yaml = await submit([machines, network, ["_button": "show-yaml"]], to: path, after: form, in: console)
+        for line in ["provider: AWS", "diskGiB: 120", "maxReplicas: 4"] { #expect(yaml.text.contains(line)) }
+    }
+
     @Test("Creation keeps what was typed, applies nothing before the plan, and puts sensitive values into a Secret")
     func createsCluster() async throws {
         let (console, path) = (try await makeConsole(), "/clusters/new?project=default")

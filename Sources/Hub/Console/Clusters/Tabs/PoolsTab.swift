@@ -44,13 +44,15 @@ struct PoolsTab {
 
     @HTMLBuilder private func actions(on pool: HostPool?) -> HTML {
         if let pool, cluster.mayEdit {
-            HTML.button("Add hosts", link: path(pool, "add"), style: .small, icon: .plus)
+            if pool.machineTemplate == nil {
+                HTML.button("Add hosts", link: path(pool, "add"), style: .small, icon: .plus)
+            }
             if pool.role == .worker { HTML.button("Remove pool", link: path(pool, "delete"), style: .small) }
         }
     }
 
     private func actions(on host: String, in pool: HostPool?) -> HTML {
-        guard let pool, cluster.mayEdit else { return HTML() }
+        guard let pool, cluster.mayEdit, pool.machineTemplate == nil else { return HTML() }
         let name = PercentEncoding.encode(host)
         return HTML.row {
             button("Replace", host, link: path(pool, "replace") + "/" + name)

@@ -6,6 +6,8 @@ import WebUI
 
 /// The first step of a new cluster: its name and labels, and its profiles.
 struct NameStep: EditStep {
+    static let providerField = "profiles.provider"
+    private static let providers = [Choice("", "Registered hosts")] + ProviderType.allCases.map { Choice($0.rawValue) }
     private static let nameField = "profiles.name"
     private static let labelsField = "profiles.labels"
     private let profiles = ProfileStep()
@@ -23,6 +25,9 @@ struct NameStep: EditStep {
             form.text(
                 Self.labelsField, "Labels", hint: "For selecting clusters of a fleet. Separate them with commas.",
                 placeholder: "region=north", path: "metadata.labels")
+            form.select(
+                Self.providerField, "Machines", Self.providers,
+                hint: "Use hosts that you have switched on, or have a provider create virtual machines.")
         }
         return HTML([identity, try await profiles.fields(for: edit, context)])
     }

@@ -10,10 +10,11 @@ struct NewHostsStep: EditStep {
 
     let title = "Hosts"
     let prefix = "hosts."
-    let paths = ["spec.pools"]
+    let paths = ["spec.pools", "spec.infrastructure"]
 
     func fields(for edit: ClusterEdit, _ context: PageContext) async throws -> HTML {
         let form = context.form
+        if let machines = machinesForm(form) { return machines.html }
         let picker = HostPicker(try await HostPicker.freeHosts(for: edit.cluster, context), form)
         let choices = picker.choices(selected: form.all(Self.controlPlaneField) + form.all(Self.workersField))
         let controlPlane = form.checkboxes(
@@ -26,6 +27,7 @@ struct NewHostsStep: EditStep {
     }
 
     func apply(to edit: inout ClusterEdit, _ context: PageContext) throws {
+        if let machines = machinesForm(context.form) { return try machines.apply(to: &edit.cluster) }
         let (controlPlane, workers) = (context.form.all(Self.controlPlaneField), context.form.all(Self.workersField))
         guard !controlPlane.isEmpty else {
             throw FormError("Select the hosts of the control plane.", field: Self.controlPlaneField)
@@ -35,5 +37,9 @@ struct NewHostsStep: EditStep {
         }
         edit.cluster.pools = [HostPool(name: "control-plane", role: .controlPlane, hosts: controlPlane)]
         if !workers.isEmpty { edit.cluster.pools.append(HostPool(name: "workers", role: .worker, hosts: workers)) }
+    }
+
+    private func machinesForm(_ form: FormState) -> MachinesForm? {
+        ProviderType(rawValue: form[NameStep.providerField]).map { MachinesForm(provider: $0, form: form) }
     }
 }
