@@ -150,6 +150,21 @@ def test_fields_are_added_and_removed_in_place(configured, new_kubectl, module):
         assert tofu.plan() == {}
 
 
+def test_a_provider(configured, new_kubectl):
+    template = {"image": "system", "network": "site"}
+    pools = [{"name": "main", "role": "control-plane", "replicas": 1, "machineTemplate": template},
+             {"name": "workers", "role": "worker", "minReplicas": 0, "maxReplicas": 3, "machineTemplate": template,
+              "autoscaling": {"scaleDownAfter": "5m"}}]
+    infrastructure = {"provider": "Webhook", "endpoint": "https://127.0.0.1:1", "credentialsFrom": {"name": "lab"}}
+    spec = SPEC | {"pools": pools, "infrastructure": infrastructure}
+    expected = stored(new_kubectl, "EdgeCluster", spec)
+    tofu = configured("cluster", name="a", spec=spec, credentials={"token": "correct-horse"})
+    assert "correct-horse" not in tofu.apply()
+    assert new_kubectl.json("get", "edgecluster", "a")["spec"] == expected
+    assert list(new_kubectl.json("get", "secret", "lab")["data"]) == ["token"]
+    assert tofu.plan() == {}
+
+
 def test_a_profile_in_use_is_replaced(hub, new_kubectl, namespace, tmp_path):
     """The cluster also has inputs that are null, and one that is unknown until the apply."""
     tofu = Tofu(tmp_path)

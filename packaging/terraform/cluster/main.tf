@@ -1,4 +1,4 @@
-# A cluster. Destroying or replacing it resets its hosts.
+# A cluster. Destroying or replacing it resets its hosts, and deletes the machines that a provider has created.
 terraform {
   required_version = ">= 1.7"
   required_providers {
@@ -31,6 +31,23 @@ variable "spec" {
   validation {
     condition     = !can(var.spec.update.timeZoneRule)
     error_message = "Remove spec.update.timeZoneRule: the hub derives it from timeZone."
+  }
+}
+
+variable "credentials" {
+  description = "The entries of the Secret that spec.infrastructure.credentialsFrom names. If empty, it has to exist."
+  type        = map(string)
+  default     = {}
+  sensitive   = true
+}
+
+resource "kubernetes_secret_v1" "credentials" {
+  count = nonsensitive(length(var.credentials) > 0) ? 1 : 0
+  data  = var.credentials
+
+  metadata {
+    name      = var.spec.infrastructure.credentialsFrom.name
+    namespace = var.namespace
   }
 }
 
@@ -67,6 +84,9 @@ resource "kubernetes_manifest" "this" {
     spec       = merge(var.spec, local.variables, local.update)
   }
   computed_fields = ["metadata.annotations", "metadata.labels", "metadata.finalizers", "spec.update.timeZoneRule"]
+
+  # Deleting the machines takes the credentials.
+  depends_on = [kubernetes_secret_v1.credentials]
 
   # Otherwise, fields of an imported object could not change.
   field_manager {
