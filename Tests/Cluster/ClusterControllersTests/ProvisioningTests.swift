@@ -1,120 +1,138 @@
+import ClusterControllers
 import ControlLoop
+import ControllerTestSupport
 import CorbelAPI
+import HubSync
 import Testing
 
-@testable import ClusterControllers
-
-@Suite("Provisioning and autoscaling")
-struct ProvisioningTests {
-    private let now = Timestamp(seconds: 0)
-    private let secret = ProvisioningSecret(
-        of: EdgeCluster(name: "edge"), hub: HubAssignment(json: ["url": "https://hub"]), stored: nil, newKey: "key")
-
-    /// Returns a site whose pool has three names, and nodes of two processors.
-    private func site(nodes: Int, _ others: [JSONValue]) -> ClusterScope {
-        var cluster = EdgeCluster(namespace: "ns", name: "edge")
-        cluster.owner = .site
-        cluster.infrastructure = InfrastructureSpec()
-        cluster.site = SiteAddress(endpoints: ["192.0.2.1:6443"], caBundle: "CA")
-        cluster.acceptedPools = [
-            HostPool(json: [
-                "name": "w", "hosts": ["w0", "w1", "w2"], "minReplicas": 1, "autoscaling": [:], "machineTemplate": [:],
-            ])
-        ]
-        var deployment = MachineDeployment(namespace: "ns", name: "edge-w")
-        deployment.replicas = nodes
-        deployment.annotations = [Annotation.activeReplicas: String(nodes)]
-        var all = [cluster.json, deployment.json, Cluster(namespace: "ns", name: "edge").json] + others
-        for index in 0..<nodes {
-            var node = Node(name: "w\(index)")
-            node.status = ["allocatable": ["cpu": "2", "pods": "10"]]
-            node.set(Condition(.ready, .isTrue, reason: .ready), now: now)
-            all.append(node.json)
-        }
-        return ClusterScope(Snapshot(all.map { Unstructured(json: $0) }), namespace: "ns", name: "edge")
+@Suite struct ProvisioningTests {
+    @Test(
+        "Clusters of one, three and five control-plane hosts are provisioned, pivot and turn green",
+        arguments: [(1, 0), (3, 0), (3, 2), (5, 0)])
+    func provisionsAndPivots(controlPlanes: Int, workers: Int) {
+        let names = (1...controlPlanes).map { "host-\($0)" }
+        var world = TestWorld(controlPlane: names, workers: (0..<workers).map { "worker-\($0)" })
+        world.run { $0.edgeCluster.phase == .running && $0.clusterAtSite.healthLevel == "Green" }
+        #expect(world.edgeCluster.phase == .running)
+        #expect(
+            world.clusterAtSite.healthLevel == "Green",
+            "\(world.clusterAtSite.json["status", "health"]?.encodedText ?? "")")
+        #expect(world.waitReasons == [])
+        #expect(world.site.snapshot.list(Machine.self).count == controlPlanes + workers)
+        #expect(world.site.snapshot.list(Machine.self).allSatisfy { $0.phase == .running && $0.nodeName != nil })
+        #expect(world.edgeCluster.epoch == 2)
+        #expect(world.pendingWrites(of: world.site) == [], "reconciling unchanged objects writes nothing")
+        #expect(world.pendingWrites(of: world.hub) == [])
+        #expect(PivotKinds.all.allSatisfy { world.hub.snapshot.list($0).isEmpty }, "the hub keeps nothing")
     }
 
-    private func machine(_ state: InstanceState, instance: String = "vm") -> Machine {
-        var machine = Machine(namespace: "ns", name: "edge-w0")
-        machine.clusterName = "edge"
-        machine.labels = [WellKnown.clusterName: "edge", WellKnown.poolName: "w"]
-        machine.annotations = [Annotation.host: "w0", Annotation.instance: instance]
-        machine.instanceState = state
-        return machine
-    }
-
-    private func pod(_ name: String, cpu: Int, on node: String? = nil) -> JSONValue {
-        var pod = Pod(namespace: "ns", name: name)
-        pod.spec = ["containers": [["resources": ["requests": ["cpu": .string(String(cpu))]]]]]
-        pod.nodeName = node
-        pod.setController(Deployment(namespace: "ns", name: "web"))
-        pod.set(Condition(ConditionType("PodScheduled"), .isFalse, reason: "Unschedulable"), now: now)
-        return pod.json
-    }
-
-    private func updated(_ mutations: [Mutation]) -> Unstructured? {
-        for case .update(let object) in mutations { return object }
-        return nil
-    }
-
-    /// Returns the count that the pool is scaled to once the site has been unchanged for some seconds.
-    private func scaled(nodes: Int, _ pods: [JSONValue], after seconds: Int = 0) -> Int {
-        var autoscaler = Autoscaler()
-        _ = autoscaler.plan(site(nodes: nodes, pods), now: now, uptime: .zero)
-        let mutations = autoscaler.plan(site(nodes: nodes, pods), now: now, uptime: .seconds(seconds))
-        return updated(mutations).map { MachineDeployment($0).replicas } ?? nodes
+    @Test("The first node reports which layer brings its pod network, and the other hosts join once that runs")
+    func waitsForNetworkLayer() {
+        var world = TestWorld(controlPlane: ["a", "b", "c"])
+        world.networkRuns = false
+        world.run()
+        #expect(world.site.snapshot[DaemonSet.key(namespace: "kube-system", name: "cni")] != nil)
+        #expect(world.site.snapshot.list(Machine.self).map(\.name) == ["edge-a"])
+        let waits = world.clusterAtSite.json["status", "waits"]?.arrayValue ?? []
+        let message = waits.first { $0["reason"] == "NodeNotReady" }?["message"]?.stringValue
+        #expect(message == "the node a has no network for its pods until the layer cni runs there", "\(waits)")
+        world.networkRuns = true
+        world.run { $0.edgeCluster.phase == .running }
+        #expect(world.edgeCluster.phase == .running)
     }
 
     @Test(
-        "A pool grows by what pods need, up to its limit",
-        arguments: [([1], 1), ([1, 1, 1], 2), ([2, 2, 2], 3), ([3], 1)])
-    func grows(requests: [Int], count: Int) {
-        let pending = requests.enumerated().map { pod("p\($0.offset)", cpu: $0.element) }
-        #expect(scaled(nodes: 1, pending + [pod("running", cpu: 1, on: "w0")]) == count)
+        "Workloads stay off a control plane that has workers, unless its pool sets other taints",
+        arguments: [
+            ([], nil, []), (["w"], nil, nil), (["w"], [], []),
+            ([], [["key": "quiet", "effect": "NoSchedule"]], [["key": "quiet", "effect": "NoSchedule"]]),
+        ] as [([String], JSONValue?, JSONValue?)])
+    func taintsControlPlaneWithWorkers(workers: [String], pool: JSONValue?, expected: JSONValue?) throws {
+        var world = TestWorld(controlPlane: ["a"], workers: workers) { cluster in
+            cluster.changePool(0) { $0["taints"] = pool }
+        }
+        world.run { $0.edgeCluster.phase == .running }
+        let secret = try #require(world.site.get(Secret.self, "edge-a-bootstrap"))
+        let value = try #require(secret.json["data", "value"]?.stringValue.flatMap(Base64.decode))
+        #expect(try JSONValue(parsing: value)["taints"] == expected)
     }
 
-    @Test("A pool shrinks after its delay, if the pods fit elsewhere, and not below its minimum")
-    func shrinks() {
-        let pods = [pod("a", cpu: 1, on: "w0"), pod("b", cpu: 1, on: "w1")]
-        #expect(scaled(nodes: 2, pods, after: 599) == 2)
-        #expect(scaled(nodes: 2, pods, after: 600) == 1)
-        #expect(scaled(nodes: 2, pods + [pod("c", cpu: 1, on: "w1")], after: 600) == 2)
-        #expect(scaled(nodes: 1, [], after: 600) == 1)
+    @Test(
+        "A control-plane host that keeps failing to join yields to the next one, and joins after it",
+        arguments: [Duration.zero, .seconds(86_400)])
+    func requeuesFailingHost(clockAhead: Duration) {
+        // Its pool replaces no hosts, so the spare does not matter.
+        var world = TestWorld(controlPlane: ["a", "b", "c"]) { $0.changePool(0) { $0["spares"] = ["s"] } }
+        world.register("s")
+        world.agents.faults = ["b": .fails]
+        world.run(rounds: 100) { $0.site.get(HostMachine.self, "edge-b")?.annotation(Annotation.admitted) != nil }
+        let admitted = world.now + clockAhead
+        world.site.change(HostMachine.self, "edge-b") { $0.annotations[Annotation.admitted] = admitted.rfc3339 }
+        world.run(rounds: 500) { $0.site.get(HostMachine.self, "edge-c")?.running != nil }
+        #expect(world.site.get(HostMachine.self, "edge-c")?.running != nil, "\(world.waitReasons)")
+        #expect(world.site.get(HostMachine.self, "edge-b")?.running == nil)
+        #expect(world.site.log.count { $0 == "delete Machine edge-b" } == 1, "c joins before the next turn of b")
+        world.agents.faults = [:]
+        world.run(rounds: 500) { $0.edgeCluster.phase == .running }
+        #expect(world.edgeCluster.phase == .running, "\(world.waitReasons)")
     }
 
-    @Test("A token is valid for one instance and one key")
-    func tokenIsUsedOnce() throws {
-        let text = secret.userData(of: "vm", host: "w0", in: EdgeCluster(namespace: "ns", name: "edge"))
-        let document = try JSONValue(parsing: Array(text.drop { $0 != "{" }.utf8))
-        let token = try #require(document["corbel", "hub", "token"]?.stringValue)
-        let bound = try #require(secret.redeem(token, of: machine(.created), for: "one"))
-        #expect(secret.redeem(token, of: bound, for: "one") == bound)
-        #expect(secret.redeem(token, of: bound, for: "other") == nil)
-        #expect(secret.redeem(token, of: machine(.created, instance: "successor"), for: "one") == nil)
+    @Test("A first host that keeps failing to initialise the cluster yields to the next one, and joins after it")
+    func reassignsInitialization() {
+        var world = TestWorld(controlPlane: ["a", "b", "c"])
+        world.agents.faults = ["a": .fails]
+        world.run(rounds: 600) { $0.isPivoted }
+        #expect(world.site.get(HostMachine.self, "edge-b")?.running != nil, "\(world.waitReasons)")
+        world.agents.faults = [:]
+        world.run(rounds: 600) { $0.edgeCluster.phase == .running }
+        #expect(world.members == ["a", "b", "c"], "\(world.waitReasons)")
     }
 
-    @Test("An instance that is not listed is lost, unless its node is ready", arguments: [0, 1])
-    func noticesLoss(nodes: Int) {
-        var controller = InstanceController(at: .site)
-        let scope = site(nodes: nodes, [machine(.created).json])
-        _ = controller.plan(scope, secret, found: .success([]), now: now, uptime: .zero)
-        let plan = controller.plan(scope, secret, found: .success([]), now: now, uptime: .seconds(60))
-        #expect(plan.calls.isEmpty)
-        #expect(updated(plan.mutations)?.annotation(Annotation.instanceState) == (nodes == 0 ? "Lost" : nil))
+    @Test("A cluster starts if its first host is lost while bootstrapping, and the pool names another")
+    func replacesLostFirstHost() {
+        var world = TestWorld(controlPlane: ["a", "b", "c"])
+        world.run { $0.hub.get(HostMachine.self, "edge-a")?.taskStatus?.phase == .applying }
+        world.agents.dead = ["a"]
+        world.setHosts(["d", "b", "c"])
+        world.run(rounds: 300) { $0.edgeCluster.phase == .running }
+        #expect(world.edgeCluster.phase == .running, "\(world.waitReasons)")
     }
 
-    @Test("A refused request is explained, and repeated unchanged after a pause")
-    func explainsRefusal() throws {
-        var controller = InstanceController(at: .site)
-        let scope = site(nodes: 0, [machine(.requested).json])
-        let first = controller.plan(scope, secret, found: .success([]), now: now, uptime: .zero)
-        let call = try #require(first.calls.first)
-        controller.record(ProviderError(.quotaExceeded, "no processors"), of: call, uptime: .zero)
-        let paused = controller.plan(scope, secret, found: .success([]), now: now, uptime: .seconds(3))
-        let later = controller.plan(scope, secret, found: .success([]), now: now, uptime: .seconds(30))
-        #expect(paused.calls.isEmpty && later.calls == first.calls)
-        var messages: [String] = []
-        for case .updateStatus(let object) in paused.mutations { messages += object.waits.map { $0.message } }
-        #expect(messages.contains("cannot create vm: no processors"))
+    @Test("A cluster starts with the latest desired revision only if its first host fails")
+    func adoptsLatestRevisionAfterFailure() {
+        for fails in [true, false] {
+            var world = TestWorld(controlPlane: ["a", "b", "c"])
+            world.agents.faults = fails ? ["a": .fails, "b": .fails, "c": .fails] : [:]
+            world.run { world in
+                world.hub.snapshot.list(HostMachine.self).contains { $0.taskStatus?.phase == .failed }
+                    || PivotStatus(of: world.edgeCluster) != nil
+            }
+            world.setVariable("os", "2.0.0")
+            world.run(rounds: 3)
+            world.agents.faults = [:]
+            world.run(rounds: 200) { $0.edgeCluster.phase == .running }
+            #expect(world.edgeCluster.phase == .running)
+            let systems = Set(world.site.snapshot.list(HostMachine.self).compactMap(\.running?.osVersion))
+            #expect(systems == [fails ? "2.0.0" : "1.0.0"], "only a cluster that never started needs no approval")
+        }
+    }
+
+    @Test("After its first host has run a system and rolled back, a cluster starts with the latest desired revision")
+    func adoptsLatestRevisionAfterRollback() {
+        var world = TestWorld(controlPlane: ["a"])
+        world.agents.faults = ["a": .reverts(.host)]
+        world.run { $0.hub.get(HostMachine.self, "edge-a")?.taskStatus?.phase == .applying }
+        // While an agent tries out a new system, it reports that as the running one.
+        world.hub.change(HostMachine.self, "edge-a") { $0.running = $0.task?.target }
+        world.step()
+        world.hub.change(HostMachine.self, "edge-a") { $0.running = nil }
+        #expect(world.hub.get(HostMachine.self, "edge-a")?.taskStatus?.phase == .reverted)
+        #expect(world.hub.get(Cluster.self, "edge")?.controlPlaneInitialized == true)
+        world.setVariable("os", "2.0.0")
+        world.run(rounds: 3)
+        world.agents.faults = [:]
+        world.run(rounds: 200) { $0.edgeCluster.phase == .running }
+        #expect(world.edgeCluster.phase == .running)
+        #expect(world.site.get(HostMachine.self, "edge-a")?.running?.osVersion == "2.0.0")
     }
 }
