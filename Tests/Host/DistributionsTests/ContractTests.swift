@@ -53,6 +53,16 @@ struct ContractTests {
         }
     }
 
+    @Test("Only a new cluster gets a key for its Secrets, which its hosts then share", arguments: names)
+    func encryptsSecrets(name: String) throws {
+        let (own, host) = (try #require(Distributions.named(name)), node(.controlPlane))
+        let create = Hardening(directory: own.joinMaterial.directory).createEncryptionKey.operation
+        let lists = [try own.initialize(host), try own.join(host), try own.restore(host)]
+        let creates: [Bool] = lists.map { steps in steps.contains { $0.operation == create } }
+        #expect(creates == [true, false, false])
+        #expect(own.joinMaterial.controlPlaneFiles.last?.path == Hardening.encryptionFile)
+    }
+
     @Test("It refuses what cannot work", arguments: names)
     func refusesInvalidInput(name: String) throws {
         let own = try #require(Distributions.named(name))

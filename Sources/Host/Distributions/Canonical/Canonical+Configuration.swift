@@ -23,12 +23,17 @@ extension Canonical {
     /// Returns the arguments that the layer may replace.
     private func defaultArguments(of component: String, _ node: NodeSpecification) -> [String: String] {
         switch component {
-        case "kube-controller-manager": ["allocate-node-cidrs": "true", "cluster-cidr": node.podCIDR]
+        case "kube-apiserver": hardened(.apiServer)
+        case "kube-controller-manager":
+            hardened(.controllerManager, ["allocate-node-cidrs": "true", "cluster-cidr": node.podCIDR])
+        case "kube-scheduler": hardened(.scheduler)
         case "kubelet":
-            [
-                "container-runtime-endpoint": "unix://\(Self.containerd)", "containerd": Self.containerd,
-                "node-ip": node.address, "resolv-conf": "/run/systemd/resolve/resolv.conf",
-            ]
+            hardened(
+                .kubelet,
+                [
+                    "container-runtime-endpoint": "unix://\(Self.containerd)", "containerd": Self.containerd,
+                    "node-ip": node.address, "resolv-conf": "/run/systemd/resolve/resolv.conf",
+                ])
         default: [:]
         }
     }

@@ -12,7 +12,8 @@ extension Canonical {
     }
 
     func initialize(_ node: NodeSpecification) throws -> [HostStep] {
-        try install(node, isFirst: true) + bootstrap(node, adding: []) + ready(node)
+        let files: [HostStep] = try install(node, isFirst: true) + [hardening.createEncryptionKey]
+        return files + bootstrap(node, adding: []) + ready(node)
     }
 
     /// k8sd discards a datastore that it finds, so the snapshot's keys are written over those of a new cluster.

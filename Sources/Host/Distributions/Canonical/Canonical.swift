@@ -91,7 +91,7 @@ struct Canonical: SupervisedDistribution {
     }
 
     var joinMaterial: JoinMaterialSource {
-        let files = Self.credentials.map { $0.0 }
+        let files: [String] = Self.credentials.map { $0.0 } + [Hardening.encryptionFile]
         return JoinMaterialSource(
             credential: .token(token), directory: Self.pki,
             controlPlaneFiles: files.map { JoinMaterialSource.File(path: $0, mode: 0o600) })

@@ -14,7 +14,7 @@ extension Rancher {
     }
 
     func initialize(_ node: NodeSpecification) throws -> [HostStep] {
-        try install(node, isFirst: true) + [writeMembership(firstServer)] + run(node)
+        try install(node, isFirst: true) + [hardening.createEncryptionKey, writeMembership(firstServer)] + run(node)
     }
 
     /// Source: https://docs.k3s.io/cli/etcd-snapshot#restoring-snapshots.

@@ -75,7 +75,10 @@ extension Rancher {
 
     /// The arguments of components that the layer may replace.
     private var defaultArguments: [String: [String: String]] {
-        [Self.apiServerKey: [:], "kubelet-arg": ["cgroup-driver": "systemd"]]
+        [
+            Self.apiServerKey: hardened(.apiServer), "kube-controller-manager-arg": hardened(.controllerManager),
+            "kube-scheduler-arg": hardened(.scheduler), "kubelet-arg": hardened(.kubelet, ["cgroup-driver": "systemd"]),
+        ]
     }
 
     private static func merge(

@@ -87,7 +87,7 @@ struct Rancher: SupervisedDistribution {
 
     /// The datastore has the CAs and keys, encrypted with the server's token. Workers never get that.
     var joinMaterial: JoinMaterialSource {
-        let files = ["token"]
+        let files = ["token", Hardening.encryptionFile]
         return JoinMaterialSource(
             credential: .token(token), directory: serverDirectory,
             controlPlaneFiles: files.map { JoinMaterialSource.File(path: $0, mode: 0o600) })

@@ -25,6 +25,14 @@ extension SupervisedDistribution {
     var hostCA: String { stateDirectory + "/corbel-hosts.crt" }
     /// The service starts only once this file exists.
     var roleFile: String { stateDirectory + "/role" }
+    var hardening: Hardening { Hardening(directory: joinMaterial.directory) }
+
+    /// Returns the arguments of ``hardening`` for a component, together with others.
+    func hardened(_ component: Hardening.Component, _ others: [String: String] = [:]) -> [String: String] {
+        var arguments = others
+        for argument in hardening.arguments(of: component) { arguments[argument.name] = argument.value }
+        return arguments
+    }
 
     /// The arguments of the API server that the agent depends on: it probes `/readyz` without credentials, presents the
     /// host's certificate, and listens on the same port at the site's address.
@@ -95,7 +103,8 @@ extension SupervisedDistribution {
 
     private func prerequisites(_ node: NodeSpecification) -> [HostStep] {
         guard node.role == .controlPlane else { return prepare(node) }
-        return prepare(node) + [write(HostFile(path: hostCA, text: node.hostCA)), bundleClientCAs]
+        let writeCA = write(HostFile(path: hostCA, text: node.hostCA))
+        return prepare(node) + [writeCA, bundleClientCAs, hardening.writeAuditPolicy]
     }
 
     private func validate(_ node: NodeSpecification) throws {
