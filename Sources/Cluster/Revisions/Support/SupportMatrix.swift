@@ -34,19 +34,20 @@ public enum SupportMatrix {
             level: .tested, distribution: .kubeadm, minors: 33...34, systems: ["debian-12"], networks: ["bridge"],
             storage: [], architectures: [.amd64], includesAgentMode: false),
         Row(level: .preview, distribution: .kubeadm, minors: 26...34),
-        Row(level: .preview, distribution: .k3s, minors: 26...34),
+        Row(level: .preview, distribution: .k3s, minors: 29...34),
         Row(level: .preview, distribution: .rke2, minors: 26...34),
         Row(
-            level: .preview, distribution: .canonical, minors: 32...34, systems: ["ubuntu"],
+            level: .preview, distribution: .canonical, minors: 32...33, systems: ["ubuntu"],
             networks: ["calico", "cilium"], storage: ["longhorn"], architectures: [.amd64]),
     ]
 
     /// The providers of machines, each with what its tests run against.
     public static let providers: [(name: String, level: Level, counterpart: String)] = [
-        ("libvirt", .preview, "libvirt with QEMU, without Kubernetes"),
-        ("vSphere", .preview, "the simulator `vcsim`"),
-        ("AWS", .preview, "the simulator `moto`"),
-        ("GCP", .preview, "the description of its API"),
+        ("Libvirt", .preview, "libvirtd with QEMU, also in the scenario `libvirt`"),
+        ("VSphere", .preview, "`vcsim`, which ignores a clone's processors and memory"),
+        ("AWS", .preview, "`moto`, which also verifies the signatures"),
+        ("GCP", .preview, "a server of ours that checks requests against Google's API description"),
+        ("Webhook", .preview, "the lab's server, also in the scenario `autoscale`"),
     ]
 
     /// Returns a warning for each distinct configuration among the hosts that is not tested.
