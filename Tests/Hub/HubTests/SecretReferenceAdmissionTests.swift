@@ -12,14 +12,17 @@ struct SecretReferenceAdmissionTests {
         (["variablesFrom": [["name": "known"], ["name": "other"]]], .forbidden),
         (["userDataFrom": ["name": "other"]], .forbidden),
         (["userDataFrom": ["name": "known"]], nil),
+        (["infrastructure": ["credentialsFrom": ["name": "known"]]], .forbidden),
+        (["infrastructure": ["securityGroups": ["other"]]], .forbidden),
     ]
 
-    @Test("A cluster gets another Secret only from a user who may read it", arguments: cases)
+    @Test("A cluster gets another Secret, or use of one, only from a user who may read it", arguments: cases)
     func admits(spec: JSONValue, refusal: StatusError.Reason?) async throws {
         let store = MemoryStore()
         let owner = APIServer.inMemory(store: store).client(as: HubServer.systemUser)
         var cluster = EdgeCluster.sample()
         cluster.spec["variablesFrom"] = [["name": "known"]]
+        cluster.spec["infrastructure"] = ["provider": "AWS", "region": "eu-west-1", "credentialsFrom": ["name": "aws"]]
         _ = try await owner.create(Namespace(name: "default"), by: "test")
         _ = try await owner.create(cluster, by: "test")
         // This authorizer lets nobody read a Secret.

@@ -2,14 +2,26 @@ import APIMachinery
 import APIServer
 import CorbelAPI
 
-/// Lets only those who may read a Secret have it sent to the hosts of a cluster.
+/// Lets only those who may read a Secret have it sent to the hosts of a cluster, or choose where it is used.
 struct SecretReferenceAdmission: AdmissionPlugin {
     let kinds: Set<GroupKind>? = [EdgeCluster.groupKind]
     let authorizer: any Authorizer
 
     func admit(_ request: AdmissionRequest) async throws -> Unstructured {
-        let known = request.old.map { EdgeCluster($0).referencedSecretNames } ?? []
-        for name in EdgeCluster(request.object).referencedSecretNames where !known.contains(name) {
+        let (cluster, old) = (EdgeCluster(request.object), request.old.map { EdgeCluster($0) })
+        let known = old?.referencedSecretNames ?? []
+        var names = cluster.referencedSecretNames.filter { !known.contains($0) }
+        if cluster.infrastructure?.json != old?.infrastructure?.json,
+            let name = cluster.infrastructure?.credentialsFrom?.name
+        {
+            names.append(name)
+        }
+        if cluster.backup.bucket?.json != old?.backup.bucket?.json,
+            let name = cluster.backup.bucket?.credentialsFrom?.name
+        {
+            names.append(name)
+        }
+        for name in names {
             try await authorizer.require(request.user, mayReadSecret: name, in: request.object.namespace)
         }
         return request.object
