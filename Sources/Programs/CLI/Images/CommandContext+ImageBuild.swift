@@ -79,6 +79,11 @@ extension CommandContext {
         let client = try await connection.discovering().client
         let existing = try await client.find(Pack.self, namespace: pack.namespace, name: pack.name)
         if let joined = existing?.adding(image.uri, of: image.header) {
+            guard joined.isFIPS == pack.isFIPS else {
+                throw UserFacingError(
+                    "only one of the two images of the pack \(pack.name) is a FIPS build",
+                    hint: "build both with --fips, or neither")
+            }
             pack.spec = joined.spec
             _ = try await client.apply(Unstructured(pack), by: ObjectApplier.fieldManager, force: true)
             progress.event("pack.\(APIGroup.corbel)/\(pack.name) now has an image for \(image.header.architecture) too")
