@@ -12,7 +12,7 @@ struct ProviderAdmission: AdmissionPlugin {
         guard request.subresource.isEmpty else { return request.object }
         if request.object.hasKind(EdgeCluster.groupKind) {
             try checkInfrastructure(request)
-        } else if request.old == nil, request.object.annotation(Annotation.instance) == nil {
+        } else if request.old == nil {
             try await checkName(request)
         }
         return request.object
@@ -36,6 +36,8 @@ struct ProviderAdmission: AdmissionPlugin {
         let candidates = ObjectName.owners(ofMachine: name).dropLast().map { $0.cluster }.filter { !$0.isEmpty }
         let clusters = try await client.find(EdgeCluster.self, namespace: namespace, names: candidates)
         guard let cluster = clusters.first(where: { $0.provisionedHosts.contains(name) }) else { return }
+        // Anyone can write the annotation, and the hub also creates the EdgeHosts of machines that register by token.
+        if request.object.annotation(Annotation.instance) != nil, request.isFromHub || cluster.isMoving { return }
         let detail = "is reserved for a machine of the EdgeCluster \(cluster.name); choose another name"
         throw request.invalid([.invalid("metadata.name", .string(name), detail)])
     }
