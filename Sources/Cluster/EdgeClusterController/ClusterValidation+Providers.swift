@@ -20,6 +20,10 @@ extension ClusterValidation {
         if !pool.hosts.isEmpty || !pool.spares.isEmpty {
             errors.append(.forbidden("\(field).machineTemplate", "a pool has either this, or hosts and spares"))
         }
+        if cluster.network?.overlay != nil {
+            let detail = "a machine joins before the hub can give it an overlay address: remove spec.network.overlay"
+            errors.append(.forbidden("\(field).machineTemplate", detail))
+        }
         if pool.role == .controlPlane, infrastructure.provider == .aws || infrastructure.provider == .gcp,
             let host = cluster.network?.controlPlaneEndpoint?.host, IPAddress(host) != nil
         {
