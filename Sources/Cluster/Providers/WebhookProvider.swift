@@ -22,12 +22,14 @@ struct WebhookProvider: MachineProvider {
         let malformed = ProviderError(.unavailable, "\(endpoint)/find must return `instances` with `name` and `power`")
         let response = try await call("find", ["owner": .string(owner)])
         guard let items = response["instances"]?.arrayValue else { throw malformed }
-        return try items.map { item in
+        let listed = try items.map { item -> Instance in
             guard let name = item["name"]?.stringValue,
                 let power = Instance.PowerState(rawValue: item["power"]?.stringValue ?? "")
             else { throw malformed }
             return Instance(id: name, name: name, power: power)
         }
+        // What no Machine names is deleted, so a server that ignored `owner` would lose all its other machines.
+        return listed.filter { $0.name.hasPrefix(owner + "-") }
     }
 
     func delete(_ instance: Instance) async throws { try await call("delete", ["name": .string(instance.name)]) }
