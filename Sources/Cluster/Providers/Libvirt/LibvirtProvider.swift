@@ -19,11 +19,7 @@ struct LibvirtProvider: MachineProvider {
             let existing = try await instances(of: request.owner, virsh).first { $0.name == request.name }
             if existing?.power == .on { return }
             let image = try await self.image(of: request.template, virsh)
-            if existing == nil {
-                let host = try await XMLFragment(virsh("domcapabilities")[...])["domainCapabilities"]
-                try await virsh.write(Self.domain(for: request, beside: image, on: host), to: "domain.xml")
-                try await virsh("define", "domain.xml")
-            }
+            try await define(request, beside: image, exists: existing != nil, virsh)
             try await createVolumes(for: request, from: image, virsh)
             try await virsh("autostart", request.name)
             try await virsh("start", request.name)
@@ -69,6 +65,20 @@ struct LibvirtProvider: MachineProvider {
         return image
     }
 
+    /// A domain that has failed to start is defined again, since its template may request less by now.
+    private func define(
+        _ request: InstanceRequest, beside image: XMLFragment, exists: Bool, _ virsh: Virsh
+    ) async throws {
+        var identity = ""
+        if exists {
+            let line = String(decoding: try await virsh("domuuid", request.name), as: UTF8.self)
+            identity = "<uuid>\(xml: String(line.prefix(36)))</uuid>"
+        }
+        let host = try await XMLFragment(virsh("domcapabilities")[...])["domainCapabilities"]
+        try await virsh.write(Self.domain(for: request, identity: identity, beside: image, on: host), to: "domain.xml")
+        try await virsh("define", "domain.xml")
+    }
+
     private func createVolumes(for request: InstanceRequest, from image: XMLFragment, _ virsh: Virsh) async throws {
         let capacity = request.template.diskGiB.map { "\($0)GiB" } ?? image["capacity"].text
         let exists = ["exists already", "already exists"]
@@ -84,8 +94,9 @@ struct LibvirtProvider: MachineProvider {
     }
 
     /// Disks are named by their paths, because libvirt's AppArmor profiles do not cover those named as volumes.
-    private static func domain(for request: InstanceRequest, beside image: XMLFragment, on host: XMLFragment) -> String
-    {
+    private static func domain(
+        for request: InstanceRequest, identity: String, beside image: XMLFragment, on host: XMLFragment
+    ) -> String {
         let directory = image["target", "path"].text.split(separator: "/").dropLast().joined(separator: "/")
         let (path, template) = ("/\(directory)/\(request.name)", request.template)
         let system =
@@ -93,7 +104,7 @@ struct LibvirtProvider: MachineProvider {
             ? "<os firmware='efi'><type machine='virt'>" : "<os><bios useserial='yes'/><type>"
         return """
             <domain type='\(xml: host["domain"].text)'>
-              <name>\(xml: request.name)</name>
+              <name>\(xml: request.name)</name>\(identity)
               <vcpu>\(template.cpus ?? 0)</vcpu>
               <memory unit='MiB'>\(template.memoryMiB ?? 0)</memory>
               \(system)hvm</type></os>
