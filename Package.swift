@@ -428,7 +428,7 @@ let package = Package(
             ["CorbelAPI", "YAML", "ClusterControllers", "Profiles", "Revisions", "HostStateMachine", "TestSupport"]),
         tests(
             "Cluster/ProvidersTests",
-            ["CorbelAPI", "Effects", "EffectsLinux", "Networking", "Providers", "TestSupport"]),
+            ["CorbelAPI", "Effects", "EffectsLinux", "Networking", "Providers", "Provisioning", "TestSupport"]),
         tests("Cluster/ReportsTests", ["CorbelAPI", "Reports"]),
         tests("Cluster/FleetRolloutsTests", ["CorbelAPI", "ControlLoop", "FleetRollouts", "Reports"]),
         tests("Cluster/RevisionsTests", ["CorbelAPI", "Revisions"]),

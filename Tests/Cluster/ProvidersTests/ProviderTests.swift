@@ -1,6 +1,7 @@
 import CorbelAPI
 import Effects
 import Providers
+import Provisioning
 import TestSupport
 import Testing
 
@@ -32,6 +33,37 @@ struct ProviderTests {
         let provider = try factory.make(InfrastructureSpec { $0.provider = type }, credentials: credentials)
         let error = await #expect(throws: ProviderError.self) { _ = try await provider.find(owner: "corbel-0") }
         #expect(error?.reason == reason && files.texts.isEmpty && !commands.lines.joined().contains("secret"))
+    }
+
+    private func webhook(_ status: Int, _ text: String) throws -> any MachineProvider {
+        let factory = ProviderFactory(
+            files: MemoryFiles(), commands: RecordedCommands(.exited(0)), time: ManualClock(), random: CountedRandom()
+        ) { _, _ in ScriptedHTTPClient { _ in HTTPResponse(status: status, body: Array(text.utf8)) } }
+        return try factory.make(InfrastructureSpec(json: ["provider": "Webhook"]), credentials: ["token": "secret"])
+    }
+
+    @Test("The machines of other owners are not found, even if a server lists them")
+    func ignoresOthers() async throws {
+        let text = #"{"instances": [{"name": "corbel-0-a", "power": "On"}, {"name": "mail", "power": "On"}]}"#
+        let names = try await webhook(200, text).find(owner: "corbel-0").map { $0.name }
+        #expect(names == ["corbel-0-a"])
+    }
+
+    private static let verdicts: [(Int, String, [PreflightFinding.Severity], String)] = [
+        (200, "", [], ""), (401, "", [.blocks], "credentials"), (503, "", [.risks], "reachable"),
+        (422, "QuotaExceeded", [.blocks, .blocks], "quota"), (422, "NetworkNotFound", [.blocks, .blocks], "network"),
+    ]
+
+    @Test("A plan has a finding for each refused pool, or one for all", arguments: verdicts)
+    func findings(status: Int, reason: String, severities: [PreflightFinding.Severity], remedy: String) async throws {
+        let provider = try webhook(status, #"{"reason": "\#(reason)"}"#)
+        var cluster = EdgeCluster(name: "edge")
+        cluster.spec = ["pools": [["machineTemplate": [:]], ["hosts": ["a"]], ["machineTemplate": [:]]]]
+        let access = ProviderAccess(time: ManualClock()) { _, _ in provider }
+        let found = await access.findings(of: cluster, credentials: nil)
+        let actual: [PreflightFinding.Severity] = found.map { $0.severity }
+        #expect(actual == severities)
+        for finding in found { #expect(finding.remedy.contains(remedy)) }
     }
 
     @Test("A setting that is missing, or that the provider would ignore, is refused")
