@@ -33,6 +33,10 @@ extension RestorePlan {
             lines.append("Then all workloads stop, and these hosts are reset: \(resetHosts.joined(separator: ", ")).")
         }
         lines.append("The cluster starts on \(firstHost). Volumes keep their current data, and are not rolled back.")
+        let machines = cluster.instances.map { $0.host }.filter { $0 != firstHost }.joined(separator: ", ")
+        if !machines.isEmpty {
+            lines.append("But these virtual machines are deleted, with the volumes on their disks: \(machines).")
+        }
         return lines + absences
     }
 
