@@ -126,6 +126,14 @@ struct ContractTests {
         #expect(arguments.first == "v=2" && arguments.contains("anonymous-auth=true"))
     }
 
+    @Test("K3s warns that Secrets are encrypted in any case", arguments: [true, false])
+    func overridesEncryption(isOn: Bool) {
+        let given: JSONValue = ["secrets-encryption": .bool(isOn)]
+        let result = Rancher.k3s.normalized(given, version: "1.33.6", network: NetworkSpec())
+        #expect(result.config["secrets-encryption"] == nil)
+        #expect(result.overridden.isEmpty == isOn)
+    }
+
     @Test("Canonical Kubernetes gets only keys of its own, and refuses what it does not support")
     func limitsCanonical() {
         let own = Canonical()

@@ -43,6 +43,8 @@ extension Rancher {
         let implied: JSONValue = [
             "bind-address": "0.0.0.0", "cluster-init": true, "data-dir": .string(dataDirectory),
             "disable-apiserver-lb": false, "https-listen-port": JSONValue(NodeSpecification.apiServerPort),
+            // The configuration of `Hardening` takes the place of the program's own.
+            "secrets-encryption": true, "secrets-encryption-provider": "aescbc",
         ]
         let own = determined(podCIDR: network.podCIDR, serviceCIDR: network.serviceCIDR)
         var result = keys.normalized(config, determined: implied.overlaid(with: own))
@@ -117,9 +119,9 @@ extension Rancher {
         return problems
     }
 
-    /// Running pods and stored Secrets depend on these.
+    /// Running pods depend on these.
     func problems(changing old: JSONValue, to new: JSONValue) -> [FieldError] {
-        let changed = ["cluster-dns", "cni", "secrets-encryption"].filter { key in
+        let changed = ["cluster-dns", "cni"].filter { key in
             let before = old["cluster", "config", key] ?? defaults[key]
             let after = new["cluster", "config", key] ?? defaults[key]
             return before != after
