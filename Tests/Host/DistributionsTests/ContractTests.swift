@@ -134,6 +134,12 @@ struct ContractTests {
         #expect(result.overridden.isEmpty == isOn)
     }
 
+    @Test("RKE2's own key for the audit policy replaces the default")
+    func keepsAuditPolicy() {
+        let host = node(.controlPlane, config: ["audit-policy-file": "/etc/policy.yaml"])
+        #expect(!Rancher.rke2.configuration(host)[0].text.contains("audit-policy-file="))
+    }
+
     @Test("Canonical Kubernetes gets only keys of its own, and refuses what it does not support")
     func limitsCanonical() {
         let own = Canonical()

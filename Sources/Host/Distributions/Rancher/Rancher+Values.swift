@@ -65,7 +65,10 @@ extension Rancher {
             "tls-san": [node.endpointHost], "node-label": node.labelArguments, "node-taint": node.taintArguments,
         ]
         for (key, own) in lists where !own.isEmpty { config[key] = JSONValue(Self.list(config[key]) + own) }
-        for (key, usual) in defaultArguments {
+        var arguments = defaultArguments
+        // RKE2 puts its argument for this key first, so the default would replace it.
+        if config["audit-policy-file"] != nil { arguments[Self.apiServerKey]?["audit-policy-file"] = nil }
+        for (key, usual) in arguments {
             let owned = key == Self.apiServerKey ? ownedAPIServerArguments : [:]
             config[key] = JSONValue(Self.merge(Self.list(config[key]), over: usual, under: owned))
         }
