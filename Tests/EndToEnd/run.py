@@ -22,7 +22,7 @@ SCENARIOS = {
 }
 # These use the files, processes or values of kubeadm, or a second version of Kubernetes.
 ONLY_KUBEADM = {
-    "certificate-renewal", "forecasts", "kubernetes-upgrade", "kubernetes-upgrade-broken", "rehearsal", "repair",
+    "certificate-renewal", "cis", "forecasts", "kubernetes-upgrade", "kubernetes-upgrade-broken", "rehearsal", "repair",
     "restore", "site-operations", "site-properties", "snapshots", "storage-gates", "system-pod-failure", "update-kinds",
 }
 
@@ -40,7 +40,9 @@ def main() -> int:
         raise LabError(f"there is no scenario {', '.join(unknown)}. Choose from: {', '.join(SCENARIOS)}")
     requirements.check()
     usual = [name for name, module in SCENARIOS.items() if not getattr(module, "ON_REQUEST", False)]
-    names = options.names or usual
+    # Canonical Kubernetes supports neither a custom installation path nor the overlay.
+    unsupported = {"agent-mode", "overlay"} if distribution.NAME == "canonical" else set()
+    names = options.names or [name for name in usual if name not in unsupported]
     if not distribution.IS_KUBEADM and (unfit := sorted(ONLY_KUBEADM.intersection(names))):
         if options.names:
             raise LabError(f"only kubeadm can run {', '.join(unfit)}")
