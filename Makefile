@@ -176,7 +176,7 @@ browser-test: lab tools browser
 .PHONY: vm-test
 vm-test: packages $(PYTHONS)/Machines/installed
 	@$(MAKE) install-packages PACKAGES='binutils debian-archive-keyring mmdebstrap ovmf qemu-system-x86 qemu-utils seabios'
-	@$(MAKE) install-packages PACKAGES='qemu-efi-aarch64 qemu-system-arm'
+	@$(MAKE) install-packages PACKAGES='qemu-efi-aarch64 qemu-system-arm swtpm'
 	for program in $(PROGRAMS); do swift build --product "$$program"; done
 	$(AS_ROOT) $(PYTHONS)/Machines/bin/python -B -m pytest Tests/Machines -k '$(ONLY)'
 
@@ -439,6 +439,9 @@ packages:
 	[ -e /usr/sbin/sfdisk ] || missing+=(fdisk); \
 	command -v mcopy > /dev/null || missing+=(mtools); \
 	command -v xorriso > /dev/null || missing+=(xorriso); \
+	command -v gpg-agent > /dev/null || missing+=(gpg gpg-agent); \
+	command -v sbsign > /dev/null || missing+=(sbsigntool); \
+	[ -e /sbin/veritysetup ] || missing+=(cryptsetup-bin); \
 	command -v nsupdate > /dev/null || missing+=(bind9-dnsutils); \
 	command -v qrencode > /dev/null || missing+=(qrencode); \
 	command -v zbarimg > /dev/null || missing+=(zbar-tools); \

@@ -231,6 +231,9 @@ let package = Package(
                 .embedInCode("Assets/sysctl.conf"), .embedInCode("Assets/tmpfiles-cni.conf"),
                 .embedInCode("Assets/tmpfiles-kubelet.conf"), .embedInCode("Assets/wait-online.conf"),
                 .embedInCode("Assets/watchdog.conf"),
+                .embedInCode("Assets/encrypted-data"), .embedInCode("Assets/initrd.sh"),
+                .embedInCode("Assets/signed-grub.cfg"), .embedInCode("Assets/signed-system"),
+                .embedInCode("Assets/start-signed"),
             ]),
         module(
             "Host/LocalUI",

@@ -34,7 +34,7 @@ def test_second_path(tmp_path, names, is_copy):
         (tmp_path / name).write_text(f"#!/bin/sh\n{script}\n")
         (tmp_path / name).chmod(0o755)
     text = SCRIPT.read_text()
-    check = text[text.index("copies=$("):text.index("# Status 1 means")]
+    check = text[text.index("copies=$("):text.index("# The disk of a virtual machine")]
     check = check.replace("/sys/class/block", str(tmp_path)).replace("/proc/sysrq-trigger", str(tmp_path / "restart"))
     run = subprocess.run(
         ["sh", "-c", BEFORE + check], check=True, stdout=subprocess.PIPE, text=True,

@@ -20,15 +20,19 @@ public struct DiskContent: Sendable {
     /// The public keys that may sign images, in PEM format, by their IDs.
     public let trustedKeys: [String: String]
     public let userData: JSONValue
+    /// Whether the boot loader is signed, and starts only signed systems.
+    public let hasSecureBoot: Bool
 
     public init(
-        systemPath: String, system: SlotImage, bootArea: BootArea, trustedKeys: [String: String], userData: JSONValue
+        systemPath: String, system: SlotImage, bootArea: BootArea, trustedKeys: [String: String], userData: JSONValue,
+        hasSecureBoot: Bool = false
     ) {
         self.systemPath = systemPath
         self.system = system
         self.bootArea = bootArea
         self.trustedKeys = trustedKeys
         self.userData = userData
+        self.hasSecureBoot = hasSecureBoot
     }
 
     /// Reads an installer's directory. Throws `corrupt` if it is damaged; the system is verified when it is written.
@@ -44,7 +48,7 @@ public struct DiskContent: Sendable {
             systemPath: "\(directory)/\(Self.systemFile)",
             system: SlotImage(version: version, digest: digest, byteCount: Int64(size)),
             bootArea: BootArea(bytes: bootArea), trustedKeys: manifest["trustedKeys"]?.stringMap ?? [:],
-            userData: userData)
+            userData: userData, hasSecureBoot: manifest["secureBoot"]?.boolValue ?? false)
     }
 
     /// The files of an installer's directory besides the system, by their names.
@@ -52,7 +56,7 @@ public struct DiskContent: Sendable {
         let manifest: JSONValue = [
             "version": .string(system.version), "digest": .string(system.digest), "bytes": .integer(system.byteCount),
             "bootArea": .string(SHA256Digest.prefixed(of: bootArea.bytes)), "trustedKeys": JSONValue(trustedKeys),
-            "userData": userData,
+            "userData": userData, "secureBoot": .bool(hasSecureBoot),
         ]
         return [Self.manifestFile: manifest.encoded, Self.bootAreaFile: bootArea.bytes]
     }

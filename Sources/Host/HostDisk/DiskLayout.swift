@@ -16,6 +16,12 @@ public struct DiskLayout: Sendable, Hashable {
     public let slotA: Range<Int64>
     public let slotB: Range<Int64>
     public let data: Range<Int64>
+    /// Whether the host encrypts its data partition when it first boots.
+    public let encryptsData: Bool
+
+    /// Where the file system with a new host's data is. Only the host has the key of an encrypted partition, so its
+    /// data waits in slot B, before the labels.
+    public var firstData: Range<Int64> { encryptsData ? slotB.lowerBound..<(slotB.upperBound - Self.mebibyte) : data }
 
     /// Returns the size of the smallest disk for slots of this size. Images are downloaded to the data partition before
     /// they are written to a slot, and the agent leaves a GiB free.
@@ -23,7 +29,7 @@ public struct DiskLayout: Sendable, Hashable {
 
     /// - Parameter slotSize: A multiple of 1 MiB.
     /// - Throws: `noSpace` if the image does not fit into a slot, or the slots do not fit onto the disk.
-    public init(diskSize: Int64, slotSize: Int64, imageSize: Int64) throws {
+    public init(diskSize: Int64, slotSize: Int64, imageSize: Int64, encryptsData: Bool = false) throws {
         try Self.check(slotSize: slotSize, imageSize: imageSize)
         let least = Self.minimumDiskSize(slotSize: slotSize)
         guard diskSize >= least else {
@@ -33,6 +39,7 @@ public struct DiskLayout: Sendable, Hashable {
                     + "\(least >> 20): use a larger disk, or a smaller install.system.size")
         }
         self.diskSize = diskSize
+        self.encryptsData = encryptsData
         slotA = Self.boot.upperBound..<(Self.boot.upperBound + slotSize)
         slotB = slotA.upperBound..<(slotA.upperBound + slotSize)
         // The last MiB is left to the copy of the partition table.

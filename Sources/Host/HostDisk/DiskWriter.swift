@@ -104,9 +104,11 @@ public struct DiskWriter: Sendable {
         let tree = "\(scratch)/data"
         try await files.makeDirectory("\(tree)/trusted-keys", mode: 0o700)
         for (name, bytes) in dataFiles { try await files.writeDurably("\(tree)/\(name)", bytes, mode: 0o600) }
-        let offset = "offset=\(layout.data.lowerBound)"
-        let options = ["-q", "-F", "-t", "ext4", "-L", "corbel-data", "-d", tree, "-E", "\(offset),root_owner=0:0"]
-        try await run("mke2fs", options + [path, "\(layout.data.count / 1024)k"])
+        let offset = "offset=\(layout.firstData.lowerBound)"
+        // The script `encrypted-data` looks for the first label.
+        let label = layout.encryptsData ? "corbel-seed" : "corbel-data"
+        let options = ["-q", "-F", "-t", "ext4", "-L", label, "-d", tree, "-E", "\(offset),root_owner=0:0"]
+        try await run("mke2fs", options + [path, "\(layout.firstData.count / 1024)k"])
         // The files have the IDs of whoever runs this, which on the host may be those of any user.
         let script = (dataFiles.keys.sorted() + ["trusted-keys"]).map { "sif /\($0) uid 0\nsif /\($0) gid 0\n" }
         try await run("debugfs", ["-w", "-f", "-", "\(path)?\(offset)"], input: script.joined())

@@ -50,12 +50,13 @@ public struct ImageWriter: Sendable {
     }
 
     /// Writes the file, which appears only when it is complete.
-    func write(_ tree: RootTree, options: [String] = []) async throws -> BuiltImage {
+    func write(_ tree: RootTree, options: [String] = [], secureBoot: SecureBootKeys? = nil) async throws -> BuiltImage {
         let partial = "\(tree.directory).img"
         let format = isForContainers ? ["-comp", "lz4"] : ImageFile.squashFSOptions
         progress("compressing the files")
         // The access control lists of the journal, which this leaves out, are set again at each boot.
         try await tools.run("mksquashfs", [tree.directory, partial, "-quiet", "-no-progress"] + format + options)
+        try await secureBoot?.appendHashTree(to: partial)
         progress(key == nil ? "indexing the image; without --key, it is unsigned" : "indexing and signing the image")
         let digest = try await ImageFile.seal(at: partial, header: header, key: key, files: files)
         try await tools.run("mv", ["--no-target-directory", partial, path])

@@ -10,6 +10,8 @@ public struct RequiredTools: Sendable {
         "mformat": "mtools", "mke2fs": "e2fsprogs", "mkfs.vfat": "dosfstools", "mksquashfs": "squashfs-tools",
         "mmd": "mtools", "mount": "mount", "qemu-img": "qemu-utils", "skopeo": "skopeo", "tar": "tar",
         "umoci": "umoci", "unshare": "util-linux", "xorriso": "xorriso",
+        "gpg": "gpg", "gpg-agent": "gpg-agent", "sbsign": "sbsigntool", "unsquashfs": "squashfs-tools",
+        "veritysetup": "cryptsetup-bin",
     ]
 
     let commands: any CommandRunner

@@ -19,6 +19,17 @@ struct InstallOptionsTests {
         #expect(try load(["reboot": false]).ending == .wait)
     }
 
+    @Test("Encryption needs Secure Boot and room for the bundle, and Secure Boot rules out unsigned arguments")
+    func secureBoot() throws {
+        let encrypted = try HostUserData(["install": ["encrypted_partitions": ["COS_PERSISTENT"]]])
+        try encrypted.install.check(hasSecureBoot: true)
+        try encrypted.checkRoom(forBundle: 7 << 30)
+        #expect(throws: StatusError.self) { try encrypted.install.check(hasSecureBoot: false) }
+        #expect(throws: StatusError.self) { try encrypted.checkRoom(forBundle: 8 << 30) }
+        let arguments = try load(["grub_options": ["extra_cmdline": "quiet"]])
+        #expect(throws: StatusError.self) { try arguments.check(hasSecureBoot: true) }
+    }
+
     @Test(
         "A key without an effect gets a warning",
         arguments: [
@@ -37,6 +48,7 @@ struct InstallOptionsTests {
             (#"{"devise": "auto"}"#, "install.devise"), (#"{"device": "/dev/disk/by-id/x"}"#, "install.device"),
             (#"{"extra-partitions": [{}]}"#, "install.extra-partitions"), (#"{"system": {"size": 1}}"#, "system.size"),
             (#"{"reboot": true, "poweroff": true}"#, "install.poweroff"),
+            (#"{"encrypted_partitions": ["CORBEL_A"]}"#, "install.encrypted_partitions"),
             (#"{"minimumHardware": "ignore"}"#, "install.minimumHardware"),
             (#"{"grub_options": {"extra_cmdline": "corbel.slot=B"}}"#, "extra_cmdline"),
             (#"{"grub_options": {"extra_cmdline": "a='b c'"}}"#, "extra_cmdline"),

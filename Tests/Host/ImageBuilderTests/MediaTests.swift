@@ -139,6 +139,49 @@ struct MediaTests {
         }
     }
 
+    @Test("A disk for Secure Boot needs a signed system, and has a signed GRUB, a hash tree and its data in slot B")
+    func secureBoot() async throws {
+        try await Workshop.with { workshop in
+            let directory = workshop.directory
+            try await workshop.run(
+                """
+                openssl req -x509 -newkey rsa:2048 -noenc -subj /CN=test -keyout db.key -out db.crt
+                export GNUPGHOME=$(mktemp -d)
+                gpg --batch --passphrase '' --quick-generate-key test rsa2048 sign never
+                gpg --armor --export-secret-keys > system.asc; gpg --export > public.gpg
+                gpgconf --kill all; rm -rf "$GNUPGHOME"
+                head -c 18000 /dev/urandom > tree/boot/initrd.img; echo > tree/boot/kernel.env
+                """)
+            let userData: JSONValue = ["install": ["system": ["size": 16], "encrypted_partitions": ["CORBEL_DATA"]]]
+            let host = MediaBuilder.Host(
+                system: "\(directory)/system", userData: userData, trustedKeys: [], secureBootKeys: directory)
+            let unsigned = await effectError {
+                try await workshop.builder.writeDisk(for: host, size: 2 << 30, format: .raw, to: "\(directory)/disk")
+            }
+            #expect(unsigned?.message.contains("is not signed with") == true)
+
+            let writer = ImageWriter(
+                header: ImageHeader(kind: .system, name: "tiny", version: "1.2.3", architecture: "amd64"),
+                path: host.system, key: nil, files: LinuxFiles(), commands: SubprocessRunner()
+            ) { _ in }
+            let keys = SecureBootKeys(directory: directory, files: writer.files, tools: writer.tools)
+            let tree = RootTree(directory: "\(directory)/tree", files: writer.files, tools: writer.tools)
+            try await keys.checkForSystems()
+            try await keys.signBootFiles(in: tree)
+            _ = try await writer.write(tree, secureBoot: keys)
+            try await workshop.builder.writeDisk(for: host, size: 2 << 30, format: .raw, to: "\(directory)/disk")
+            let label = try await workshop.run(
+                """
+                mcopy -i disk@@1M ::/EFI/BOOT/BOOTX64.EFI grub; sbverify --cert db.crt grub >&2
+                dd if=system bs=4096 skip=5 count=1 | tr -d '\\000' > signature; read -r hash < signature
+                echo "corbel-system 5 $hash" | gpgv --keyring ./public.gpg signature -
+                veritysetup verify --no-superblock --salt=- --data-blocks=5 --hash-offset=24576 system system "$hash"
+                blkid --probe --offset 289MiB -s LABEL -o value disk
+                """)
+            #expect(label == "corbel-seed\n")
+        }
+    }
+
     @Test("The user data of a site is JSON on a volume with the label cidata")
     func userData() async throws {
         try await Workshop.with { workshop in

@@ -21,11 +21,17 @@ public struct InstallOptions: Sendable, Hashable {
     public var slotSize: Int64 = 8192 << 20
     /// The arguments that the kernel of every system of this host gets.
     public var kernelArguments = ""
+    /// Whether the data partition is encrypted with a key in the TPM.
+    public var encryptsData = false
     public var ending = Ending.reboot
     /// The keys that have no effect, each as `path: reason`.
     public var warnings: [String] = []
 
-    private static let keys = ["device", "erase", "minimumHardware", "system", "grub_options", "reboot", "poweroff"]
+    private static let keys = [
+        "device", "erase", "minimumHardware", "system", "grub_options", "reboot", "poweroff", "encrypted_partitions",
+    ]
+    /// The name of the data partition, and those of the partitions of Kairos whose content it has.
+    private static let dataPartitions = ["CORBEL_DATA", "COS_OEM", "COS_PERSISTENT"]
     /// The keys of Kairos and Palette that a host works without, with the reasons.
     private static let ignoredKeys = [
         "auto": "the installer always runs unattended",
@@ -41,7 +47,6 @@ public struct InstallOptions: Sendable, Hashable {
     private static let refusedKeys = [
         "extra-partitions": "the data partition takes the rest of the disk; use a directory on it, or another disk",
         "bundles": "the system is read-only; add the software to the Containerfile of its image",
-        "encrypted_partitions": "partitions cannot be encrypted",
         "no-format": "the installer always creates the partitions",
     ]
 
@@ -75,6 +80,22 @@ public struct InstallOptions: Sendable, Hashable {
         }
     }
 
+    /// Throws the `StatusError` `invalid` for an option that would have no effect with this kind of boot loader.
+    public func check(hasSecureBoot: Bool) throws {
+        if encryptsData, !hasSecureBoot {
+            throw StatusError(
+                .invalid,
+                "install.encrypted_partitions: needs Secure Boot, or the TPM would give its key to any system: "
+                    + "make the installer or the disk with --secure-boot-keys")
+        }
+        if hasSecureBoot, !kernelArguments.isEmpty {
+            throw StatusError(
+                .invalid,
+                "install.grub_options.extra_cmdline: with Secure Boot, \"\(kernelArguments)\" has to be signed: "
+                    + "move it to --kernel-arguments of `corbel image build`")
+        }
+    }
+
     private mutating func readDisk(_ install: FieldReader, _ errors: inout [FieldError]) {
         if let path = install.text("device", &errors), path != "auto" {
             device = path
@@ -83,6 +104,11 @@ public struct InstallOptions: Sendable, Hashable {
             }
         }
         erases = install.flag("erase", &errors) ?? false
+        for name in install.texts("encrypted_partitions", &errors) {
+            encryptsData = true
+            if Self.dataPartitions.contains(name) { continue }
+            errors.append(.notSupported("install.encrypted_partitions", .string(name), supported: Self.dataPartitions))
+        }
         if let system = install.child("system") {
             system.rejectUnknownKeys(["size"], &errors)
             if let size = system.integer("size", 16...65_536, &errors) { slotSize = Int64(size) << 20 }
@@ -105,5 +131,20 @@ public struct InstallOptions: Sendable, Hashable {
         if words.contains(where: { word in ["root=", "init=", "corbel."].contains { word.hasPrefix($0) } }) {
             errors.append(.invalid(field, .string(text), "must not set root, init or corbel.*, which start the system"))
         }
+    }
+}
+
+extension HostUserData {
+    /// Throws the `StatusError` `invalid` if a bundle of `size` bytes does not fit into slot B, where data waits to be
+    /// encrypted.
+    public func checkRoom(forBundle size: Int64) throws {
+        // A local hub gets a copy of its own, and the file system takes up to a tenth.
+        let copies: Int64 = registration.isLocal ? 2 : 1
+        let needed = size * copies / 9 * 10
+        guard install.encryptsData, needed > install.slotSize else { return }
+        throw StatusError(
+            .invalid,
+            "install.system.size is \(install.slotSize >> 20) MiB, but with install.encrypted_partitions the bundle "
+                + "has to fit into a slot: set more than \(needed >> 20)")
     }
 }

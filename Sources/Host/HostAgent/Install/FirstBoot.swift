@@ -69,6 +69,10 @@ public struct FirstBoot: Sendable {
 
     private func adopt(_ volume: CIDataVolume) async throws {
         let merged = try volume.merged(over: try await document(at: installerPath))
+        if try HostUserData(merged).install.encryptsData, try await !files.exists("/dev/mapper/corbel-data") {
+            throw EffectError(
+                .invalid, "install.encrypted_partitions: this disk was made without it; make a new one with it")
+        }
         try await files.writeDurably(userDataPath, merged.encoded, mode: 0o600)
     }
 

@@ -95,8 +95,10 @@ public struct Installer: Sendable {
         case .refuse(let reason): throw Refusal(description: reason)
         case .install(let disk):
             try await checkHardware(with: disk, policy: host.install.minimumHardware)
+            try await checkSecureBoot(for: host, content: content)
             let layout = try DiskLayout(
-                diskSize: disk.size, slotSize: host.install.slotSize, imageSize: content.system.byteCount)
+                diskSize: disk.size, slotSize: host.install.slotSize, imageSize: content.system.byteCount,
+                encryptsData: host.install.encryptsData)
             return Plan(content: content, userData: userData, host: host, disk: disk, layout: layout)
         }
     }
@@ -129,6 +131,18 @@ public struct Installer: Sendable {
         announce("WARNING: \(text)")
     }
 
+    /// The site's user data may have changed what the installer's author has checked.
+    private func checkSecureBoot(for host: HostUserData, content: DiskContent) async throws {
+        try host.install.check(hasSecureBoot: content.hasSecureBoot)
+        guard host.install.encryptsData else { return }
+        if let bundle = try await files.entry(at: "\(medium)/\(DiskContent.bundleFile)") {
+            try host.checkRoom(forBundle: Int64(bundle.size))
+        }
+        guard try await files.exists("/dev/tpmrm0") else {
+            throw Refusal(description: "install.encrypted_partitions needs a TPM 2.0. Turn it on in the firmware.")
+        }
+    }
+
     // MARK: Writing
 
     private func install(_ plan: Plan) async throws {
@@ -142,7 +156,9 @@ public struct Installer: Sendable {
         ) { say("  \($0)") }
 
         // The kernel does not know the partitions before the disk is committed.
-        let data = ["-t", "ext4", "-o", Self.loopOptions(plan.layout.data), plan.disk.path, FirstBoot.dataDirectory]
+        let data = [
+            "-t", "ext4", "-o", Self.loopOptions(plan.layout.firstData), plan.disk.path, FirstBoot.dataDirectory,
+        ]
         try await commands.output(of: "mount", data)
         let bundle = "\(medium)/\(DiskContent.bundleFile)"
         if try await files.exists(bundle) {

@@ -11,11 +11,17 @@ public struct InactiveSlotRunner: CommandRunner {
     private static let cannotMount: Int32 = 240
     private static let noProgram: Int32 = 241
 
-    /// Takes the slot's device, the mount point, the program and its arguments.
+    /// Takes the slot's device, the mount point, the program and its arguments. With Secure Boot, the slot is verified,
+    /// since somebody may have changed it while the machine was off.
     private static let script = """
         device=$1 root=$2 program=$3
         shift 3
-        mkdir -p "$root" && mount -o ro "$device" "$root" || exit \(cannotMount)
+        if grep -qs ' corbel[.]signed=' /proc/cmdline; then
+            export CORBEL_SLOT_DEVICE="$device"
+            /usr/lib/corbel/signed-system inactive "$device" "$root" < /dev/null
+        else
+            mkdir -p "$root" && mount -o ro "$device" "$root"
+        fi || exit \(cannotMount)
         case $program in /*) places=/ ;; *) places=$(echo "$PATH" | tr : ' ') ;; esac
         for place in $places; do
             file=$root${place%/}/${program#/}

@@ -19,6 +19,9 @@ warn() { echo "corbel: $*" > /dev/console; }
 
 # Another disk may have the same labels: only the one that the system was started from counts.
 system=$(readlink -f "/sys/dev/block/$(mountpoint -d /)")
+# With Secure Boot, dm-verity is between the root and its slot.
+is_signed() { grep -q ' corbel\.signed=' /proc/cmdline; }
+! is_signed || system=$(readlink -f "$system"/slaves/*)
 disk=${system%/*}
 partition() { for file in "$disk"/*/uevent; do if grep -qx "PARTNAME=$1" "$file"; then sed -n 's|^DEVNAME=|/dev/|p' "$file"; fi; done; }
 mkdir -p /run/udev/rules.d
@@ -28,7 +31,7 @@ data=/run/corbel-data
 data_device=$(partition CORBEL_DATA)
 mkdir -p "$data"
 # A copy of a whole disk has the same IDs, and either of the two may start. An etcd member that returns with old data
-# can damage its whole cluster, so this is the one case in which a good system does not start: at the first boot with a
+# can damage its whole cluster, so in this case even a good system does not start: at the first boot with a
 # copy, whoever put it in is still there. If the copy was there before, and a new system on trial is the first to notice
 # it, the restart leads back to the previous system.
 #
@@ -48,6 +51,28 @@ if [ "$(echo "$disks" | wc -l)" -gt 1 ]; then
     sleep 600
     echo b > /proc/sysrq-trigger
 fi
+
+# The disk of a virtual machine may be larger than the one that it was cloned from. Sizes are in sectors.
+place=$disk/${data_device##*/} whole=/dev/${disk##*/}
+grow_partition() {
+    if [ $(($(cat "$disk/size") - $(cat "$place/start") - $(cat "$place/size"))) -gt 8192 ]; then
+        echo ', +' | sfdisk --quiet --force --no-reread --no-tell-kernel -N 4 "$whole" || return
+        partx --update --nr 4 "$whole"
+    fi
+}
+
+if is_signed; then
+    seed=$(partition CORBEL_B)
+    ! /usr/lib/corbel/encrypted-data is-new "$seed" || grow_partition || warn "cannot grow $data_device"
+    # The TPM may still release its key, so nothing else may run.
+    /usr/lib/corbel/encrypted-data open "$seed" "$data_device" || {
+        warn "cannot open $data_device: this machine restarts in a minute"
+        sleep 60
+        exit 1
+    }
+    [ ! -e /dev/mapper/corbel-data ] || data_device=/dev/mapper/corbel-data
+fi
+
 # Status 1 means that errors were corrected.
 check() { e2fsck "$1" "$data_device" || [ $? -le 1 ]; }
 check -p || check -y || warn "$data_device is damaged"
@@ -83,15 +108,7 @@ supervise_trial() {
 # The boot loader passes this argument to systems on trial only.
 ! grep -q hung_task_panic=1 /proc/cmdline || supervise_trial
 
-# The disk of a virtual machine may be larger than the one that it was cloned from. Sizes are in sectors.
-grow_data() {
-    place=$disk/${data_device##*/} whole=/dev/${disk##*/}
-    if [ $(($(cat "$disk/size") - $(cat "$place/start") - $(cat "$place/size"))) -gt 8192 ]; then
-        echo ', +' | sfdisk --quiet --force --no-reread --no-tell-kernel -N 4 "$whole" || return
-        partx --update --nr 4 "$whole" || return
-    fi
-    resize2fs "$data_device" > /dev/null 2>&1
-}
+grow_data() { grow_partition && resize2fs "$data_device" > /dev/null 2>&1; }
 # Only a new host has this file: the agent removes it when it has written its configuration.
 if [ -e "$data/installer-user-data.json" ] && [ ! -e "$data/agent.json" ]; then
     grow_data || warn "cannot grow $data_device to the end of its disk"

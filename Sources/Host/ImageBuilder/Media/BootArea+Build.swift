@@ -3,7 +3,7 @@ import Effects
 import HostDisk
 
 extension BootArea {
-    /// The programs that ``build(for:in:tools:files:)`` runs.
+    /// The programs that ``build(for:in:tools:files:signedLoader:)`` runs.
     static let programs = ["grub-mkimage", "mkfs.vfat", "mmd", "mcopy"]
 
     private static let grubDirectory = "/usr/lib/grub"
@@ -14,8 +14,11 @@ extension BootArea {
     ]
 
     /// Builds GRUB for UEFI, and on x86-64 for BIOS, from the files of this machine, and the EFI system partition.
+    ///
+    /// - Parameter signedLoader: The GRUB for Secure Boot, which is then the only one that starts the disk.
     static func build(
-        for architecture: Architecture, in scratch: String, tools: RequiredTools, files: any FileStore
+        for architecture: Architecture, in scratch: String, tools: RequiredTools, files: any FileStore,
+        signedLoader: [UInt8]? = nil
     ) async throws -> BootArea {
         let isARM = architecture == .arm64
         func grub(for target: String, with module: String) async throws -> [UInt8] {
@@ -31,9 +34,14 @@ extension BootArea {
             return try await files.read(path, limit: fileSystemPrefix / 2)
         }
         var content = environmentFiles.map { (path: "corbel/\($0.key)", bytes: $0.value) }.sorted { $0.path < $1.path }
-        content.append(("corbel/grub.cfg", PackageResources.grub_cfg))
         let (loader, target) = isARM ? ("BOOTAA64", "arm64-efi") : ("BOOTX64", "x86_64-efi")
-        content.append(("EFI/BOOT/\(loader).EFI", try await grub(for: target, with: "all_video")))
+        if let signedLoader {
+            content.append(("corbel/grub.cfg", SecureBootKeys.refusingScript))
+            content.append(("EFI/BOOT/\(loader).EFI", signedLoader))
+        } else {
+            content.append(("corbel/grub.cfg", PackageResources.grub_cfg))
+            content.append(("EFI/BOOT/\(loader).EFI", try await grub(for: target, with: "all_video")))
+        }
 
         let partition = "\(scratch)/boot.fat"
         let kibibytes = "\(DiskLayout.boot.count / 1024)"

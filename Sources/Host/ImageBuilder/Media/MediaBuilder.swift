@@ -20,14 +20,19 @@ public struct MediaBuilder: Sendable {
         let system: String
         let userData: JSONValue
         let trustedKeys: [SignatureVerifier]
+        let secureBootKeys: String?
 
         /// - Parameters:
         ///   - system: The path of the system image for slot A.
         ///   - trustedKeys: The keys that may sign images, besides the one that has signed `system`.
-        public init(system: String, userData: JSONValue, trustedKeys: [SignatureVerifier]) {
+        ///   - secureBootKeys: The absolute path of the directory with the keys for Secure Boot.
+        public init(
+            system: String, userData: JSONValue, trustedKeys: [SignatureVerifier], secureBootKeys: String? = nil
+        ) {
             self.system = system
             self.userData = userData
             self.trustedKeys = trustedKeys
+            self.secureBootKeys = secureBootKeys
         }
     }
 
@@ -56,7 +61,9 @@ public struct MediaBuilder: Sendable {
         let options = try HostUserData(host.userData).install
         try await produce(output) { scratch, file in
             let content = try await content(of: host, slotSize: options.slotSize, scratch: scratch)
-            let layout = try DiskLayout(diskSize: size, slotSize: options.slotSize, imageSize: content.system.byteCount)
+            let layout = try DiskLayout(
+                diskSize: size, slotSize: options.slotSize, imageSize: content.system.byteCount,
+                encryptsData: options.encryptsData)
             let raw = format == .raw ? file : "\(scratch)/disk.raw"
             try await tools.run("truncate", ["--size", "\(size)", raw])
             let writer = DiskWriter(
@@ -80,19 +87,24 @@ public struct MediaBuilder: Sendable {
     ) async throws {
         try await tools.check(BootArea.programs + ["grub-mkrescue", "mformat", "xorriso"])
         let options = try HostUserData(host.userData).install
+        if let bundle, let entry = try await files.entry(at: bundle) {
+            try HostUserData(host.userData).checkRoom(forBundle: Int64(entry.size))
+        }
         try await produce(output) { scratch, file in
             let content = try await content(of: host, slotSize: options.slotSize, scratch: scratch)
             var own = content.mediumFiles
             own[DiskContent.clusterFile] = cluster?.encoded
-            own["start-installer"] = PackageResources.start_installer
-            own["start.cpio"] = CpioArchive.containing(program: "start-installer", PackageResources.start_installer)
             try await write(own, to: "\(scratch)/iso/corbel")
-            try await write(["grub.cfg": PackageResources.installer_grub_cfg], to: "\(scratch)/iso/boot/grub")
             for case (let name, let path?) in [(DiskContent.systemFile, host.system), (DiskContent.bundleFile, bundle)]
             {
                 try await tools.run("ln", ["--symbolic", path, "\(scratch)/iso/corbel/\(name)"])
             }
             progress("writing the ISO")
+            if let keys = secureBootKeys(of: host) { return try await keys.writeInstaller(in: scratch, to: file) }
+            let script = PackageResources.initrd_sh + PackageResources.start_installer
+            let archive = CpioArchive.containing(program: "start-installer", script)
+            try await write(["start-installer": script, "start.cpio": archive], to: "\(scratch)/iso/corbel")
+            try await write(["grub.cfg": PackageResources.installer_grub_cfg], to: "\(scratch)/iso/boot/grub")
             // Level 3 allows files of more than 4 GiB. With HFS+, which only old Macs need, GRUB would prefer that.
             let arguments = [
                 "--locales=", "--fonts=", "--themes=", "-o", file, "-volid", "CORBEL_INSTALLER", "-iso-level", "3",
@@ -131,6 +143,7 @@ public struct MediaBuilder: Sendable {
 
     /// Checks the system now, rather than on a machine without a screen, and adds the boot loader.
     private func content(of host: Host, slotSize: Int64, scratch: String) async throws -> DiskContent {
+        try HostUserData(host.userData).install.check(hasSecureBoot: host.secureBootKeys != nil)
         progress("checking \(host.system)")
         let image = try await ImageFile.read(at: host.system, files: files)
         let architecture = Architecture(rawValue: image.header.architecture) ?? .local
@@ -148,12 +161,19 @@ public struct MediaBuilder: Sendable {
             progress("warning: the system is not signed and there is no --trusted-key, so hosts will accept any image")
         }
         progress("building the boot loader")
+        let secureBoot = secureBootKeys(of: host)
+        try await secureBoot?.checkForMedia(of: host.system, scratch: scratch)
+        let loader = try await secureBoot?.bootLoader(forInstaller: false, scratch: scratch)
         return DiskContent(
             systemPath: host.system,
             system: SlotImage(version: image.header.version, digest: hash.prefixed, byteCount: image.size),
-            bootArea: try await BootArea.build(for: architecture, in: scratch, tools: tools, files: files),
-            trustedKeys: keys,
-            userData: host.userData)
+            bootArea: try await BootArea.build(
+                for: architecture, in: scratch, tools: tools, files: files, signedLoader: loader),
+            trustedKeys: keys, userData: host.userData, hasSecureBoot: loader != nil)
+    }
+
+    private func secureBootKeys(of host: Host) -> SecureBootKeys? {
+        host.secureBootKeys.map { SecureBootKeys(directory: $0, files: files, tools: tools) }
     }
 
     private func write(_ content: [String: [UInt8]], to directory: String) async throws {

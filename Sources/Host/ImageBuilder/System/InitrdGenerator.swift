@@ -25,6 +25,17 @@ enum InitrdGenerator: String, CaseIterable {
 
         """
 
+    /// The rest of the hook in a system for Secure Boot. With `panic`, the initrd offers no shell even if the
+    /// kernel has lost its arguments.
+    private static let signedHook = """
+        echo panic=10 > "$DESTDIR/conf/conf.d/zz-corbel-signed"
+        manual_add_modules dm_verity
+        for file in \(SecureBootSetup.initrdFiles.joined(separator: " ")); do
+            copy_exec "$(command -v "$file" || echo "$file")" || exit
+        done
+
+        """
+
     static func find(in tree: RootTree) async throws -> InitrdGenerator? {
         for generator in allCases where try await tree.hasProgram(generator.rawValue) { return generator }
         return nil
@@ -35,21 +46,24 @@ enum InitrdGenerator: String, CaseIterable {
     var kernelArguments: [String] { self == .dracut ? ["rd.shell=0", "rd.emergency=reboot", "rd.timeout=180"] : [] }
 
     /// Replaces the initrds of a tree.
-    func generate(for kernel: Kernel, in tree: RootTree) async throws {
+    func generate(for kernel: Kernel, in tree: RootTree, isSigned: Bool) async throws {
         for name in try await tree.names(in: "/boot") where name.hasPrefix("initr") {
             try await tree.remove("/boot/\(name)")
         }
         try await tree.makeDirectory("/var/tmp")
         switch self {
         case .dracut:
-            let drivers = (Self.modules + ["=drivers/watchdog"]).joined(separator: " ")
+            let modules: [String] = Self.modules + (isSigned ? ["dm_verity"] : [])
+            let drivers = (modules + ["=drivers/watchdog"]).joined(separator: " ")
+            let files: [String] = ["chroot"] + (isSigned ? SecureBootSetup.initrdFiles : [])
             // Kairos' immucore would look for Kairos' partitions, and never mount the slot.
             try await tree.run([
                 "dracut", "--no-hostonly", "--no-hostonly-cmdline", "--reproducible", "--omit", "immucore",
-                "--install", "chroot", "--add-drivers", drivers, Self.path, kernel.release,
+                "--install", files.joined(separator: " "), "--add-drivers", drivers, Self.path, kernel.release,
             ])
         case .initramfsTools:
-            try await tree.write(SystemFile("/etc/initramfs-tools/hooks/corbel", Array(Self.hook.utf8), mode: 0o755))
+            let hook = Self.hook + (isSigned ? Self.signedHook : "")
+            try await tree.write(SystemFile("/etc/initramfs-tools/hooks/corbel", Array(hook.utf8), mode: 0o755))
             // The defaults may describe the disks and the swap space of this machine.
             try await tree.write("MODULES=most\nRESUME=none\n", to: "/etc/initramfs-tools/conf.d/zz-corbel")
             try await tree.run(["mkinitramfs", "-o", Self.path, kernel.release])

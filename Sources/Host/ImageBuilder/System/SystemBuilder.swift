@@ -10,20 +10,24 @@ public struct SystemBuilder: Sendable {
     private let hub: String?
     private let kernelArguments: String
     private let environment: [String: String]
+    private let secureBoot: SecureBootKeys?
 
     /// - Parameters:
     ///   - agent: The absolute path of the program `corbel-agent`.
     ///   - hub: The absolute path of a directory with the programs of a local hub; `nil` to leave them out.
     ///   - kernelArguments: What to add to the kernel's command line.
     ///   - environment: The user's variables, in which skopeo finds credentials and proxies.
+    ///   - secureBootKeys: The absolute path of the directory with the keys for Secure Boot.
     public init(
-        writer: ImageWriter, agent: String, hub: String?, kernelArguments: String, environment: [String: String]
+        writer: ImageWriter, agent: String, hub: String?, kernelArguments: String, environment: [String: String],
+        secureBootKeys: String? = nil
     ) {
         self.writer = writer
         self.agent = agent
         self.hub = hub
         self.kernelArguments = writer.isFIPS ? "\(kernelArguments) fips=1" : kernelArguments
         self.environment = environment
+        secureBoot = secureBootKeys.map { SecureBootKeys(directory: $0, files: writer.files, tools: writer.tools) }
     }
 
     /// Writes the image. It needs root, runs programs of the source in a copy, and never changes the source.
@@ -36,6 +40,10 @@ public struct SystemBuilder: Sendable {
         let source = try await SystemSource(name, path: path, files: writer.files, tools: writer.tools)
         try await writer.tools.check(["mksquashfs", "mount", "unshare"] + source.programs)
         if let hub { try await checkHub(in: hub) }
+        if let secureBoot {
+            try SecureBootKeys.checkArchitecture(of: writer.header)
+            try await secureBoot.checkForSystems()
+        }
         if case .tree(let directory) = source,
             try RootTree.resolve(writer.path, below: "").hasPrefix(directory == "/" ? "/" : "\(directory)/")
         {
@@ -54,7 +62,8 @@ public struct SystemBuilder: Sendable {
             if writer.isFIPS { try await SystemHardening(tree: tree).restrictToFIPS(kernel: contents.boot?.kernel) }
             if let hub { try await setup.installHub(from: hub) }
             if let boot = contents.boot { try await makeBootable(tree, kernel: boot.kernel, with: boot.generator) }
-            var image = try await writer.write(tree)
+            try await secureBoot?.signBootFiles(in: tree)
+            var image = try await writer.write(tree, secureBoot: secureBoot)
             image.ownKubernetes = kubernetes
             image.osRelease = OSRelease.name(in: try await tree.text(of: "/etc/os-release"))
             return image
@@ -70,7 +79,8 @@ public struct SystemBuilder: Sendable {
     /// Creates the files that GRUB's script loads.
     private func makeBootable(_ tree: RootTree, kernel: Kernel, with generator: InitrdGenerator) async throws {
         writer.progress("making the initrd for Linux \(kernel.release) with \(generator.rawValue)")
-        try await generator.generate(for: kernel, in: tree)
+        if let secureBoot { try await SecureBootSetup.apply(to: tree, keys: secureBoot) }
+        try await generator.generate(for: kernel, in: tree, isSigned: secureBoot != nil)
         try await tree.tools.run("ln", [tree.resolve(kernel.path), tree.vacate("/boot/vmlinuz")])
         let arguments = ["init=/usr/lib/corbel/init"] + generator.kernelArguments + [kernelArguments]
         let value = arguments.filter { !$0.isEmpty }.joined(separator: " ").replacing("\\", with: "\\\\")

@@ -56,6 +56,15 @@ struct SystemRequirement: Sendable {
         Self(["iptables"], apt: "iptables"),
     ]
 
+    /// What a system needs to verify its root, and to open encrypted data.
+    static let secureBoot: [Self] = [
+        Self(["cryptsetup", "veritysetup"], apt: "cryptsetup-bin", zypper: "cryptsetup"),
+        Self(["gpgv"], apt: "gpgv", zypper: "gpg2"),
+        Self(["systemd-cryptenroll"], apt: "systemd", zypper: "udev"),
+        Self(["tpm2_dictionarylockout", "tpm2_pcrevent"], apt: "tpm2-tools", zypper: "tpm2.0-tools"),
+        Self(["blkdiscard", "switch_root"], apt: "util-linux"),
+    ]
+
     /// What a system with its own kubelet needs.
     static let kubernetes: [Self] = [
         Self(["kubelet.service"], apt: "kubelet"), Self(["kubeadm"], apt: "kubeadm"), Self(["kubectl"], apt: "kubectl"),

@@ -50,9 +50,18 @@ extension ImageCommand {
         @Option(help: ArgumentHelp("What to add to the kernel's command line.", valueName: "text"))
         var kernelArguments: String?
 
+        @Option(
+            help: ArgumentHelp(
+                "A directory with system.asc, which signs the system for Secure Boot.", valueName: "directory"),
+            completion: .directory)
+        var secureBootKeys: String?
+
         @OptionGroup var build: ImageBuildOptions
 
         func validate() throws {
+            guard secureBootKeys == nil || !build.forContainers else {
+                throw ValidationError("--secure-boot-keys: containers have no kernel")
+            }
             guard let kernelArguments else { return }
             // Linux reads 2048 bytes, of which GRUB's script takes some.
             guard kernelArguments.utf8.count <= 1500, !kernelArguments.contains(where: \.isNewline) else {
@@ -74,7 +83,7 @@ extension ImageCommand {
                 let builder = SystemBuilder(
                     writer: writer, agent: agent, hub: hub.map { context.absolute($0) },
                     kernelArguments: kernelArguments ?? "",
-                    environment: context.environment)
+                    environment: context.environment, secureBootKeys: secureBootKeys.map { context.absolute($0) })
                 return try await builder.build(from: from, at: context.absolute(from))
             }
         }

@@ -53,6 +53,12 @@ extension ImageCommand {
             completion: .file())
         var trustedKeys: [String] = []
 
+        @Option(
+            help: ArgumentHelp(
+                "A directory with system.asc, db.key and db.crt, for hosts with Secure Boot.", valueName: "directory"),
+            completion: .directory)
+        var secureBootKeys: String?
+
         func host(in context: CommandContext) async throws -> (host: MediaBuilder.Host, document: JSONValue) {
             var document: JSONValue = [:]
             if let userData { document = try await context.userData(userData) }
@@ -68,9 +74,10 @@ extension ImageCommand {
             for path in trustedKeys {
                 keys.append(try await context.key(path, kind: "public") { try SignatureVerifier(pem: $0) })
             }
-            return (
-                MediaBuilder.Host(system: context.absolute(system), userData: document, trustedKeys: keys), document
-            )
+            let host = MediaBuilder.Host(
+                system: context.absolute(system), userData: document, trustedKeys: keys,
+                secureBootKeys: secureBootKeys.map { context.absolute($0) })
+            return (host, document)
         }
     }
 

@@ -89,7 +89,8 @@ struct RegistrationPage: Page {
 
     private func bootStep(_ hasHosts: Bool) -> HTML {
         let text =
-            "Turn off Secure Boot, attach both ISOs as CDs or USB sticks, and boot from the installer. It writes to "
+            "Turn off Secure Boot unless the installer is signed for it, attach both ISOs as CDs or USB sticks, "
+            + "and boot from the installer. It writes to "
             + "the only empty disk. A machine without a token then shows its name, a pairing code and a QR code: scan "
             + "that with a phone, or register the machine by its ID."
         guard mayAdd else { return .paragraph(text) }
