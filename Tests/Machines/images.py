@@ -1,9 +1,10 @@
-"""The signed system images of the tests, which `corbel image build` makes of the recipe `installer`."""
+"""The signed system images of the tests, which `corbel image build` makes of the recipe `machines`."""
 
 import json
 import os
 import re
 import shutil
+import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -15,12 +16,17 @@ from lab.systems import EMULATOR_ARGUMENTS
 AGENT = Path(os.environ.get("CORBEL_AGENT", PROJECT / ".build/debug/corbel-agent"))
 FILES = Path(__file__).with_name("system")
 INSTALLER, FIRST, SECOND = "installer:1.0.0", "system:2.0.0", "system:3.0.0"
+# These are also signed for Secure Boot.
+SIGNED_FIRST, SIGNED_SECOND = "signed:1.0.0", "signed:2.0.0"
+# The published test key that the variables OVMF_VARS_4M.snakeoil.fd trust.
+FIRMWARE_KEY = Path("/usr/share/ovmf/PkKek-1-snakeoil.key")
 # Each image has this many bytes that no other one has, so that a host has something to download.
 OWN_BYTES = 8 << 20
 # The other modules are removed. They would be half of each image, which a host reads several times.
 MODULES = """
     ata_piix autofs4 br_netfilter crc32c_generic efivarfs ext4 i6300esb isofs loop nls_ascii nls_cp437 nls_utf8 overlay
     sd_mod squashfs sr_mod usb_storage vfat virtio_blk virtio_net virtio_pci virtio_rng xhci_pci
+    ahci dm_crypt dm_verity ecb xts
 """.split()
 
 
@@ -38,14 +44,18 @@ class Images:
     def kernel(self) -> Path:
         return self.directory / "vmlinuz"
 
+    @property
+    def secure_boot_keys(self) -> Path:
+        return self.directory / "keys"
+
 
 def images() -> Images:
     """Returns the images, and builds them if any of their inputs has changed."""
-    root = roots.root("installer")
+    root = roots.root("machines")
     builder = PROJECT / "Sources/Host/ImageBuilder"
     # Disks and installers are made in each run.
     sources = [file for file in sorted(builder.rglob("*"))
-               if file.is_file() and not re.search("Media/|installer|grub", str(file.relative_to(builder)))]
+               if file.is_file() and not re.search("Media|grub", str(file.relative_to(builder)))]
     key = fingerprint(Path(__file__), FILES, AGENT, root.name, PROJECT / "Sources/Content/ImageFormat", *sources)
     return Images(cached(CACHE / "machines" / key, lambda directory: _build(Images(directory), root), replaces="[!.]*"))
 
@@ -60,15 +70,27 @@ def _build(built: Images, root: Path):
     run("chroot", tree, "systemctl", "enable", *[unit.name for unit in FILES.rglob("*.service")])
     _remove_modules(tree)
     shutil.copyfile(next(tree.glob("boot/vmlinuz-*")), built.kernel)
-    for title in [INSTALLER, FIRST, SECOND]:
+    _create_keys(built.secure_boot_keys)
+    for title in [INSTALLER, FIRST, SECOND, SIGNED_FIRST, SIGNED_SECOND]:
         name, version = title.split(":")
+        options = ["--secure-boot-keys", built.secure_boot_keys] if name == "signed" else []
         (tree / "usr/lib/corbel-tests/own-bytes").write_bytes(os.urandom(OWN_BYTES))
         result = run(CORBEL, "image", "build", "--from", tree, "--name", name, "--version", version, "--agent", agent,
                      "--key", key, "--kernel-arguments", EMULATOR_ARGUMENTS, "--no-push",
-                     "--out", built.file(title), "--output", "json")
+                     "--out", built.file(title), "--output", "json", *options)
         built.file(title).with_suffix(".json").write_text(result)
     shutil.rmtree(tree)
     agent.unlink()
+
+
+def _create_keys(keys: Path):
+    keys.mkdir()
+    run("openssl", "pkey", "-in", FIRMWARE_KEY, "-passin", "pass:snakeoil", "-out", keys / "db.key")
+    shutil.copyfile(FIRMWARE_KEY.with_suffix(".pem"), keys / "db.crt")
+    with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as home:
+        gpg = ["gpg", "--homedir", home, "--batch", "--passphrase", ""]
+        run(*gpg, "--quick-generate-key", "tests", "rsa3072", "sign", "never")
+        run(*gpg, "--armor", "--output", keys / "system.asc", "--export-secret-keys")
 
 
 def _remove_modules(tree: Path):

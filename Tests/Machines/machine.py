@@ -45,6 +45,8 @@ class Machine:
         self.serial_number = f"{directory.name}-1"
         # Without UEFI, it has a BIOS.
         self.has_uefi = False
+        # UEFI that trusts only OVMF's test key, and a TPM.
+        self.has_secure_boot = False
         # With a watchdog, one process runs all boots, so that the watchdog remembers whether it has caused a reset.
         # Otherwise each boot gets a new process, which is faster.
         self.has_watchdog = False
@@ -57,6 +59,7 @@ class Machine:
         self._lock = threading.Lock()
         self._is_on = False
         self._process = None
+        self._tpm = None
         self._thread = None
 
     def power_on(self):
@@ -134,15 +137,31 @@ class Machine:
             with self._lock:
                 if not self._is_on:
                     return
+                tpm = self._start_tpm() if self.has_secure_boot else []
                 self._process = subprocess.Popen(
-                    self._command(), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+                    self._command() + tpm, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
             with self._process as process, open(self.console, "ab", buffering=0) as console:
                 console.write(b"\n=== start %d\n" % start)
                 while chunk := process.stdout.read1():
                     console.write(chunk.replace(b"\n", b"\n[%4d] " % (time.monotonic() - began)))
+            if tpm:
+                self._tpm.terminate()
+                self._tpm.wait()
             # The status is 0 if the guest restarts.
             if process.returncode != 0:
                 return
+
+    def _start_tpm(self) -> list[str]:
+        """Starts the machine's own TPM, and returns QEMU's options for it. It listens before QEMU starts."""
+        name = f"{self._shell}-tpm"
+        with socket.socket(socket.AF_UNIX) as server:
+            server.bind(f"\0{name}")
+            server.listen()
+            self._tpm = subprocess.Popen(
+                ["setpriv", "--pdeathsig", "KILL", "swtpm", "socket", "--tpm2", "--tpmstate", f"dir={self.directory}",
+                 "--ctrl", f"type=unixio,fd={server.fileno()}"], pass_fds=[server.fileno()])
+        return ["-chardev", f"socket,id=tpm,path={name},abstract=on", "-tpmdev", "emulator,id=tpm,chardev=tpm",
+                "-device", "tpm-tis,tpmdev=tpm"]
 
     def _command(self) -> list[str]:
         # It never outlives the tests, however they end. Unlike q35, the machine `pc` has no watchdog of its own.
@@ -153,7 +172,12 @@ class Machine:
             -chardev socket,id=shell,path={self._shell},abstract=on,server=on,wait=off -serial chardev:shell
         """.split()
         words += ["-device", "i6300esb"] if self.has_watchdog else ["-no-reboot"]
-        if self.has_uefi:
+        if self.has_secure_boot:
+            # This firmware protects its variables with System Management Mode, which needs q35.
+            words += ["-machine", "q35,smm=on", "-global", "driver=cfi.pflash01,property=secure,value=on",
+                      "-drive", f"if=pflash,format=raw,readonly=on,file={OVMF / 'OVMF_CODE_4M.snakeoil.fd'}",
+                      "-drive", f"if=pflash,format=raw,snapshot=on,file={OVMF / 'OVMF_VARS_4M.snakeoil.fd'}"]
+        elif self.has_uefi:
             words += ["-drive", f"if=pflash,format=raw,readonly=on,file={OVMF / 'OVMF_CODE_4M.fd'}",
                       "-drive", f"if=pflash,format=raw,snapshot=on,file={OVMF / 'OVMF_VARS_4M.fd'}"]
         return words + self._media() + self._disks()

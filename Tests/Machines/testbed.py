@@ -34,7 +34,7 @@ class Site:
         self.directory = directory
         self.images = images.images()
         # The bytes of each slot.
-        self.slot_size = (self.images.file(images.FIRST).stat().st_size // MIB + 8) * MIB
+        self.slot_size = (self.images.file(images.SIGNED_FIRST).stat().st_size // MIB + 8) * MIB
         self.hub = Hub(str(CORBEL), directory, ["--tls-san", HUB_ADDRESS]).start()
         # Lines for the end of the report.
         self.summary: list[str] = []
@@ -100,6 +100,12 @@ class Site:
         """Returns the disk that hosts are cloned from."""
         return self.once(Site._make_medium, "disk", "host.qcow2", "--format", "qcow2", "--size", DISK_SIZE >> 30)
 
+    def signed_installer(self) -> Path:
+        return self._make_medium("iso", "signed.iso", is_signed=True)
+
+    def signed_disk(self) -> Path:
+        return self._make_medium("disk", "signed.raw", "--size", DISK_SIZE >> 30, is_signed=True)
+
     def system(self, title: str) -> str:
         """Publishes one of the built images, and returns its title."""
         self.once(Site._publish_built, title)
@@ -120,11 +126,15 @@ class Site:
         self.corbel("image", "push", self.images.file(title))
         self.corbel("apply", "-f", self.images.file(title).with_suffix(".yaml"))
 
-    def _make_medium(self, command: str, name: str, *options) -> Path:
+    def _make_medium(self, command: str, name: str, *options, is_signed: bool = False) -> Path:
         """Its user data lacks the hub's URL and a token, so a host registers only if it merges its site's over it."""
         user_data = {"corbel": {"hub": {"ca": self.hub.ca.read_text()}},
                      "install": {"system": {"size": self.slot_size // MIB}}}
-        self.corbel("image", command, "--system", self.images.file(images.INSTALLER), "--user-data", "-",
+        system = images.INSTALLER
+        if is_signed:
+            system, options = images.SIGNED_FIRST, [*options, "--secure-boot-keys", self.images.secure_boot_keys]
+            user_data["install"]["encrypted_partitions"] = ["CORBEL_DATA"]
+        self.corbel("image", command, "--system", self.images.file(system), "--user-data", "-",
                     "--out", self.directory / name, *options, input=json.dumps(user_data))
         return self.directory / name
 
