@@ -38,11 +38,11 @@ public struct PackDraft: Sendable {
         pack.name = Pack.objectName(pack.packName, pack.version)
     }
 
-    /// Sets the default of `pack.namespace`. Returns `false`, and changes nothing, if the pack has other values.
-    @discardableResult
     /// Declares that the pack is a FIPS build.
     public mutating func markAsFIPS() { pack.isFIPS = true }
 
+    /// Sets the default of `pack.namespace`. Returns `false`, and changes nothing, if the pack has other values.
+    @discardableResult
     public mutating func setNamespace(_ namespace: String) -> Bool {
         guard pack.values.isEmpty || pack.values.wholeMatch(of: /pack:\n  namespace: \S+\n/) != nil else {
             return false

@@ -120,7 +120,7 @@ struct ContractTests {
         let host = node(role, config: ["kube-apiserver-arg": ["--anonymous-auth=false", "v=2"]])
         let config = try JSONValue(parsing: own.configuration(host)[0].content)
         let allowed = role == .worker ? own.agentFlags : own.keys.known
-        #expect(Set(config.objectValue?.keys ?? []).subtracting(allowed).isEmpty)
+        #expect(Set(config.objectValue?.keys ?? []).subtracting(allowed) == [])
         guard role == .controlPlane else { return }
         let arguments = config["kube-apiserver-arg"]?.stringList ?? []
         #expect(arguments.first == "v=2" && arguments.contains("anonymous-auth=true"))

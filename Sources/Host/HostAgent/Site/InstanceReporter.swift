@@ -1,3 +1,4 @@
+import ClusterControllers
 import CorbelAPI
 import Effects
 import ResourceClient
