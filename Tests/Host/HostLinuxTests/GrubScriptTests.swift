@@ -103,6 +103,17 @@ struct GrubScriptTests {
             #expect(try await [disk.start(), disk.start(), disk.start()] == [[], [], [.a]])
         }
     }
+
+    @Test("After a kernel that loads but does not start, the other slot gets a new boot", arguments: [true, false])
+    func neverLoadsTwoKernels(isGood: Bool) async throws {
+        try await BootDisk.with { disk in
+            let flags = BootVariables.SlotFlags(triesLeft: 3, isSuccessful: isGood)
+            let variables = BootVariables(sequence: 5, isGood ? .b : .a, .b, Self.flags[0], flags)
+            try await disk.write(BootBlocks(first: variables.encode(), second: []))
+            #expect(try await disk.start(unloadable: .b, loadsKernel: true) == [.b])
+            #expect(try await disk.start() == [.a])
+        }
+    }
 }
 
 extension BootVariables {
@@ -184,13 +195,13 @@ private struct BootDisk {
     /// Runs the script in GRUB.
     ///
     /// - Returns: The slots whose kernels it tried to load, up to the first that could be loaded.
-    func start(unloadable: Slot? = nil) async throws -> [Slot] {
+    func start(unloadable: Slot? = nil, loadsKernel: Bool = false) async throws -> [Slot] {
         // The emulator has no `linux` command, so the script calls this function.
         let harness = """
             function linux {
                 echo "load $1 $5"
                 if [ "$5" != "corbel.slot=\(unloadable?.rawValue ?? "")" ]; then exit; fi
-                false
+                \(loadsKernel)
             }
             source $prefix/real.cfg
             """
