@@ -156,4 +156,23 @@ struct ContractTests {
         let values = node(.worker, config: ["clusterConfiguration": ["proxy": ["disabled": true]]]).values
         #expect(Kubeadm().problems(kubernetesVersion: version, values: values).count == count)
     }
+
+    @Test("A running cluster keeps the file that encrypts its Secrets", arguments: names)
+    func keepsEncryptionFile(name: String) throws {
+        let own = try #require(Distributions.named(name))
+        func values(_ file: String) -> JSONValue {
+            let argument: JSONValue = ["name": "encryption-provider-config", "value": .string(file)]
+            let config: JSONValue = [
+                "clusterConfiguration": ["apiServer": ["extraArgs": [argument]]],
+                "kube-apiserver-arg": .string("encryption-provider-config=\(file)"),
+                "extra-node-kube-apiserver-args": ["--encryption-provider-config": .string(file)],
+            ]
+            return ["cluster": ["config": config]]
+        }
+        let all: [JSONValue] = [[:], values("/a"), values("/b")]
+        for old in all {
+            let accepted = all.filter { own.problems(changing: old, to: $0).isEmpty }
+            #expect(accepted == [old])
+        }
+    }
 }

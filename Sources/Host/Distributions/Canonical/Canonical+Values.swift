@@ -108,7 +108,10 @@ extension Canonical {
     }
 
     func problems(changing old: JSONValue, to new: JSONValue) -> [FieldError] {
-        domainProblems(at: ["cluster-config", "dns", "cluster-domain"], changing: old, to: new)
+        let path = [Self.argumentKey(of: "kube-apiserver")]
+        let flag = "--" + Hardening.encryptionFlag
+        let encryption = Hardening.encryptionProblems(at: path, changing: old, to: new) { $0[flag] }
+        return domainProblems(at: ["cluster-config", "dns", "cluster-domain"], changing: old, to: new) + encryption
     }
 
     func podPrefixes(isIPv6: Bool, values: JSONValue) -> ClosedRange<Int> {

@@ -14,6 +14,8 @@ public struct Hardening: Sendable {
     /// The file with the key that encrypts Secrets, relative to ``JoinMaterialSource/directory``. As one of the
     /// ``JoinMaterialSource/controlPlaneFiles``, it reaches joining hosts, snapshots and restored clusters.
     public static let encryptionFile = "corbel-encryption.json"
+    /// The API server's flag that names this file.
+    static let encryptionFlag = "encryption-provider-config"
     /// The directory to which the API server must be able to write.
     static let auditDirectory = "/var/log/kubernetes/audit"
 
@@ -54,7 +56,7 @@ public struct Hardening: Sendable {
             "audit-log-compress": "true", "audit-log-maxage": "30", "audit-log-maxbackup": "10",
             "audit-log-maxsize": "100", "audit-log-path": "\(Self.auditDirectory)/audit.log",
             "audit-policy-file": auditPolicyPath, "enable-admission-plugins": "DenyServiceExternalIPs,NodeRestriction",
-            "encryption-provider-config": encryptionPath, "profiling": "false",
+            Self.encryptionFlag: encryptionPath, "profiling": "false",
             "service-account-extend-token-expiration": "false",
         ]
     }
@@ -105,6 +107,22 @@ public struct Hardening: Sendable {
         return HostStep(
             "create the key that encrypts Secrets", .writeKey(file, replacing: placeholder),
             unless: [.fileExists(encryptionPath)])
+    }
+
+    /// Refuses a change of ``encryptionFlag``, since another file may lack the key of the stored Secrets.
+    ///
+    /// - Parameters:
+    ///   - keys: The path of the API server's arguments below `cluster.config`.
+    ///   - flag: Finds the flag's value in these arguments.
+    static func encryptionProblems(
+        at keys: [String], changing old: JSONValue, to new: JSONValue, flag: (JSONValue) -> JSONValue?
+    ) -> [FieldError] {
+        let path = ["cluster", "config"] + keys
+        let running = old[path: path].flatMap(flag)
+        if running == new[path: path].flatMap(flag) { return [] }
+        let remedy = running.map { "keep \($0.encodedText)" } ?? "remove it"
+        let detail = "\(encryptionFlag) cannot change in an existing cluster, whose Secrets may become unreadable"
+        return [.forbidden("values.\(path.joined(separator: "."))", "\(detail): \(remedy)")]
     }
 
     /// Returns the cipher suites and TLS versions in the Kubernetes layer's values that FIPS mode does not allow. It

@@ -137,7 +137,12 @@ extension Kubeadm {
     }
 
     public func problems(changing old: JSONValue, to new: JSONValue) -> [FieldError] {
-        domainProblems(at: ["clusterConfiguration", "networking", "dnsDomain"], changing: old, to: new)
+        let path = ["clusterConfiguration", "apiServer", "extraArgs"]
+        let encryption = Hardening.encryptionProblems(at: path, changing: old, to: new) { arguments in
+            arguments.arrayValue?.last { $0["name"]?.stringValue == Hardening.encryptionFlag }?["value"]
+        }
+        return domainProblems(at: ["clusterConfiguration", "networking", "dnsDomain"], changing: old, to: new)
+            + encryption
     }
 
     public func podPrefixes(isIPv6: Bool, values: JSONValue) -> ClosedRange<Int> {

@@ -129,7 +129,11 @@ extension Rancher {
             let after = new["cluster", "config", key] ?? defaults[key]
             return before != after
         }
-        return domainProblems(at: ["cluster-domain"], changing: old, to: new)
+        let encryption = Hardening.encryptionProblems(at: [Self.apiServerKey], changing: old, to: new) { arguments in
+            let found = Self.list(arguments).map(Self.parse).last { $0.name == Hardening.encryptionFlag }
+            return found.map { JSONValue.string($0.value) }
+        }
+        return domainProblems(at: ["cluster-domain"], changing: old, to: new) + encryption
             + changed.map {
                 FieldError.forbidden("values.cluster.config.\($0)", "cannot change in an existing cluster")
             }
