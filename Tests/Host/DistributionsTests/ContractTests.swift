@@ -175,4 +175,14 @@ struct ContractTests {
             #expect(accepted == [old])
         }
     }
+
+    @Test("K3s and RKE2 warn about what another `disable` turns on")
+    func warnsAboutEnabledComponents() {
+        let given: JSONValue = ["disable": ["local-storage,servicelb", "rke2-ingress-nginx"]]
+        for (own, enabled) in [(Rancher.k3s, "on metrics-server, traefik:"), (Rancher.rke2, "on rke2-metrics-server:")]
+        {
+            let warning = own.normalized(given, version: "1.33.6", network: NetworkSpec()).overridden.first ?? ""
+            #expect(warning.contains(enabled))
+        }
+    }
 }

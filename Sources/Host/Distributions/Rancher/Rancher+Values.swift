@@ -53,6 +53,14 @@ extension Rancher {
             result.overridden.append(
                 "cluster.config.\(Self.apiServerKey) has \(flag)=\(value), but hosts need \(needed)")
         }
+        let disabled = Self.list(config["disable"] ?? defaults["disable"])
+            .flatMap { $0.split(separator: ",") }.map { String($0) }
+        let enabled = Self.list(defaults["disable"]).filter { !disabled.contains($0) }
+        if !enabled.isEmpty {
+            result.overridden.append(
+                "cluster.config.disable replaces the default, and so turns on \(enabled.joined(separator: ", ")): "
+                    + "add to the list what should stay off")
+        }
         return result
     }
 
