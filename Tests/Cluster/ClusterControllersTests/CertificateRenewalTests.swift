@@ -227,4 +227,19 @@ import Testing
         let secret = world.site.get(Secret.self, ObjectName.bootstrapSecret("edge-w"))
         #expect(secret?.json["data", "join"] == "bmV3")
     }
+
+    @Test("A joining host gets no token of another host", arguments: ["w", "*"])
+    func withholdsOtherTokens(holder: String) {
+        func entry(_ tokens: [String: String]) -> String {
+            let material: JSONValue = ["tokens": JSONValue(tokens)]
+            return Base64.encode(material.encoded)
+        }
+        var world = world([:])
+        world.agents.dead = ["w"]
+        world.site.change(HostMachine.self, "edge-w") { $0.taskStatus?.phase = .applying }
+        world.site.change(Secret.self, "edge-join") { $0.encodedData["worker"] = entry([holder: "own", "x": "other"]) }
+        world.run(rounds: 3)
+        let secret = world.site.get(Secret.self, ObjectName.bootstrapSecret("edge-w"))
+        #expect(secret?.encodedData["join"] == entry([holder: "own"]))
+    }
 }

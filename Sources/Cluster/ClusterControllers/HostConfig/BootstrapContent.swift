@@ -19,10 +19,18 @@ struct BootstrapContent {
 
     var host: String { machine?.hostName ?? "" }
 
-    /// The credentials with which a host of this role joins. A worker's never contain the keys of a CA.
+    /// The credentials with which this host joins, without the tokens of others.
+    /// A worker's never contain the keys of a CA.
     private var joinMaterial: String? {
         let published: Secret? = scope.find(ObjectName.joinSecret(scope.name))
-        return published?.encodedData[config.role.rawValue]
+        let entry = published?.encodedData[config.role.rawValue]
+        guard let bytes = entry.flatMap(Base64.decode), var material = try? JSONValue(parsing: bytes),
+            let tokens = material["tokens"]?.stringMap
+        else { return entry }
+        // The token for `*` admits every host.
+        let own: [String: String] = tokens.filter { $0.key == host || $0.key == "*" }
+        material["tokens"] = JSONValue(own)
+        return Base64.encode(material.encoded)
     }
 
     private var revision: ClusterRevision? { scope.find(config.revision) }
