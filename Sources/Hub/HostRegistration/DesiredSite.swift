@@ -24,8 +24,8 @@ struct DesiredSite {
         return OverlayInterface {
             $0.address = address
             $0.prefix = range.prefix
-            // Only the name survives a move to another hub.
-            $0.id = Int(StableHash.of(cluster.name.utf8) % 0xFF_FFFF) + 1
+            // Unlike the UID, project and name survive a move to another hub.
+            $0.id = Int(StableHash.of("\(cluster.namespace)/\(cluster.name)".utf8) % 0xFF_FFFF) + 1
         }
     }
 

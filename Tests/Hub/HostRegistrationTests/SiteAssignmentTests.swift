@@ -4,6 +4,8 @@ import PKI
 import ResourceClient
 import Testing
 
+@testable import HostRegistration
+
 @Suite("The site properties that a host gets")
 struct SiteAssignmentTests {
     let hub: InMemoryHub
@@ -58,5 +60,18 @@ struct SiteAssignmentTests {
         let labels: JSONValue = ["region": "south", "floor": "2", "corbel.dev/pool": "a"]
         _ = try await hub.register("h1", PrivateKey(), token: try await hub.token(spec.spec), ["labels": labels])
         #expect(try await hub.host("h1").labels == ["region": "north", "floor": "2"])
+    }
+
+    @Test("Clusters of the same name in two projects have different overlays")
+    func separatesOverlays() async throws {
+        _ = try await hub.approvedHost("h1", cluster: "shop")
+        var host = try await hub.host("h1")
+        host.consumer?.overlayAddress = "10.9.0.2"
+        let ids = ["a", "b"].compactMap { project -> Int? in
+            var cluster = EdgeCluster(namespace: project, name: "shop")
+            cluster.network = NetworkSpec(json: ["overlay": ["cidr": "10.9.0.0/29"]])
+            return DesiredSite(of: host, in: cluster).assignment?.overlay?.id
+        }
+        #expect(Set(ids).count == 2)
     }
 }
