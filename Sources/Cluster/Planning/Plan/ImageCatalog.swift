@@ -23,9 +23,16 @@ public struct ImageCatalog: Sendable {
 
     /// Returns the status of a revision's images. Nothing is known about an image that is not referenced by digest.
     mutating func status(of revision: ClusterRevision) async throws -> Images {
-        let system = try await status(of: revision.osImage, in: revision.namespace)
-        let kubernetes = try await status(of: revision.kubernetesImage ?? "", in: revision.namespace)
+        let system = try await status(ofAll: revision.systemImages, in: revision.namespace)
+        let kubernetes = try await status(ofAll: revision.kubernetesImages, in: revision.namespace)
         return Images(system: system, kubernetes: kubernetes)
+    }
+
+    /// Returns the size of the first architecture's image, and whether that of any architecture is missing.
+    private mutating func status(ofAll images: [String], in project: String) async throws -> Status {
+        var found: [Status] = []
+        for image in images { found.append(try await status(of: image, in: project)) }
+        return Status(byteCount: found.first?.byteCount, isMissing: found.contains { $0.isMissing })
     }
 
     private mutating func status(of image: String, in project: String) async throws -> Status {

@@ -46,19 +46,24 @@ extension Preflight {
     /// - Parameter names: The hosts that have to download the image, unless they have booted it.
     static func missingImage(of target: ClusterRevision, for names: [String], _ hosts: [EdgeHost]) -> PreflightFinding?
     {
-        guard let digest = ImageDigest.of(reference: target.osImage) else { return nil }
-        let booted = hosts.filter { $0.os.digest == digest }.map(\.name)
-        guard !Set(names).isSubset(of: booted) else { return nil }
+        let wanted = digests(of: target.systemImages)
+        let booted = hosts.filter { host in wanted.contains { $0 == host.os.digest } }.map(\.name)
+        guard !wanted.isEmpty, !Set(names).isSubset(of: booted) else { return nil }
         return PreflightFinding(
-            .blocks, .imageMissing, message: "the hub has no image \(digest)",
+            .blocks, .imageMissing, message: "the hub has no image \(wanted.joined(separator: ", or no "))",
             remedy: "push it with `corbel image push` (docs/how-to/build-a-system.md), or name another image")
     }
 
     static func missingKubernetesImage(of target: ClusterRevision) -> PreflightFinding {
-        PreflightFinding(
+        let wanted = digests(of: target.kubernetesImages)
+        return PreflightFinding(
             .blocks, .kubernetesImageMissing,
-            message: "the hub has no Kubernetes image \(target.kubernetesDigest ?? "")",
+            message: "the hub has no Kubernetes image \(wanted.joined(separator: ", or no "))",
             remedy: "push it with `corbel image push`, or name another image in options.kubernetes.uri")
+    }
+
+    private static func digests(of images: [String]) -> [String] {
+        Set(images.compactMap { ImageDigest.of(reference: $0) }).sorted()
     }
 
     static func expiringCertificate(of cluster: EdgeCluster, before end: Timestamp) -> PreflightFinding? {

@@ -122,8 +122,8 @@ struct ForecastService: Sendable {
         let names = Set((origins + history.map(\.toRevision)).compactMap(\.self)).sorted()
         let revisions = try await client.find(ClusterRevision.self, namespace: update.namespace, names: names)
         let target = revisions.first { $0.name == update.toRevision }
-        let image = await imageSize(of: target?.osImage, in: update.namespace)
-        let kubernetes = await imageSize(of: target?.kubernetesImage, in: update.namespace)
+        let image = await imageSize(ofAll: target?.systemImages ?? [], in: update.namespace)
+        let kubernetes = await imageSize(ofAll: target?.kubernetesImages ?? [], in: update.namespace)
         // The other revisions matter only for the preflight checks, which read no objects.
         let rehearsed = Set(origins + [update.toRevision])
         var withObjects: [ClusterRevision] = []
@@ -169,9 +169,16 @@ struct ForecastService: Sendable {
         ])
     }
 
+    /// Returns the size of the first architecture's image, and whether that of any architecture is missing.
+    private func imageSize(ofAll images: [String], in project: String) async -> (bytes: Int64?, isMissing: Bool) {
+        var found: [(bytes: Int64?, isMissing: Bool)] = []
+        for image in images { found.append(await imageSize(of: image, in: project)) }
+        return (found.first?.bytes, found.contains { $0.isMissing })
+    }
+
     /// Returns the size of an image, and whether it is known to be missing. An error leaves the size unknown.
-    private func imageSize(of reference: String?, in project: String) async -> (bytes: Int64?, isMissing: Bool) {
-        guard let reference, let image = ImageDigest.of(reference: reference) else { return (nil, false) }
+    private func imageSize(of reference: String, in project: String) async -> (bytes: Int64?, isMissing: Bool) {
+        guard let image = ImageDigest.of(reference: reference) else { return (nil, false) }
         do {
             let bytes = try await imageBytes(reference, project)
             return (bytes, bytes == nil)

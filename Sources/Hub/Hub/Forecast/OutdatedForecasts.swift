@@ -55,8 +55,9 @@ struct OutdatedForecasts: Sendable {
         else { return false }
         for finding in update.forecast?.findings ?? []
         where finding.reason == .imageMissing || finding.reason == .kubernetesImageMissing {
-            let image: String = finding.reason == .imageMissing ? target.osImage : target.kubernetesImage ?? ""
-            if try await checker.registry.size(ofImage: image, in: project) == nil { return false }
+            for image in finding.reason == .imageMissing ? target.systemImages : target.kubernetesImages {
+                guard try await checker.registry.size(ofImage: image, in: project) != nil else { return false }
+            }
         }
         return true
     }
