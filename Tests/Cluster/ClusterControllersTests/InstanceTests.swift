@@ -10,8 +10,8 @@ struct InstanceTests {
     private let secret = ProvisioningSecret(
         of: EdgeCluster(name: "edge"), hub: HubAssignment(json: ["url": "https://hub"]), stored: nil, newKey: "key")
 
-    /// Returns a site whose pool has three names, and nodes of two processors.
-    private func site(nodes: Int, _ others: [JSONValue]) -> ClusterScope {
+    /// Returns a site whose pool has three names, and nodes of two processors. The host `off` has no node.
+    private func site(nodes: Int, off: Int? = nil, _ others: [JSONValue]) -> ClusterScope {
         var cluster = EdgeCluster(namespace: "ns", name: "edge")
         cluster.owner = .site
         cluster.infrastructure = InfrastructureSpec()
@@ -25,7 +25,7 @@ struct InstanceTests {
         deployment.replicas = nodes
         deployment.annotations = [Annotation.activeReplicas: String(nodes)]
         var all = [cluster.json, deployment.json, Cluster(namespace: "ns", name: "edge").json] + others
-        for index in 0..<nodes {
+        for index in 0..<nodes where index != off {
             var node = Node(name: "w\(index)")
             node.status = ["allocatable": ["cpu": "2", "pods": "10"]]
             node.set(Condition(.ready, .isTrue, reason: .ready), now: now)
@@ -58,10 +58,10 @@ struct InstanceTests {
     }
 
     /// Returns the count that the pool is scaled to once the site has been unchanged for some seconds.
-    private func scaled(nodes: Int, _ pods: [JSONValue], after seconds: Int = 0) -> Int {
+    private func scaled(nodes: Int, off: Int? = nil, _ pods: [JSONValue], after seconds: Int = 0) -> Int {
         var autoscaler = Autoscaler()
-        _ = autoscaler.plan(site(nodes: nodes, pods), now: now, uptime: .zero)
-        let mutations = autoscaler.plan(site(nodes: nodes, pods), now: now, uptime: .seconds(seconds))
+        _ = autoscaler.plan(site(nodes: nodes, off: off, pods), now: now, uptime: .zero)
+        let mutations = autoscaler.plan(site(nodes: nodes, off: off, pods), now: now, uptime: .seconds(seconds))
         return updated(mutations).map { MachineDeployment($0).replicas } ?? nodes
     }
 
@@ -80,6 +80,15 @@ struct InstanceTests {
         #expect(scaled(nodes: 2, pods, after: 600) == 1)
         #expect(scaled(nodes: 2, pods + [pod("c", cpu: 1, on: "w1")], after: 600) == 2)
         #expect(scaled(nodes: 1, [], after: 600) == 1)
+    }
+
+    @Test("A pool grows and shrinks past a host that does not join")
+    func passesAbsentHost() {
+        let pods = [pod("running", cpu: 2, on: "w0"), pod("pending", cpu: 2)]
+        #expect(scaled(nodes: 2, off: 1, pods, after: 899) == 2)
+        #expect(scaled(nodes: 2, off: 1, pods, after: 900) == 3)
+        #expect(scaled(nodes: 3, off: 1, [], after: 600) == 1)
+        #expect(scaled(nodes: 3, off: 0, [], after: 600) == 3)
     }
 
     @Test("A token is valid for one instance and one key")

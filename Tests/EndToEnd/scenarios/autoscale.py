@@ -32,6 +32,7 @@ def run(test: Scenario):
         holds = nodes == dict.fromkeys([*machines, *hosts], True) and len(provider.hosts) == len(machines)
         return holds, f"{nodes}, {len(provider.hosts)} machines"
 
+    test.expect(f"the spare {spare.name} stands by", lambda: has([CONTROL, FIRST]))
     test.say(f"the hub stops, {FIRST} is deleted, and pods arrive that each need a host")
     lab.hub.kill()
     provider.delete(next(instance for instance in provider.hosts if FIRST in instance))
@@ -39,6 +40,7 @@ def run(test: Scenario):
     fill(test, "metal", 1)
     grown = [CONTROL, FIRST, SECOND]
     test.expect("the site replaces it, and grows both pools", lambda: has(grown, spare.name), PROVISIONING)
+    test.expect(f"{spare.name} gets the waiting pod", lambda: (nodes_of(test, "metal") == [spare.name], ""))
     test.expect("it reports the limit", lambda: ("is limited to 2 hosts" in waits(test), waits(test)))
 
     workload.start(test, SimpleNamespace(name=SECOND), [spare, *(SimpleNamespace(name=host) for host in grown[:2])])
@@ -74,6 +76,11 @@ def fill(test: Scenario, title: str, replicas: int):
         "apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": title},
         "spec": {"replicas": replicas, "selector": {"matchLabels": labels},
                  "template": {"metadata": {"labels": labels}, "spec": pod}}}))
+
+
+def nodes_of(test: Scenario, title: str) -> list:
+    pods = test.lab.site.get(f"/api/v1/pods?labelSelector=pool%3D{title}")["items"]
+    return [pod["spec"].get("nodeName") for pod in pods]
 
 
 def waits(test: Scenario) -> str:

@@ -12,6 +12,9 @@ public struct Autoscaler: Sendable {
     /// The kind of the volumes, which bind pods to their nodes.
     public static let volumeKind = GroupKind(APIGroup.core, "PersistentVolume")
 
+    /// How long a host without a node counts as room for pods. It may be powered off.
+    private static let joinTimeout = Duration.seconds(900)
+
     /// A node on paper.
     private struct Candidate: Sendable {
         var node: Node
@@ -23,6 +26,7 @@ public struct Autoscaler: Sendable {
     /// The last node that each pool had, with the pods of DaemonSets. Only it tells how large a new host is.
     private var samples: [String: Candidate] = [:]
     private var unneeded = GracePeriods()
+    private var absent = GracePeriods()
 
     public init() {}
 
@@ -36,6 +40,7 @@ public struct Autoscaler: Sendable {
     ///   PodDisruptionBudgets and volumes.
     public mutating func plan(_ scope: ClusterScope, now: Timestamp, uptime: Duration) -> [Mutation] {
         unneeded.advance(to: uptime)
+        absent.advance(to: uptime)
         guard let cluster = scope.edgeCluster, !scope.isPaused(cluster) else { return [] }
         let snapshot = scope.snapshot
         let site = SiteWorkloads(
@@ -97,7 +102,7 @@ public struct Autoscaler: Sendable {
         return needed
     }
 
-    /// Returns the nodes, followed by the hosts that have yet to join.
+    /// Returns the nodes, followed by the hosts that are still expected to join.
     private mutating func candidates(of pools: [HostPool], _ site: SiteWorkloads, _ scope: ClusterScope) -> [Candidate]
     {
         let placed = Dictionary(grouping: site.pods) { $0.nodeName ?? "" }
@@ -112,6 +117,8 @@ public struct Autoscaler: Sendable {
             }
             var joining = template(of: pool, among: site.nodes)
             for name in names where scope.node(ofHost: name) == nil {
+                // No host joins during an update.
+                if scope.updateOfHosts == nil, absent.observe(name, for: Self.joinTimeout) { continue }
                 joining.node.name = name
                 all.append(joining)
             }
@@ -134,7 +141,7 @@ public struct Autoscaler: Sendable {
 
     // MARK: Shrinking
 
-    /// Removes one host at a time in the whole cluster, because the pods of two may be counting on the same room.
+    /// Removes one node at a time in the whole cluster, because the pods of two may be counting on the same room.
     private mutating func shrink(
         _ pools: [HostPool], except needed: Set<String>, _ site: SiteWorkloads, _ scope: ClusterScope,
         _ decision: inout Decision
@@ -146,10 +153,22 @@ public struct Autoscaler: Sendable {
             guard let last = hosts(of: pool, scope).last, let delay = pool.autoscaling?.scaleDownAfter,
                 !needed.contains(last), !pinned.contains(last), scope.node(ofHost: last)?.isUnreachable != true,
                 scope.edgeCluster?.hostsInMaintenance[last] == nil, site.canSpare(last),
-                unneeded.observe(last, for: delay)
+                unneeded.observe(last, for: delay), let count = reducedCount(of: pool, keeping: needed, scope)
             else { continue }
-            return scale(pool, to: pool.replicas - 1, scope, &decision)
+            return scale(pool, to: count, scope, &decision)
         }
+    }
+
+    /// Returns the size of a pool without its last host, and without those directly before it that have not joined.
+    /// Returns `nil` if another has not joined, because ``WorkerPoolPlan`` would keep the last host in its place.
+    private func reducedCount(of pool: HostPool, keeping needed: Set<String>, _ scope: ClusterScope) -> Int? {
+        var kept = hosts(of: pool, scope)
+        let missing = Set(kept.filter { scope.node(ofHost: $0) == nil })
+        guard let last = kept.popLast() else { return nil }
+        while kept.count > (pool.minimum ?? 0), let host = kept.last, missing.contains(host), !needed.contains(host) {
+            kept.removeLast()
+        }
+        return missing.contains(last) || missing.isDisjoint(with: kept) ? kept.count : nil
     }
 
     private func hosts(of pool: HostPool, _ scope: ClusterScope) -> [String] {
