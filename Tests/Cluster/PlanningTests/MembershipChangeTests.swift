@@ -18,4 +18,16 @@ struct MembershipChangeTests {
                 "    + h3 joins pool c", "    - h2 leaves pool a", "    - h3 leaves pool b",
             ])
     }
+
+    @Test("A plan warns that a changed machine template replaces no machine")
+    func warnsOfTemplate() {
+        func pool(_ name: String, cpus: Int) -> HostPool {
+            HostPool(json: ["name": .string(name), "machineTemplate": ["cpus": JSONValue(cpus)]])
+        }
+        let found = PlanDraft.templateFindings(
+            from: [pool("a", cpus: 2), pool("b", cpus: 2)],
+            to: [pool("b", cpus: 4), pool("a", cpus: 2), pool("c", cpus: 4)])
+        let messages: [String] = found.map { $0.message }
+        #expect(messages == ["the new machineTemplate of the pool b does not change its existing machines"])
+    }
 }

@@ -127,7 +127,25 @@ public struct PlanDraft: Sendable {
         let isSettled = input.before?.isProvisioning == false && input.before?.spec == input.cluster.spec
         if isSettled, secret == snapshot.live[key] { return [] }
         let request = PlanRequest(cluster: input.cluster, objects: secret.map { [$0] } ?? [])
-        return try await input.planning.checkProvider(request)
+        let refusals = try await input.planning.checkProvider(request)
+        return refusals + Self.templateFindings(from: input.before?.pools ?? [], to: input.cluster.pools)
+    }
+
+    /// Warns of each changed `machineTemplate`, because it replaces no machine.
+    static func templateFindings(from old: [HostPool], to new: [HostPool]) -> [PreflightFinding] {
+        new.compactMap { pool -> PreflightFinding? in
+            guard let before = old.first(where: { $0.name == pool.name })?.machineTemplate,
+                let after = pool.machineTemplate, before.json != after.json
+            else { return nil }
+            var finding = PreflightFinding(json: [:])
+            finding.severity = .warns
+            finding.message = "the new machineTemplate of the pool \(pool.name) does not change its existing machines"
+            finding.remedy =
+                pool.role == .controlPlane && pool.replicas == 1
+                ? "to replace the only one, grow the pool to three, and then delete its Machine at the site"
+                : "to replace them, delete their Machines at the site, one at a time"
+            return finding
+        }
     }
 
     /// Rehearses the change of each plan. Clusters that cannot be rehearsed keep their plans without a forecast.
