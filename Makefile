@@ -70,6 +70,8 @@ WORLD_TESTS := ^SimulatorTests\.
 seeds:
 	.build/debug/corbel sim --seeds 1..100 --twice
 	.build/debug/corbel sim --seeds 1..5 --world mixed --twice
+	.build/debug/corbel sim --seeds 1..3 --world dqlite --twice
+	.build/debug/corbel sim --seeds 5..9 --world cloud --twice
 
 SEEDS ?= 200
 

@@ -4,7 +4,7 @@ import Testing
 
 @Suite("Clusters of virtual machines")
 struct ProviderScenarioTests {
-    @Test("Without its hub, a site replaces deleted machines and scales; a deletion leaves none")
+    @Test("Without its hub, a site replaces deleted machines and autoscales; a deletion leaves none")
     func lifeCycle() {
         var script = Script(seed: 1)
         script.startsBare = true

@@ -16,6 +16,15 @@ struct SimulatedProvider: Sendable {
     var tokens: [Int: (text: String, server: APIServerID)] = [:]
     /// The controller of each process, by its incarnation.
     var controllers: [Int: (controller: InstanceController, due: Timestamp)] = [:]
+    var load: Load?
+
+    /// Pods that each need a worker. Only the autoscaler sees them.
+    struct Load: Sendable {
+        var pods: [Unstructured]
+        var end: Timestamp
+        /// The autoscaler of each process, by its incarnation.
+        var autoscalers: [Int: Autoscaler] = [:]
+    }
 }
 
 /// The provider of the first cluster, and the passes of its controllers.
@@ -32,6 +41,10 @@ extension SimulatedWorld {
             pool.machineTemplate = InstanceTemplate(json: ["image": "system", "network": "lan"])
             pool.minimum = original.role == .worker ? 1 : original.hosts.count
             pool.maximum = original.hosts.count
+            if original.role == .worker {
+                pool.labels["pool"] = "workers"
+                pool.autoscaling = HostPool.Autoscaling(json: ["scaleDownAfter": "30s"])
+            }
             return pool
         }
         return changed
@@ -71,6 +84,7 @@ extension SimulatedWorld {
         guard (known?.due ?? now) <= now, canReachServer(id),
             let secret = ProvisioningSecret(provisioningSecret(at: server))
         else { return }
+        if id != .hub { autoscale(from: id, incarnation) }
         var controller = known?.controller ?? InstanceController(at: id == .hub ? .hub : .site)
         let own = provider.instances.filter { $0.name.hasPrefix(secret.owner) }
         var found: Result<[Instance], ProviderError> = .success(
@@ -86,6 +100,33 @@ extension SimulatedWorld {
         }
         // A real hub is woken by changes.
         provider.controllers[incarnation] = (controller, now + min(plan.delay, .seconds(30)))
+    }
+
+    /// Runs the autoscaler with `count` pods for four minutes, which end before a run checks for convergence.
+    mutating func demandWorkers(_ count: Int) {
+        log("pods need \(count) workers")
+        var pod = Pod(namespace: Self.namespace, name: "")
+        pod.spec = ["nodeSelector": ["pool": "workers"], "containers": [["ports": [["hostPort": 9999]]]]]
+        pod.set(Condition(ConditionType("PodScheduled"), .isFalse, reason: "Unschedulable"), now: now)
+        var load = SimulatedProvider.Load(pods: [], end: now + Duration.seconds(240))
+        for index in 0..<max(count, 0) {
+            pod.name = "load-\(index)"
+            load.pods.append(Unstructured(pod))
+        }
+        provider.load = load
+    }
+
+    private mutating func autoscale(from id: ProcessID, _ incarnation: Int) {
+        guard let load = provider.load, now < load.end, let cluster = clusterAtSite(0), Autoscaler.applies(to: cluster)
+        else { return }
+        var snapshot = self[server(of: id)].snapshot
+        for pod in load.pods { snapshot.insert(pod) }
+        let scope = ClusterScope(snapshot, namespace: Self.namespace, name: cluster.name)
+        var autoscaler = load.autoscalers[incarnation] ?? Autoscaler()
+        let mutations = autoscaler.plan(scope, now: wallClock(of: id.host), uptime: now - Self.start)
+        provider.load?.autoscalers[incarnation] = autoscaler
+        // Not the status: nothing would remove a wait after the load has ended.
+        for case .update(let object) in mutations { _ = write(.update(object), by: id, "autoscaler") }
     }
 
     private mutating func providerTimeout() -> ProviderError? {

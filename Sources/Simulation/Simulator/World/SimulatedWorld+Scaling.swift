@@ -82,8 +82,9 @@ extension SimulatedWorld {
         acknowledge(cluster.key, on: .hub)
     }
 
-    /// Scales a pool at the site, as `kubectl scale` does it.
+    /// Scales a pool at the site, as `kubectl scale` does it. A provider's workers are left to the autoscaler.
     mutating func scale(_ pool: String, to count: Int, at site: Int) {
+        if configuration.hasProvider, pool == "workers" { return demandWorkers(count) }
         let cluster = sites[site].cluster
         log("a user at \(cluster) scales \(pool) to \(count)")
         recordCoverage("pool scaled at the site", at: site)
