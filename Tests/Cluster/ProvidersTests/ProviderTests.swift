@@ -11,6 +11,13 @@ struct ProviderTests {
         "<?xml version='1.0'?><Response><Errors><Error><Message/><Code>\(code)</Code></Error></Errors></Response>"
     }
 
+    /// A vCenter at which the folder's path names a datacenter.
+    private static let datacenter = """
+        <Envelope><Body><RetrieveServiceContentResponse/><LoginResponse/><RetrievePropertiesResponse/>
+        <FindByInventoryPathResponse><returnval type="Datacenter">dc</returnval></FindByInventoryPathResponse>
+        </Body></Envelope>
+        """
+
     private static let failures: [(ProviderType, Int, String, ProviderError.Reason)] = [
         (.aws, 400, ec2("VcpuLimitExceeded"), .quotaExceeded), (.aws, 503, ec2("RequestLimitExceeded"), .unavailable),
         (.aws, 200, "<html><p>A proxy's page<></html></></>", .unavailable), (.vsphere, 200, "<", .unavailable),
@@ -19,6 +26,7 @@ struct ProviderTests {
             "<s:Envelope><s:Body><s:Fault><detail><F xsi:type='NoDiskSpace'/></detail></s:Fault></s:Body></s:Envelope>",
             .quotaExceeded
         ),
+        (.vsphere, 200, datacenter, .invalid),
         (.webhook, 200, "{}", .unavailable), (.webhook, 403, #"{"reason": "QuotaExceeded"}"#, .quotaExceeded),
         (.gcp, 200, "", .unauthorized), (.libvirt, 1, "error: No space left on device", .quotaExceeded),
     ]

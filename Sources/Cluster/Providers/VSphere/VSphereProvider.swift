@@ -52,7 +52,7 @@ struct VSphereProvider: MachineProvider {
     }
 
     private func machines(_ session: VSphereSession) async throws -> [Instance] {
-        try await session.machines(in: session.object(at: settings.folder))
+        try await session.machines(in: session.object(at: settings.folder, of: "Folder"))
     }
 
     private func machine(named name: String, _ session: VSphereSession) async throws -> Instance? {
@@ -64,12 +64,13 @@ struct VSphereProvider: MachineProvider {
         for request: InstanceRequest, _ session: VSphereSession
     ) async throws -> (source: XMLFragment, arguments: String) {
         let template = request.template
-        let source = try await session.object(at: template.image, missing: .imageNotFound)
-        let folder = try await session.object(at: settings.folder)
+        let source = try await session.object(at: template.image, of: "VirtualMachine", missing: .imageNotFound)
+        let folder = try await session.object(at: settings.folder, of: "Folder")
         var location = ""
-        for (name, path) in [("datastore", settings.storage), ("pool", settings.resourcePool)] where !path.isEmpty {
-            location += try await session.object(at: path).reference(as: name)
+        if !settings.storage.isEmpty {
+            location = try await session.object(at: settings.storage, of: "Datastore").reference(as: "datastore")
         }
+        location += try await session.object(at: settings.resourcePool, of: "ResourcePool").reference(as: "pool")
         let devices = try await session.property("config.hardware.device", of: source).children
         let disk = try template.diskGiB.map { try Self.growingDisk(among: devices, to: $0) }
         let card = Self.replacingCards(among: devices, backing: try await backing(of: template.network, session))
@@ -78,7 +79,8 @@ struct VSphereProvider: MachineProvider {
             <spec>
               <location>\(location)</location><template>false</template>
               <config>
-                <numCPUs>\(template.cpus ?? 0)</numCPUs><memoryMB>\(template.memoryMiB ?? 0)</memoryMB>
+                <numCPUs>\(template.cpus ?? 0)</numCPUs><numCoresPerSocket>1</numCoresPerSocket>
+                <memoryMB>\(template.memoryMiB ?? 0)</memoryMB>
                 \(disk ?? "")\(card)
                 \(Self.option("guestinfo.userdata", Base64.encode(Array(request.userData.utf8))))
                 \(Self.option("guestinfo.userdata.encoding", "base64"))

@@ -29,10 +29,17 @@ struct VSphereSession: Sendable {
     func signOut() async { _ = try? await call("Logout", on: services["sessionManager"]) }
 
     /// Returns the object at an inventory path, or throws an error with the reason `missing`.
-    func object(at path: String, missing: ProviderError.Reason = .invalid) async throws -> XMLFragment {
+    ///
+    /// - Parameter type: The type that the object must have.
+    func object(
+        at path: String, of type: String? = nil, missing: ProviderError.Reason = .invalid
+    ) async throws -> XMLFragment {
         let argument = "<inventoryPath>\(xml: path)</inventoryPath>"
         let object = try await call("FindByInventoryPath", on: services["searchIndex"], argument)["returnval"]
-        if object.exists { return object }
+        if object.exists {
+            guard let type, type != object.type else { return object }
+            throw ProviderError(missing, "\(path) is a \(object.type): give the path of a \(type)")
+        }
         throw ProviderError(missing, "vCenter has nothing at \(path): give the full path, as `govc find /` prints it")
     }
 
