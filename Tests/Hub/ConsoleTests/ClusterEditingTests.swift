@@ -98,11 +98,13 @@ struct ClusterEditingTests {
         let machines = [
             "hosts.region": "eu-west-1", "hosts.credentials": "aws", "hosts.image": "ami-1", "hosts.diskGiB": "120",
             "hosts.network": "subnet-1", "hosts.instanceType": "m5.large", "hosts.control-plane-count": "1",
-            "hosts.worker-limit": "4",
+            "hosts.worker-limit": "4", "hosts.replace": "yes",
         ]
         let network = ["network.pods": "10.1.0.0/16", "network.services": "10.2.0.0/16"]
         let yaml = await submit([machines, network, ["_button": "show-yaml"]], to: path, after: form, in: console)
-        for line in ["provider: AWS", "diskGiB: 120", "maxReplicas: 4"] { #expect(yaml.text.contains(line)) }
+        for line in ["provider: AWS", "diskGiB: 120", "maxReplicas: 4", "replaceFailedHosts: true"] {
+            #expect(yaml.text.contains(line))
+        }
     }
 
     @Test("Creation keeps what was typed, applies nothing before the plan, and puts sensitive values into a Secret")

@@ -46,6 +46,9 @@ struct MachinesForm {
                 "hosts.worker-limit", "Autoscale workers up to", kind: .number,
                 hint: "If set, the site adds workers while pods cannot be scheduled.", path: "spec.pools[1].maxReplicas"
             )
+            form.checkbox(
+                "hosts.replace", "Replace failed machines",
+                hint: "The site deletes a machine that stays powered off or unhealthy, with its disk.")
         }
         return HTML([settings, machines, pools])
     }
@@ -76,6 +79,7 @@ struct MachinesForm {
             $0.role = role
             $0.requestedReplicas = replicas
             $0.machineTemplate = template
+            if form.isChecked("hosts.replace") { $0.replacesFailedHosts = true }
         }
     }
 
