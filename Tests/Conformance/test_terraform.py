@@ -154,12 +154,14 @@ def test_a_provider(configured, new_kubectl):
     template = {"image": "system", "network": "site"}
     pools = [{"name": "main", "role": "control-plane", "replicas": 1, "machineTemplate": template},
              {"name": "workers", "role": "worker", "minReplicas": 0, "maxReplicas": 3, "machineTemplate": template,
-              "autoscaling": {"scaleDownAfter": "5m"}}]
+              "autoscaling": {}}]
     infrastructure = {"provider": "Webhook", "endpoint": "https://127.0.0.1:1", "credentialsFrom": {"name": "lab"}}
     spec = SPEC | {"pools": pools, "infrastructure": infrastructure}
     expected = stored(new_kubectl, "EdgeCluster", spec)
-    tofu = configured("cluster", name="a", spec=spec, credentials={"token": "correct-horse"})
-    assert "correct-horse" not in tofu.apply()
+    manual = [{key: value for key, value in pool.items() if key != "autoscaling"} for pool in pools]
+    for version in [spec | {"pools": manual}, spec]:
+        tofu = configured("cluster", name="a", spec=version, credentials={"token": "correct-horse"})
+        assert "correct-horse" not in tofu.apply()
     assert new_kubectl.json("get", "edgecluster", "a")["spec"] == expected
     assert list(new_kubectl.json("get", "secret", "lab")["data"]) == ["token"]
     assert tofu.plan() == {}

@@ -49,6 +49,13 @@ resource "kubernetes_secret_v1" "credentials" {
     name      = var.spec.infrastructure.credentialsFrom.name
     namespace = var.namespace
   }
+
+  lifecycle {
+    precondition {
+      condition     = can(var.spec.infrastructure.credentialsFrom.name)
+      error_message = "Name a Secret in spec.infrastructure.credentialsFrom, or remove credentials."
+    }
+  }
 }
 
 locals {
@@ -69,6 +76,16 @@ locals {
     ) if key == "update" && policy != null
   }
 
+  # The same for a pool that gets `autoscaling = {}`.
+  pools = {
+    for key, pools in var.spec : key => [
+      for pool in pools : merge(pool, {
+        for name, value in pool : name => merge({ scaleDownAfter = "10m" }, value)
+        if name == "autoscaling" && value != null
+      })
+    ] if key == "pools" && pools != null
+  }
+
   # Another placeholder: the hub records who made approvals automatic.
   approver = {
     for key, policy in local.update : "annotations" => { "corbel.dev/approved-by" = "" }
@@ -81,7 +98,7 @@ resource "kubernetes_manifest" "this" {
     apiVersion = "corbel.dev/v1alpha1"
     kind       = "EdgeCluster"
     metadata   = merge({ name = var.name, namespace = var.namespace, labels = var.labels }, local.approver)
-    spec       = merge(var.spec, local.variables, local.update)
+    spec       = merge(var.spec, local.variables, local.update, local.pools)
   }
   computed_fields = ["metadata.annotations", "metadata.labels", "metadata.finalizers", "spec.update.timeZoneRule"]
 
