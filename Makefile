@@ -450,8 +450,9 @@ packages:
 	command -v cpio > /dev/null || missing+=(cpio); \
 	[ -e /usr/sbin/mkfs.vfat ] || missing+=(dosfstools); \
 	[ -e /usr/sbin/debugfs ] || missing+=(e2fsprogs); \
-	[ -e /usr/lib/grub/i386-pc ] || [ "$$(uname -m)" != x86_64 ] || missing+=(grub-pc-bin); \
-	[ -e "/usr/lib/grub/$$(uname -m | sed s/aarch64/arm64/)-efi" ] || missing+=("grub-efi-$$(dpkg --print-architecture)-bin"); \
+	[ -e /usr/lib/grub/i386-pc ] || [ $$HOSTTYPE != x86_64 ] || missing+=(grub-pc-bin); \
+	cpu=$${HOSTTYPE/aarch64/arm64}; \
+	[ -e /usr/lib/grub/$$cpu-efi ] || missing+=(grub-efi-$${cpu/x86_64/amd64}-bin); \
 	command -v mksquashfs > /dev/null || missing+=(squashfs-tools); \
 	[ $${#missing[@]} -gt 0 ] || exit 0; \
 	policy=/usr/sbin/policy-rc.d; \

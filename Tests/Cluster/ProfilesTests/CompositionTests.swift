@@ -93,7 +93,8 @@ extension Mistake {
         ) { $0.infra = $0.infra.replacing("1.33.6", with: "'1.33'") },
         Mistake(
             "an unknown Kubernetes pack", .unknownDistribution,
-            #"\#(infra), layer k8s: must be edge-k8s: hosts cannot install any other Kubernetes: "edge-k0s""#,
+            #"\#(infra), layer k8s: must be edge-k8s or edge-k3s or edge-rke2 or edge-canonical: "#
+                + #"hosts cannot install any other Kubernetes: "edge-k0s""#,
             field: "spec.layers[1].pack.name"
         ) { $0.infra = $0.infra.replacing("edge-k8s", with: "edge-k0s") },
         Mistake(
