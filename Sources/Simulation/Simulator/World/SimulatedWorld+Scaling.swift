@@ -82,9 +82,8 @@ extension SimulatedWorld {
         acknowledge(cluster.key, on: .hub)
     }
 
-    /// Scales a pool at the site, as `kubectl scale` does it. A provider's workers are left to the autoscaler.
+    /// Scales a pool at the site, as `kubectl scale` does it.
     mutating func scale(_ pool: String, to count: Int, at site: Int) {
-        if configuration.hasProvider, pool == "workers" { return demandWorkers(count) }
         let cluster = sites[site].cluster
         log("a user at \(cluster) scales \(pool) to \(count)")
         recordCoverage("pool scaled at the site", at: site)
