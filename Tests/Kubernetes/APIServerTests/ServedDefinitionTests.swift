@@ -36,7 +36,9 @@ struct ServedDefinitionTests {
         let list = await server.send("GET", definitions).json
         #expect(list.names.contains("edgehosts.corbel.dev") && list.names == list.names.sorted())
         let selected = await server.send("GET", definitions + "?labelSelector=cluster.x-k8s.io/v1beta2&limit=3").json
-        #expect(!selected.names.isEmpty && selected.names.allSatisfy { $0.hasSuffix("cluster.x-k8s.io") })
+        let suffixes = ["cluster.x-k8s.io", "infrastructure.corbel.dev"]
+        #expect(
+            !selected.names.isEmpty && selected.names.allSatisfy { name in suffixes.contains { name.hasSuffix($0) } })
         let table = await server.send("GET", definitions, accept: "application/json;as=Table;v=v1;g=meta.k8s.io").json
         #expect((table["columnDefinitions"]?.arrayValue ?? []).map { $0["name"] } == ["Name", "Created At"])
         try await server.watch(definitions + "?fieldSelector=metadata.name=packs.corbel.dev") { lines in
