@@ -92,7 +92,7 @@ public actor HubProvisioning {
             }
         } catch {
             delay = .seconds(10)
-            logger.info("cannot manage machines", metadata: ["cluster": "\(key)", "error": "\(error)"])
+            logger.warning("cannot manage machines", metadata: ["cluster": "\(key)", "error": "\(error)"])
         }
         guard clusters[key]?.state == entry.state else { return }
         let uptime = access.time.uptime

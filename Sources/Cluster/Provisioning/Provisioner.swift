@@ -8,6 +8,7 @@ public import ResourceClient
 
 /// Runs the `InstanceController` of one cluster against an API server and a provider.
 public struct Provisioner: Sendable {
+    private let side: ClusterOwner
     private let client: any ResourceClient
     private let access: ProviderAccess
     private let logger: Logger
@@ -15,6 +16,7 @@ public struct Provisioner: Sendable {
 
     public init(at side: ClusterOwner, client: any ResourceClient, access: ProviderAccess, logger: Logger) {
         controller = InstanceController(at: side)
+        self.side = side
         self.client = client
         self.access = access
         self.logger = logger
@@ -50,7 +52,7 @@ public struct Provisioner: Sendable {
         if let provider = cluster.infrastructure?.provider { kinds += [provider.clusterKind, provider.templateKind] }
         var objects = try await client.objects(
             of: kinds, ListOptions(namespace: cluster.namespace, ofCluster: cluster.name))
-        objects += try await client.objects(of: [Node.groupKind], ListOptions())
+        if side == .site { objects += try await client.objects(of: [Node.groupKind], ListOptions()) }
         if let name = cluster.pendingRestore?.hostName,
             let host = try await client.find(EdgeHost.key(namespace: cluster.namespace, name: name))
         {
