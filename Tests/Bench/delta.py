@@ -11,7 +11,7 @@ from pathlib import Path
 RELEASE = "bookworm"
 UPDATES = [f"{RELEASE}-security", f"{RELEASE}-updates"]
 PACKAGE_LIST = Path(__file__).parents[2] / "packaging/recipes/debian-packages"
-# Those of the recipe `debian-12`.
+# Those of the recipe `debian-12`, without the groups for storage products.
 GROUPS = {"base", "kubernetes", "dns", "machine", "kernel"}
 
 

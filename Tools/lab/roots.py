@@ -16,7 +16,10 @@ from .shell import ARCHITECTURE, PROJECT, LabError, run
 RECIPES = PROJECT / "packaging/recipes"
 # The suites and the groups of packages of the roots that only tests use. The lab's hosts run on this machine's kernel,
 # and the lab enters them without SSH.
-TEST_RECIPES = {"lab": ("bookworm", "base|kubernetes"), "machines": ("bookworm", "base|machine|kernel|secure-boot")}
+TEST_RECIPES = {
+    "lab": ("bookworm", "base|kubernetes|san"),
+    "machines": ("bookworm", "base|machine|kernel|secure-boot"),
+}
 # Documentation that nobody reads on a host.
 EXCLUDED = ["/usr/share/doc/*", "/usr/share/man/*", "/usr/share/locale/*", "/usr/share/info/*"]
 

@@ -1,6 +1,6 @@
 # Debian 13 for the hosts of a cluster. See docs/how-to/build-a-system.md.
 FROM docker.io/library/debian:trixie-slim
-ARG PACKAGE_GROUPS="base|kubernetes|dns|machine|kernel"
+ARG PACKAGE_GROUPS="base|kubernetes|dns|san|storage|machine|kernel|headers"
 COPY debian-packages /usr/share/corbel/
 # Some network cards need firmware, which is in a separate component.
 RUN sed -i 's/^Components: main$/& non-free-firmware/' /etc/apt/sources.list.d/debian.sources \

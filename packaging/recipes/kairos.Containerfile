@@ -3,9 +3,10 @@
 ARG TARGETARCH
 ARG BASE=quay.io/kairos/ubuntu:24.04-core-${TARGETARCH}-generic-v3.5.0
 FROM $BASE
-ARG PACKAGE_GROUPS="base|kubernetes|dns"
+ARG PACKAGE_GROUPS="base|kubernetes|dns|san|storage"
 COPY debian-packages /usr/share/corbel/
 RUN apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
+        "linux-headers-$(ls /usr/lib/modules | sort -V | tail -n 1)" gcc make \
         $(grep -E "^[^#].* ($PACKAGE_GROUPS)\$" /usr/share/corbel/debian-packages | cut -d ' ' -f 1) \
     && rm -r /var/lib/apt/lists/*

@@ -1,9 +1,10 @@
 # Ubuntu 24.04 for the hosts of a cluster. See docs/how-to/build-a-system.md.
 FROM docker.io/library/ubuntu:24.04
-ARG PACKAGE_GROUPS="base|kubernetes|dns|machine"
+ARG PACKAGE_GROUPS="base|kubernetes|dns|san|storage|machine"
 COPY debian-packages /usr/share/corbel/
 RUN apt-get update \
-    && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends linux-image-generic \
+    && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
+        linux-image-generic linux-headers-generic gcc make \
         $(grep -E "^[^#].* ($PACKAGE_GROUPS)\$" /usr/share/corbel/debian-packages | cut -d ' ' -f 1) \
     && rm -r /var/lib/apt/lists/*
 # Ubuntu blocks the drivers of watchdogs, without which a system that hangs is not restarted.
