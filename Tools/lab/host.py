@@ -150,8 +150,10 @@ class Host:
         threading.Thread(target=self._record_console, args=[screen], daemon=True).start()
         # The time namespace lets the host's uptime start at zero.
         uptime = int(time.monotonic())
+        # `isolated` takes CAP_SYS_TIME from the bounding set. Root would regain it from the inheritable set.
         self._process = subprocess.Popen(
-            ["sh", "-ec", enter_groups, "sh", "nsenter", f"--net=/run/netns/{self.name}",
+            ["sh", "-ec", enter_groups, "sh", "setpriv", "--inh-caps=-sys_time",
+             "nsenter", f"--net=/run/netns/{self.name}",
              "unshare", "--mount", "--uts", "--ipc", "--pid", "--cgroup", "--fork", "--kill-child",
              "--time", f"--monotonic=-{uptime}", f"--boottime=-{uptime}", BOOT, self.directory, slot],
             stdin=console, stdout=console, stderr=console, start_new_session=True)

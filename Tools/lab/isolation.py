@@ -16,9 +16,10 @@ from . import cgroups
 from .cache import CACHE
 from .shell import LabError, run
 
-# From sched.h and prctl.h.
+# From sched.h, prctl.h and capability.h.
 CLONE_NEWNS, CLONE_NEWPID, CLONE_NEWNET = 0x00020000, 0x20000000, 0x40000000
-PR_SET_PDEATHSIG = 1
+PR_SET_PDEATHSIG, PR_CAPBSET_DROP = 1, 24
+CAP_SYS_TIME = 25
 # A file for each lab, which lists its control groups and is locked while the lab runs.
 RECORDS = CACHE / "running"
 INTERRUPTED = 128 + signal.SIGINT
@@ -65,6 +66,9 @@ def _enter_namespaces(body: Callable[[], int]) -> int:
     if libc.unshare(CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWPID) != 0:
         reason = os.strerror(ctypes.get_errno())
         raise LabError(f"cannot create namespaces: {reason}. In a container, the lab needs --privileged")
+    # No namespace covers the time of day, so a host that corrected its clock would set this machine's.
+    if libc.prctl(PR_CAPBSET_DROP, CAP_SYS_TIME) != 0:
+        raise LabError(f"cannot give up the right to set the clock: {os.strerror(ctypes.get_errno())}")
 
     def first_process() -> int:
         run("mount", "--make-rprivate", "/")

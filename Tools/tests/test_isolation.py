@@ -53,6 +53,13 @@ class IsolationTests(unittest.TestCase):
         holds, leftovers = wait_until(lambda: (not (found := self.leftovers()), found), 60)
         self.assertTrue(holds, leftovers)
 
+    def test_no_program_can_get_the_right_to_set_the_clock(self):
+        def body(groups) -> int:
+            capabilities = subprocess.check_output(["setpriv", "--dump"], text=True).partition("bounding set:")[2]
+            return 0 if "sys_admin" in capabilities and "sys_time" not in capabilities else 1
+
+        self.assertEqual(isolated(body), 0)
+
     def test_the_machine_sees_neither_mounts_nor_network_devices(self):
         self.assertTrue(self.leftovers() and self.groups())
         self.assertNotIn(self.directory, run("findmnt") + Path("/proc/mounts").read_text())
