@@ -2,10 +2,10 @@
 FROM registry.opensuse.org/opensuse/leap:15.6
 RUN zypper --non-interactive install --no-recommends \
         systemd systemd-network udev dbus-1 kmod util-linux e2fsprogs dosfstools shadow iproute2 findutils grep sed \
-        util-linux-systemd ca-certificates ca-certificates-mozilla curl logrotate pam \
+        util-linux-systemd ca-certificates ca-certificates-mozilla chrony curl logrotate pam \
         containerd containerd-ctr runc cni-plugins iptables nftables conntrack-tools ethtool socat bind-utils \
         open-iscsi nvme-cli cryptsetup device-mapper lvm2 mdadm multipath-tools nfs-client nfs-kernel-server parted \
         thin-provisioning-tools xfsprogs gawk kernel-default-devel gcc make \
         kernel-default dracut openssh-server qrencode sudo tar timezone zstd \
     && zypper clean --all \
-    && systemctl enable sshd systemd-timesyncd
+    && systemctl enable sshd
