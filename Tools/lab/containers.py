@@ -75,6 +75,12 @@ def bridge_image() -> Image:
     return Image(BRIDGE_IMAGE, [base, _program_layer(root, base, root / "usr/bin/curl", root / "usr/bin/jq")])
 
 
+def nginx_image() -> Image:
+    root = _debian_root()
+    base = _base_layer(root)
+    return Image(NGINX_IMAGE, [base, _program_layer(root, base, root / "usr/sbin/nginx")], {"StopSignal": "SIGQUIT"})
+
+
 def idle_image(name: str, size: int) -> Image:
     """Returns an image that no system has. It only sleeps, and has a layer of its own with `size` random bytes."""
     return Image(name, [_base_layer(_debian_root()), {"data": random.Random(name).randbytes(size)}],
@@ -138,7 +144,7 @@ def _common_images(root: Path, scratch: Path, etcd: Path) -> list[Image]:
     return [
         Image(ETCD_IMAGE, [base, _program_layer(root, base, etcd / "etcd")]),
         bridge_image(),
-        Image(NGINX_IMAGE, [base, _program_layer(root, base, root / "usr/sbin/nginx")], {"StopSignal": "SIGQUIT"}),
+        nginx_image(),
         Image(PROMETHEUS_IMAGE, [base, prometheus], {"Entrypoint": ["prometheus"], "User": "65534:65534"}),
     ]
 

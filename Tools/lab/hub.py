@@ -19,8 +19,9 @@ LINK_RATE = 200
 
 
 class Hub:
-    def __init__(self, directory: Path, port: int):
+    def __init__(self, directory: Path, port: int, listen: str = "0.0.0.0"):
         self.port = port
+        self._listen = listen
         self.url = f"https://{HUB_ADDRESS}:{port}"
         self.data = directory / "hub"
         self.kubeconfig = self.data / "admin.kubeconfig"
@@ -36,7 +37,7 @@ class Hub:
         with open(self.log, "a") as log:
             start = log.tell()
             self._process = subprocess.Popen(
-                ["nice", CORBEL, "serve", "--data-dir", self.data, "--listen", f"0.0.0.0:{self.port}",
+                ["nice", CORBEL, "serve", "--data-dir", self.data, "--listen", f"{self._listen}:{self.port}",
                  "--tls-san", HUB_ADDRESS, "--image-rate-per-site", str(LINK_RATE), *self.options],
                 env=self._environment,
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
