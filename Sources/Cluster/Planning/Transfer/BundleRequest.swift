@@ -78,13 +78,15 @@ public struct BundleRequest: Sendable {
                         ? try await mirror.hostImage(name, of: type, upstream: upstream)
                         : try await mirror.image(name, platforms: platforms, upstream: upstream))
             } catch let error as StatusError {
-                unavailable("\(text): \(error.message)")
+                let layer = revisions.flatMap(\.layers).first { $0.images.contains(text) }
+                unavailable(text + (layer.map { " of the layer \($0.name)" } ?? "") + ": \(error.message)")
             }
         }
         guard found.count == names.count else {
             throw UserFacingError(
                 "the images above are not available (\(names.count - found.count) of \(names.count))",
-                hint: "sign in to their registries with `skopeo login`, or add them with `corbel image push`")
+                hint: "sign in to their registries with `skopeo login`, or add them with `corbel image push`; if no "
+                    + "host pulls an image, add it to pack.content.excludeImages in the values of its layer")
         }
         return found
     }

@@ -68,18 +68,16 @@ struct LayerRendering {
             if !sources[index].isEmpty { placement.addNamespaces(of: settings, to: index) }
         }
         for index in layers.indices {
-            let listed = (layers[index].pack?.images ?? []) + PackSettings(values: rendered[index].values).images
-            // Palette's profiles list the system image too, which is not a container image here.
-            let system = rendered[index].values["options", "system", "uri"]?.stringValue ?? ""
-            let containers = listed.filter { $0 != system && !system.hasPrefix("\($0)@") }
             rendered[index].manifests = placement.objects[index]
-            rendered[index].images = ContainerImages(in: placement.objects[index], listed: containers).all
+            let images = LayerImages(of: rendered[index], ofPack: layers[index].pack?.images ?? [])
+            rendered[index].images = images.names
+            warnings += images.warnings.map { layers[index].warning("ImageList", $0) }
             rendered[index].secretKeys = secrets[index].entries.keys.sorted()
             if !secrets[index].entries.isEmpty { layerSecrets[rendered[index].name] = secrets[index].entries }
             Self.maskValues(of: &rendered[index], own: secrets[index], readers: readers[index].map { secrets[$0] })
         }
         ownProblems.append(contentsOf: secrets.flatMap(\.problems.listed) + placement.problems.listed)
-        warnings = charts.warnings + secrets.flatMap(\.warnings) + placement.warnings
+        warnings += charts.warnings + secrets.flatMap(\.warnings) + placement.warnings
     }
 
     /// Replaces the values that end up in Secrets by their fingerprints, with which a plan still sees them change.

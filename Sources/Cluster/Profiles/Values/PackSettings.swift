@@ -5,6 +5,9 @@ struct PackSettings {
     static let installPriority = "spectrocloud.com/install-priority"
     /// The settings that apply to a layer's objects.
     static let objectKeys = ["namespace", "additionalNamespaces", "namespaceLabels", "namespaceAnnotations"]
+    /// The lists of container images below `content`.
+    static let imageLists = ["images", "excludeImages"]
+    private static let imageLimit = 1000
     /// Helm's limit.
     private static let releaseNameLimit = 53
 
@@ -21,8 +24,26 @@ struct PackSettings {
         return [namespace].compactMap(\.self) + (additional?.stringList ?? additional?.objectValue?.keys ?? [])
     }
 
-    var images: [String] {
-        (json["content", "images"]?.arrayValue ?? []).compactMap { ($0["image"] ?? $0).stringValue }
+    /// The container images that the layer needs, although its objects do not name them.
+    var images: [String] { entries(of: "images").compactMap(\.stringValue) }
+
+    /// The container images that the layer does not need, although its objects or its pack name them.
+    var excludedImages: [String] { entries(of: "excludeImages").compactMap(\.stringValue) }
+
+    private func entries(of list: String) -> [JSONValue] {
+        (json["content", list]?.arrayValue ?? []).map { $0["image"] ?? $0 }
+    }
+
+    private var imageErrors: [FieldError] {
+        Self.imageLists.compactMap { list -> FieldError? in
+            guard let value = json["content", list], !value.isNull else { return nil }
+            let (field, entries) = ("pack.content.\(list)", entries(of: list))
+            guard entries.count <= Self.imageLimit else {
+                return .forbidden(field, "has \(entries.count) images, but may have at most \(Self.imageLimit)")
+            }
+            let wrong = value.arrayValue == nil ? value : entries.first { $0.stringValue == nil && !$0.isNull }
+            return wrong.map { .invalid(field, $0, "must be a list of entries such as `image: example.com/web:1.0`") }
+        }
     }
 
     /// The labels and annotations of namespaces, by name.
@@ -47,7 +68,7 @@ struct PackSettings {
             ("namespace", ["string"]), ("additionalNamespaces", ["object", "array"]), ("namespaceLabels", ["object"]),
             ("namespaceAnnotations", ["object"]), ("releaseNameOverride", ["object"]),
         ]
-        return types.compactMap { key, allowed -> FieldError? in
+        let typeErrors = types.compactMap { key, allowed -> FieldError? in
             guard let value = json[key], !value.isNull else { return nil }
             guard allowed.contains(value.typeName) else {
                 return .invalid("pack.\(key)", value, "must be of type \(allowed.joined(separator: " or "))")
@@ -55,6 +76,7 @@ struct PackSettings {
             let isSensitive = !value.paths(where: \.hasPlaceholder).isEmpty
             return isSensitive ? .forbidden("pack.\(key)", "must not contain a sensitive variable") : nil
         }
+        return typeErrors + imageErrors
     }
 
     func releaseName(of chart: String, in pack: String) -> String {

@@ -16,7 +16,7 @@ struct UnreadValues {
     /// - Parameter referenced: The paths of the layer's values that macros refer to.
     init(of source: LayerSource, referenced: [[String]]) {
         self.source = source
-        readers = referenced + [["pack", "content", "images"]]
+        readers = referenced + PackSettings.imageLists.map { ["pack", "content", $0] }
         switch source.layer.type {
         case .os: readers += [["stages"], ["options", "system", "uri"], ["options", "system", "arm64Uri"]]
         case .k8s:

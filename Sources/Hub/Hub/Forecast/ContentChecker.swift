@@ -24,7 +24,7 @@ struct ContentChecker: Sendable {
         let verdicts = try await dryRuns.verdicts(on: usesSite ? objects.dryRunObjects : [], at: cluster.key)
         var check = objects.result(after: verdicts.map { DryRunVerdict(json: $0) })
         let missing = try await missingImages(of: target, from: running)
-        if !missing.isEmpty { check.findings.append(Self.finding(missing: missing, of: cluster)) }
+        if !missing.isEmpty { check.findings.append(Self.finding(missing: missing, from: target, of: cluster)) }
         check.findings += try await missingARM64Images(of: target)
         return check
     }
@@ -97,9 +97,15 @@ struct ContentChecker: Sendable {
         return false
     }
 
-    private static func finding(missing images: [String], of cluster: EdgeCluster) -> PreflightFinding {
+    private static func finding(
+        missing images: [String], from target: ClusterRevision, of cluster: EdgeCluster
+    ) -> PreflightFinding {
         let names = images.prefix(3).joined(separator: ", ") + (images.count > 3 ? " and \(images.count - 3) more" : "")
-        let push = "push a bundle with the images: `corbel bundle create`, then `corbel bundle push`"
+        let missing = Set(images)
+        let layers = target.layers.filter { !missing.isDisjoint(with: $0.images) }.map(\.name).joined(separator: ", ")
+        let push =
+            "push a bundle with the images: `corbel bundle create`, then `corbel bundle push`; if no host pulls an "
+            + "image, add it to pack.content.excludeImages in the values of its layer (\(layers))"
         return PreflightFinding(
             cluster.isAirGapped ? .blocks : .warns, .containerImageMissing,
             message: "the hub's registry lacks container images: \(names)",
