@@ -57,6 +57,10 @@ public protocol KubernetesDistribution: Sendable {
     var valueUses: [(path: String, use: ValueUse)] { get }
     /// The paths of the values that configure the datastore and the API server, so that a change may damage the data.
     var storageValues: [[String]] { get }
+    /// Returns the container images that the distribution runs with these values of the Kubernetes layer.
+    ///
+    /// - Parameter defaults: The images that it runs without any values.
+    func containerImages(defaults: [String], values: JSONValue) -> [String]
 
     // MARK: Steps
 
@@ -101,4 +105,5 @@ public protocol KubernetesDistribution: Sendable {
 
 extension KubernetesDistribution {
     public func problems(cluster: EdgeCluster) -> [FieldError] { [] }
+    public func containerImages(defaults: [String], values: JSONValue) -> [String] { defaults }
 }

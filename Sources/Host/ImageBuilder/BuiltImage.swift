@@ -8,6 +8,8 @@ public struct BuiltImage: Sendable {
     /// The digest of the whole file.
     public let digest: Digest
     var isFIPS = false
+    /// The container images that the Kubernetes in the file runs, and those that the file contains.
+    var containerImages: (needed: [String], included: [String]) = ([], [])
     /// The version of Kubernetes in a system that has its own.
     var ownKubernetes: String?
     /// The Linux distribution of a system.
@@ -20,6 +22,8 @@ public struct BuiltImage: Sendable {
     public var pack: Pack {
         var pack = Pack(of: header)
         pack.isFIPS = isFIPS
+        pack.images = Set(containerImages.needed).sorted()
+        pack.includedImages = Set(containerImages.included).sorted()
         pack.values = "options:\n  \(header.kind.rawValue):\n    uri: \(uri)\n"
         if header.isForARM64 { pack.values += "    arm64Uri: \(uri)\n" }
         pack.osRelease = osRelease

@@ -58,6 +58,24 @@ struct LayerImageTests {
         #expect(found.warnings.map { $0.split(separator: "\"")[1] } == ["no name", "a.io/typo"])
     }
 
+    @Test(
+        "Kubernetes needs the images that kubeadm names for its configuration, unless its own image has them",
+        arguments: [
+            ("{}", ["registry.k8s.io/coredns/coredns:v1", "registry.k8s.io/etcd:3"]),
+            ("{etcd: {local: {imageTag: '4'}}, dns: {imageRepository: a.io}}", ["a.io/coredns:v1"]),
+            ("{imageRepository: a.io}", ["a.io/coredns:v1", "a.io/etcd:3", "a.io/pause:3"]),
+        ])
+    func kubernetes(configuration: String, expected: [String]) {
+        let fixture = StackFixture().with {
+            $0.kubernetesValues = "cluster: {config: {clusterConfiguration: \(configuration)}}"
+            $0.kubernetesSpec = [
+                "images": ["registry.k8s.io/coredns/coredns:v1", "registry.k8s.io/etcd:3", "registry.k8s.io/pause:3"],
+                "includedImages": ["registry.k8s.io/etcd:4", "registry.k8s.io/pause:3"],
+            ]
+        }
+        #expect(fixture.revision?.layers.first { $0.type == .k8s }?.images == expected, "\(fixture.problems)")
+    }
+
     @Test("A list of another form is refused", arguments: ["images: a.io/b", "excludeImages: [{name: a.io/b}]"])
     func refuses(list: String) {
         let problems = StackFixture().with { $0.addOnValues = "pack: {content: {\(list)}}" }.problems

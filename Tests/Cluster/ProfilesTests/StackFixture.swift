@@ -41,6 +41,8 @@ struct StackFixture: CustomTestStringConvertible {
     var osValues = "options: {system: {osName: ubuntu, uri: 'registry.example/ubuntu:1\(StackFixture.pin)'}}"
     var kubernetesValues = "cluster: {}"
     var kubernetesPack = "metricsServer: {enabled: false}"
+    /// Further fields of the Kubernetes packs.
+    var kubernetesSpec: JSONValue = [:]
     var networkValues = "mtu: 1500"
     var addOn = """
         metadata: {name: services}
@@ -126,6 +128,7 @@ struct StackFixture: CustomTestStringConvertible {
                 pack.spec["kubernetesVersions"] = JSONValue(kubernetesInSystem)
             }
             for (key, value) in webSpec.objectValue ?? [:] where name == "web" { pack.spec[key] = value }
+            for (key, value) in kubernetesSpec.objectValue ?? [:] where layer == "k8s" { pack.spec[key] = value }
             return pack
         }
     }

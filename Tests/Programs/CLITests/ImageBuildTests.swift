@@ -58,6 +58,7 @@ struct ImageBuildTests {
                 "docker.io/calico/node:v3", "docker.io/library/busybox:1", "k8s.example/pause:3.10",
                 "registry:5000/own:1",
             ]
+            #expect(pack.images == ["k8s.example/etcd:3", "k8s.example/pause:3.10"] && pack.includedImages == names)
             let lines = names.map { "\($0) \(Digest(of: Array("one".utf8)))\n" }
             #expect(try await Self.shell(script, at: hub) == "k8s.example/pause:3.10\n" + lines.joined())
 

@@ -1,4 +1,5 @@
 import CorbelAPI
+import Distributions
 import Revisions
 import YAML
 
@@ -69,7 +70,7 @@ struct LayerRendering {
         }
         for index in layers.indices {
             rendered[index].manifests = placement.objects[index]
-            let images = LayerImages(of: rendered[index], ofPack: layers[index].pack?.images ?? [])
+            let images = LayerImages(of: rendered[index], ofPack: Self.images(of: layers[index].pack, among: rendered))
             rendered[index].images = images.names
             warnings += images.warnings.map { layers[index].warning("ImageList", $0) }
             rendered[index].secretKeys = secrets[index].entries.keys.sorted()
@@ -78,6 +79,20 @@ struct LayerRendering {
         }
         ownProblems.append(contentsOf: secrets.flatMap(\.problems.listed) + placement.problems.listed)
         warnings += charts.warnings + secrets.flatMap(\.warnings) + placement.warnings
+    }
+
+    /// Returns the images that a pack needs from a registry. For a pack that brings Kubernetes, they depend on the
+    /// values of the Kubernetes layer.
+    private static func images(of pack: Pack?, among layers: [RevisionLayer]) -> [String] {
+        guard let pack else { return [] }
+        var images = pack.images
+        if pack.layer == .os || pack.layer == .k8s, let kubernetes = layers.first(where: { $0.type == .k8s }),
+            let distribution = Distributions.ofPack(kubernetes.pack ?? "")
+        {
+            images = distribution.containerImages(defaults: images, values: kubernetes.values)
+        }
+        let included = Set(pack.includedImages)
+        return images.filter { !included.contains($0) }
     }
 
     /// Replaces the values that end up in Secrets by their fingerprints, with which a plan still sees them change.

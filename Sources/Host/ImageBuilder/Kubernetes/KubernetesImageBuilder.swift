@@ -50,7 +50,9 @@ public struct KubernetesImageBuilder: Sendable {
             let absent = named.needed.filter { name in archives.allSatisfy { $0.images[name] == nil } }
             if !absent.isEmpty { writer.progress("hosts will have to pull \(absent.joined(separator: ", "))") }
             // Without the time of the build, the same programs yield the same image.
-            return try await writer.write(tree, options: ["-all-root", "-all-time", "0"])
+            var image = try await writer.write(tree, options: ["-all-root", "-all-time", "0"])
+            image.containerImages = (named.needed, archives.flatMap { $0.images.keys })
+            return image
         }
     }
 
@@ -70,7 +72,7 @@ public struct KubernetesImageBuilder: Sendable {
         guard recipe.programs.contains("kubeadm") else {
             try await addRecipe(to: tree, from: source)
             try await checkVersion(in: tree)
-            return (Self.pauseImage, [Self.pauseImage])
+            return (Self.pauseImage, [Self.pauseImage] + (try await listedImages(in: source)))
         }
         let kubeadm = try await checkedRelease(in: tree)
         for unit in Self.units { try await tree.write(unit) }
@@ -78,6 +80,28 @@ public struct KubernetesImageBuilder: Sendable {
             writer.progress("kubeadm \(version) needs crictl: add it to \(source), unless the system has it")
         }
         return (kubeadm.pauseImage, kubeadm.images)
+    }
+
+    /// Reads the lists that the releases of other distributions than kubeadm have, such as `k3s-images.txt`.
+    private func listedImages(in source: String) async throws -> [String] {
+        var images: [String] = []
+        for file in try await writer.files.list(source)
+        where file.name.contains("images") && file.name.hasSuffix(".txt") {
+            let path = "\(source)/\(file.name)"
+            let text = String(decoding: try await writer.files.read(path, limit: 64 << 10), as: UTF8.self)
+            for line in text.split(whereSeparator: \.isNewline) {
+                guard let image = ImageReference(String(line)) else {
+                    throw EffectError(.invalid, "\(path): \"\(line)\" is not an image: expected one name on each line")
+                }
+                images.append(image.description)
+            }
+        }
+        if images.isEmpty {
+            writer.progress(
+                "warning: bundles will lack the distribution's container images, unless --images has them: add the "
+                    + "release's list of images (*images*.txt) to \(source)")
+        }
+        return images
     }
 
     private func addRecipe(to tree: RootTree, from source: String) async throws {

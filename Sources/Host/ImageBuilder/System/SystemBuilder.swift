@@ -64,7 +64,8 @@ public struct SystemBuilder: Sendable {
             if let boot = contents.boot { try await makeBootable(tree, kernel: boot.kernel, with: boot.generator) }
             try await secureBoot?.signBootFiles(in: tree)
             var image = try await writer.write(tree, secureBoot: secureBoot)
-            image.ownKubernetes = kubernetes
+            image.ownKubernetes = kubernetes?.version
+            image.containerImages.needed = kubernetes?.images ?? []
             image.osRelease = OSRelease.name(in: try await tree.text(of: "/etc/os-release"))
             return image
         }

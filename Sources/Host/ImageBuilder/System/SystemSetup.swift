@@ -21,8 +21,8 @@ struct SystemSetup {
     let tree: RootTree
     let contents: SystemContents
 
-    /// - Returns: The version of the system's own Kubernetes, if it has one.
-    func apply(agent: String, version: String) async throws -> String? {
+    /// - Returns: The release of the system's own Kubernetes, if it has one.
+    func apply(agent: String, version: String) async throws -> KubeadmRelease? {
         for path in SystemFiles.mountPoints { try await tree.makeDirectory(path) }
         for file in SystemFiles.own { try await tree.write(file) }
         for file in SystemFiles.settings {
@@ -127,12 +127,12 @@ struct SystemSetup {
         }
     }
 
-    /// Makes containerd start pods with the image that the system's kubeadm fetches for that, and returns its version.
-    private func configureOwnKubernetes() async throws -> String {
+    /// Makes containerd start pods with the image that the system's kubeadm fetches for that, and returns its release.
+    private func configureOwnKubernetes() async throws -> KubeadmRelease {
         let kubeadm = try await KubeadmRelease { try await tree.run(["kubeadm"] + $0) }
         let path = "/etc/containerd/config.toml"
         let text = try await tree.text(of: path).replacing(/registry\.k8s\.io\/pause:[^"']*/, with: kubeadm.pauseImage)
         try await tree.write(text, to: path)
-        return kubeadm.version
+        return kubeadm
     }
 }

@@ -85,6 +85,8 @@ extension CommandContext {
                     hint: "build both with --fips, or neither")
             }
             pack.spec = joined.spec
+            // A container image that only one architecture's file has must still come from a registry.
+            pack.includedImages = joined.includedImages.filter(Set(image.pack.includedImages).contains)
             _ = try await client.apply(Unstructured(pack), by: ObjectApplier.fieldManager, force: true)
             progress.event("pack.\(APIGroup.corbel)/\(pack.name) now has an image for \(image.header.architecture) too")
             return

@@ -35,6 +35,11 @@ public struct Pack: TypedResource, JSONView {
             .each(.semanticVersion), .set, .count(0...100))
         public let images = Field<[String]>(
             "spec.images", "Container images that an air-gapped site needs.", .set, .omitEmpty)
+        public let includedImages = Field<[String]>(
+            "spec.includedImages",
+            "Container images that hosts import from the pack's Kubernetes image. Bundles need no other copy of "
+                + "those that Kubernetes itself runs.",
+            .each(.length(1...720)), .set, .count(0...1000), .omitEmpty)
     }
 
     public static let fields = Fields()
