@@ -8,15 +8,17 @@ public import PKI
 ///
 /// The signature covers `index.json`, from which everything else is reached by its digest.
 public struct AirGapBundle: Sendable {
-    /// A container image, a system image or a Kubernetes image in a bundle.
+    /// A container image, an attachment of one, an OS image or a Kubernetes image in a bundle.
     public struct Image: Sendable {
         public let name: ImageReference
         let root: ImageManifest
         /// The blobs of all its platforms.
         public let blobs: [Descriptor]
 
-        /// What it is: `system`, `kubernetes`, or `image` for a container image.
+        /// What it is: `system`, `kubernetes`, `image` for a container image, or `attachment` for a signature, an
+        /// attestation or an SBOM.
         public var kind: String {
+            if root.subject != nil || AttachmentTag(name.tag ?? "") != nil { return "attachment" }
             let type = root.descriptor.artifactType
             return type == .systemImage ? "system" : type == .kubernetesImage ? "kubernetes" : "image"
         }

@@ -29,12 +29,14 @@ public struct BundleWriter: Sendable {
         self.time = time
     }
 
-    /// Writes a bundle. The file appears only once it is complete; the same input yields the same bytes.
+    /// Writes a bundle with the images and their signatures. The file appears only once it is complete; the same input
+    /// yields the same bytes.
     ///
     /// - Parameter base: An earlier bundle. The blobs that it has, or that it left out itself, are left out.
     public func write(
         _ contents: BundleContents, images: [SourceImage], since base: AirGapBundle?, to path: String
     ) async throws {
+        let images = try await addingAttachments(to: images, platforms: contents.platforms)
         var manifests: [ImageManifest] = []
         var downloads: [Download] = []
         for image in images {
@@ -55,7 +57,7 @@ public struct BundleWriter: Sendable {
         let root = try ImageManifest(
             artifactType: BundleContents.mediaType,
             configuration: Descriptor(mediaType: BundleContents.mediaType, of: configuration), layers: packBlobs)
-        let index = Self.index(of: images, contents: root)
+        let index = try Self.index(of: images, contents: root)
         var written = contents.omitted
         try await writingArchive(to: path) { archive in
             try await archive.add("oci-layout", Array(#"{"imageLayoutVersion":"1.0.0"}"#.utf8))
@@ -76,17 +78,25 @@ public struct BundleWriter: Sendable {
         }
     }
 
-    private static func index(of images: [SourceImage], contents: ImageManifest) -> [UInt8] {
+    /// Attachments come first, so that a hub never has an image without its signature.
+    private func addingAttachments(to images: [SourceImage], platforms: [String]) async throws -> [SourceImage] {
+        var all: [SourceImage] = []
+        for image in images where !image.root.isImageFile {
+            _ = mirror.progress("looking up the signatures of \(image.name)")
+            all += try await image.attachments(platforms: platforms)
+        }
+        var seen: Set<ImageReference> = []
+        return (all + images).filter { seen.insert($0.name).inserted }
+    }
+
+    private static func index(of images: [SourceImage], contents: ImageManifest) throws -> [UInt8] {
         let named = [(BundleContents.name, contents)] + images.map { ($0.name.description, $0.root) }
         let entries = named.map { name, manifest in
             var entry = manifest.descriptor
             entry.annotations = [OCILayout.nameAnnotation: name]
-            return entry.json
+            return entry
         }
-        let index: JSONValue = [
-            "schemaVersion": 2, "mediaType": .string(MediaType.imageIndex.description), "manifests": .array(entries),
-        ]
-        return index.encoded
+        return try ImageManifest(indexOf: entries).bytes
     }
 
     private func writingArchive(to path: String, _ body: (inout TarWriter) async throws -> Void) async throws {

@@ -18,9 +18,14 @@ public protocol ContentSource: Sendable {
 
     /// Returns the tags of a repository, sorted; empty if it does not exist.
     func tags(in repository: Repository) async throws -> [String]
+
+    /// Returns the manifests whose subject is `subject`; empty if the source has no referrers API.
+    func referrers(of subject: Digest, in repository: Repository) async throws -> [Descriptor]
 }
 
 extension ContentSource {
+    public func referrers(of subject: Digest, in repository: Repository) async throws -> [Descriptor] { [] }
+
     public func readBlob(_ digest: Digest, in repository: Repository, range: Range<Int64>) async throws -> ByteStream {
         try await readBlob(digest, in: repository, from: range.lowerBound).limited(to: range.count)
     }

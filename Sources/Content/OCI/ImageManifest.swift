@@ -51,6 +51,17 @@ public struct ImageManifest: Sendable, Hashable {
         try self.init(bytes: json.encoded)
     }
 
+    /// Creates an index.
+    ///
+    /// - Throws: `badRequest` if it would be too large.
+    public init(indexOf manifests: [Descriptor]) throws(StatusError) {
+        let json: JSONValue = [
+            "schemaVersion": 2, "mediaType": .string(MediaType.imageIndex.description),
+            "manifests": .array(manifests.map(\.json)),
+        ]
+        try self.init(bytes: json.encoded)
+    }
+
     public var digest: Digest { descriptor.digest }
 
     /// The blobs that the manifest refers to: its configuration and its layers.

@@ -6,6 +6,9 @@ public import OCI
 /// A client of a registry that implements the OCI distribution specification, such as the hub's.
 public struct RegistryClient: ContentStore {
     private static let pageLimit = 1_000
+    private static let referrerLimit = 10_000
+    /// How registries without the referrers API respond to it. The specification allows only 404.
+    private static let withoutReferrers: Set = [400, 401, 403, 404, 405, 406, 501]
 
     let session: RegistrySession
     let time: (any TimeSource)?
@@ -89,6 +92,19 @@ public struct RegistryClient: ContentStore {
             page = next.text
         }
         throw StatusError(.requestEntityTooLarge, "the tags of \(repository) fill more than \(Self.pageLimit) pages")
+    }
+
+    public func referrers(of subject: Digest, in repository: Repository) async throws -> [Descriptor] {
+        var (referrers, page): ([Descriptor], _) = ([], url(repository, "referrers/\(subject)"))
+        for number in 0..<Self.pageLimit where referrers.count <= Self.referrerLimit {
+            let response = try await session.open(
+                HTTPRequest("GET", page), in: repository, tolerating: number == 0 ? Self.withoutReferrers : [])
+            guard response.isSuccess else { return [] }
+            referrers += try ImageManifest(bytes: try await response.bytes(limit: ImageManifest.sizeLimit)).manifests
+            guard let next = response.nextPage else { return referrers }
+            page = next.text
+        }
+        throw StatusError(.requestEntityTooLarge, "the list of the referrers of \(repository)@\(subject) is too long")
     }
 
     public func writeManifest(_ manifest: ImageManifest, tag: String?, in repository: Repository) async throws {

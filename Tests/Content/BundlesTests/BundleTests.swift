@@ -59,6 +59,18 @@ private struct Registries {
         return index
     }
 
+    /// Publishes a signature under cosign's tag, or else as a referrer.
+    func sign(_ subject: Descriptor, isTagged: Bool) async throws -> ImageManifest {
+        let repository = try #require(Repository("team/web"))
+        let blob = try await upstream.writeBlob(Array("signs \(subject.digest)".utf8), as: .bytes, in: repository)
+        var json: JSONValue = ["schemaVersion": 2, "config": blob.json, "layers": []]
+        if !isTagged { json["subject"] = subject.json }
+        let signature = try ImageManifest(bytes: json.encoded)
+        let tag = isTagged ? "sha256-\(subject.digest.hexadecimal).sig" : nil
+        try await upstream.writeManifest(signature, tag: tag, in: repository)
+        return signature
+    }
+
     /// Writes a bundle with a version of the image, and returns its path.
     func write(_ version: String, since base: String? = nil) async throws -> String {
         try await publish(version)
@@ -94,6 +106,28 @@ struct BundleTests {
             let mirror = try #require(Repository("shop/quay.io/team/web"))
             let index = try await registries.publish("1")
             #expect(try await registries.isolated.store.manifest(.tag("1"), in: mirror) == index)
+        }
+    }
+
+    @Test("Signatures travel with their image and its platform", arguments: ["bundle", "layout", "registry"])
+    func signatures(way: String) async throws {
+        try await ScratchDirectory.with { directory in
+            let registries = Registries(in: directory)
+            let index = try await registries.publish("1")
+            let tagged = try await registries.sign(index.descriptor, isTagged: true)
+            let referrer = try await registries.sign(index.manifests[0], isTagged: false)
+            let nested = try await registries.sign(referrer.descriptor, isTagged: false)
+            _ = try await registries.sign(index.manifests[1], isTagged: true)
+            let (path, name) = (try await registries.write("1"), try #require(ImageReference("quay.io/team/web:1")))
+            let target = registries.isolated
+            switch way {
+            case "bundle": try await registries.push(path)
+            case "layout": _ = try await target.push(path, files: registries.files, as: name)
+            default: _ = try await target.copy(name, from: registries.upstream, as: name, platforms: ["linux/amd64"])
+            }
+            let arrived = try await target.store.attachments(
+                of: [index.digest] + index.manifests.map(\.digest), in: try #require(name.mirror(in: "shop")))
+            #expect(arrived.map(\.root) == [tagged, referrer, nested])
         }
     }
 

@@ -72,6 +72,27 @@ struct ContentCacheTests {
         }
     }
 
+    @Test("A site keeps the signatures of its images, and serves them while the hub is down", arguments: [".sig", ""])
+    func keepsSignatures(suffix: String) async throws {
+        try await ContentSite.with { site in
+            try await site.hub.addImage(Self.name, version: "1")
+            let item = try #require(ContentItem(image: Self.name))
+            let mirror = try #require(Repository("default/quay.io/shop/till"))
+            let image = try #require(try await site.hub.manifest(.tag("1"), in: mirror))
+            let tag = "sha256-\(image.digest.hexadecimal)\(suffix)"
+            try await site.hub.addImage("quay.io/shop/till:\(tag)", version: "signature")
+            try await keep(ContentPlan(needed: [.init(name: "r1", items: [item])]), at: site) { _ in
+                try await site["a"].registry.contains(.image(item.repository, .tag(tag)))
+            }
+            try await site["a"].registry.removeAll(except: [item])
+            site.hub.isDown.withLock { $0 = true }
+            #expect(await site.pull("quay.io/shop/till/manifests/\(tag)", from: nil, on: "w") == 200)
+            for absent in ["referrers/\(image.digest)", "manifests/sha256-\(image.digest.hexadecimal).att"] {
+                #expect(await site.pull("quay.io/shop/till/\(absent)", from: nil, on: "w") == 404)
+            }
+        }
+    }
+
     @Test("Layer content reaches only the control plane, and nothing reaches a host of another cluster")
     func authorizesPeers() async throws {
         try await ContentSite.with { site in

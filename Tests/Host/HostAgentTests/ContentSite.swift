@@ -200,8 +200,9 @@ final class ContentSite: Sendable {
     }
 
     /// Sends a request as the containerd of a host does, and returns the status of the response.
-    func pull(_ path: String, from registry: String, on host: String, method: String = "GET") async -> Int {
-        let request = APIRequest(method: method, path: "/v2/\(path)", query: [("ns", registry)], user: .anonymous)
+    func pull(_ path: String, from registry: String?, on host: String, method: String = "GET") async -> Int {
+        let query: [(name: String, value: String)] = registry.map { [("ns", $0)] } ?? []
+        let request = APIRequest(method: method, path: "/v2/\(path)", query: query, user: .anonymous)
         return switch await ContentHandler(cache: self[host], audience: .containerRuntime, time: time).handle(request) {
         case .document(let document): document.status
         case .content(let content): content.status

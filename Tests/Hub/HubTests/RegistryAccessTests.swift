@@ -98,6 +98,22 @@ struct RegistryAccessTests {
         #expect(await [status(ofImage: 10, till), status(ofImage: 10, worker)] == [200, 403])
     }
 
+    @Test("A host pulls the signatures of its cluster's images, and of no others", arguments: [("1", 200), ("2", 403)])
+    func hostPullsSignatures(tag: String, expected: Int) async throws {
+        let (till, repository) = (try await createShop(), try #require(Repository("default/quay.io/web")))
+        _ = try await pushImage(tag: tag, layer: 21)
+        let image = try #require(try await registry.manifest(.tag(tag), in: repository))
+        let blob = try await registry.writeBlob([31], as: .bytes, in: repository)
+        let json: JSONValue = ["schemaVersion": 2, "config": blob.json, "subject": image.descriptor.json]
+        let referrer = try ImageManifest(bytes: json.encoded)
+        try await registry.writeManifest(referrer, tag: nil, in: repository)
+        let prefix = "sha256-\(image.digest.hexadecimal)"
+        let paths = ["manifests/\(prefix)", "manifests/\(referrer.digest)", "blobs/\(blob.digest)"]
+        for path in try await pushImage(tag: "\(prefix).sig", layer: 32) + paths.map({ "\(repository)/\($0)" }) {
+            #expect(await status("GET", path, till) == expected, "\(path)")
+        }
+    }
+
     @Test("Collection keeps what revisions and manifests refer to, and nothing of a deleted project")
     func collectsUnusedBlobs() async throws {
         _ = try await createShop()

@@ -46,9 +46,12 @@ struct MovedContent: Equatable {
                 transfer.conflicts.append("\(name) is another image at the target hub: push the same one to both")
             }
             transfer.images.append((root, repository, image.digest == nil ? image.tag : nil))
-            for manifest in try await source.manifests(from: root, in: repository) {
-                digests.formUnion(manifest.blobs.map { $0.digest.description })
+            var manifests = try await source.manifests(from: root, in: repository)
+            for attachment in try await source.attachments(of: manifests.map(\.digest), in: repository) {
+                transfer.images.append((attachment.root, repository, attachment.tag))
+                manifests += try await source.manifests(from: attachment.root, in: repository)
             }
+            digests.formUnion(manifests.flatMap(\.blobs).map(\.digest.description))
         }
         for digest in digests.sorted().compactMap({ Digest($0) }) {
             guard try await target.size(ofBlob: digest, in: .content(of: project)) == nil,

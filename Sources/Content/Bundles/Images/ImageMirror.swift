@@ -56,7 +56,7 @@ public struct ImageMirror: Sendable {
         return [try await pushHostImage(path, files: files, as: own)]
     }
 
-    /// Copies an image from its own registry, and returns its name with its digest.
+    /// Copies an image and its signatures from its own registry, and returns its name with its digest.
     public func copy(
         _ image: ImageReference, from upstream: any ContentSource, as name: ImageReference, platforms: [String]
     ) async throws -> ImageReference {
@@ -64,8 +64,16 @@ public struct ImageMirror: Sendable {
             throw StatusError(.notFound, "\(image) does not exist")
         }
         let found = SourceImage(name: name, root: root, source: upstream, repository: image.repository)
-        try await found.checkPlatform(among: platforms)
-        return try await push(found, platforms: platforms)
+        return try await pushWithAttachments(found, platforms: platforms)
+    }
+
+    private func pushWithAttachments(_ image: SourceImage, platforms: [String]) async throws -> ImageReference {
+        try await image.checkPlatform(among: platforms)
+        let pinned = try await push(image, platforms: platforms)
+        for attachment in try await image.attachments(platforms: platforms) {
+            try await push(attachment, platforms: [])
+        }
+        return pinned
     }
 
     /// Returns a container image from the mirror, or else from its own registry.
@@ -132,7 +140,8 @@ public struct ImageMirror: Sendable {
     private func push(
         _ layout: OCILayout, as name: ImageReference?, platforms: [String]
     ) async throws -> [ImageReference] {
-        let entries = try await layout.index().manifests
+        var layout = layout
+        let entries = try await layout.separateAttachments()
         let named = entries.compactMap { entry in Self.name(of: entry).map { (name: $0, entry: entry) } }
         var selected = named.filter { name == nil || $0.name == name }
         if let name, entries.count == 1 { selected = [(name, entries[0])] }
@@ -152,8 +161,7 @@ public struct ImageMirror: Sendable {
         for (name, entry) in selected {
             let root = try await layout.manifest(entry)
             let image = SourceImage(name: name, root: root, source: layout, repository: .unnamed)
-            try await image.checkPlatform(among: platforms)
-            pushed.append(try await push(image, platforms: platforms))
+            pushed.append(try await pushWithAttachments(image, platforms: platforms))
         }
         return pushed
     }

@@ -20,6 +20,16 @@ public struct SourceImage: Sendable {
             layers: [file])
     }
 
+    /// Returns the image's signatures and other attachments, named by their tags or else by their digests.
+    func attachments(platforms: [String]) async throws -> [SourceImage] {
+        let manifests = try await source.manifests(from: root, in: repository, platforms: platforms)
+        return try await source.attachments(of: manifests.map(\.digest), in: repository).map { attachment in
+            var name = name
+            (name.tag, name.digest) = (attachment.tag, attachment.tag == nil ? attachment.root.digest : nil)
+            return SourceImage(name: name, root: attachment.root, source: source, repository: repository)
+        }
+    }
+
     /// Throws `notFound` if this is a single image whose configuration names none of `platforms`.
     func checkPlatform(among platforms: [String]) async throws {
         guard !platforms.isEmpty, let configuration = root.configuration else { return }

@@ -5,7 +5,7 @@ public import OCI
 
 /// Images in a directory or in an uncompressed tar archive (OCI image specification, "Image Layout").
 ///
-/// A layout has no repositories and no tags, so all content is read by its digest.
+/// A layout has no repositories and, except for attachments, no tags, so content is read by its digest.
 public struct OCILayout: ContentSource {
     /// The annotation with the name of a manifest in the index.
     static let nameAnnotation = "org.opencontainers.image.ref.name"
@@ -16,6 +16,9 @@ public struct OCILayout: ContentSource {
     private let files: any FileReader
     /// The offsets of each file in an archive; `nil` for a directory.
     private let members: [String: Range<Int64>]?
+    /// The attachments by their tags and by their subjects, after ``separateAttachments()``.
+    private var tagged: [String: Descriptor] = [:]
+    private var referring: [Digest: [Descriptor]] = [:]
 
     public init(directory: String, files: any FileReader) {
         path = directory
@@ -42,6 +45,24 @@ public struct OCILayout: ContentSource {
         return try ImageManifest(bytes: bytes)
     }
 
+    /// Makes the signatures and other attachments in the index available as a registry would, and returns its other
+    /// entries. If it has only attachments, returns those.
+    mutating func separateAttachments() async throws -> [Descriptor] {
+        let entries = try await index().manifests
+        var images: [Descriptor] = []
+        for entry in entries {
+            let tag = ImageMirror.name(of: entry)?.tag ?? entry.annotations[Self.nameAnnotation] ?? ""
+            if AttachmentTag(tag) != nil {
+                tagged[tag] = entry
+            } else if let subject = try await manifest(.digest(entry.digest), in: .unnamed)?.subject {
+                referring[subject.digest, default: []].append(entry)
+            } else {
+                images.append(entry)
+            }
+        }
+        return images.isEmpty ? entries : images
+    }
+
     /// Reads a file that is no larger than a manifest; `nil` if it does not exist.
     func bytes(ofFile name: String) async throws -> [UInt8]? {
         guard let (file, range) = try await location(of: name) else { return nil }
@@ -63,6 +84,7 @@ public struct OCILayout: ContentSource {
     }
 
     public func manifest(_ reference: ManifestReference, in _: Repository) async throws -> ImageManifest? {
+        if case .tag(let tag) = reference, let entry = tagged[tag] { return try await manifest(entry) }
         guard case .digest(let digest) = reference, let bytes = try await bytes(ofFile: Self.file(of: digest)) else {
             return nil
         }
@@ -70,7 +92,11 @@ public struct OCILayout: ContentSource {
         return try ImageManifest(bytes: bytes)
     }
 
-    public func tags(in _: Repository) async throws -> [String] { [] }
+    public func tags(in _: Repository) async throws -> [String] { tagged.keys.sorted() }
+
+    public func referrers(of subject: Digest, in _: Repository) async throws -> [Descriptor] {
+        referring[subject] ?? []
+    }
 
     /// Returns the manifest of an entry of the index.
     func manifest(_ entry: Descriptor) async throws -> ImageManifest {

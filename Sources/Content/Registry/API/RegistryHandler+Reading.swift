@@ -46,12 +46,24 @@ extension RegistryHandler {
     }
 
     func manifest(_ reference: ManifestReference, in repository: Repository) async throws -> APIResponse {
-        guard let manifest = try await source.manifest(reference, in: repository) else {
+        guard let manifest = try await servedManifest(reference, in: repository) else {
             throw RegistryError.unknownManifest(reference, in: repository)
         }
         return Self.response(
             200, [("docker-content-digest", manifest.digest.description)],
             type: manifest.descriptor.mediaType.description, body: manifest.bytes)
+    }
+
+    /// The referrers of an image are served under their fallback tag too. That is how they reach hosts, which cache
+    /// only manifests and blobs.
+    private func servedManifest(
+        _ reference: ManifestReference, in repository: Repository
+    ) async throws -> ImageManifest? {
+        if let registry, let tag = AttachmentTag(reference.description), tag.kind == .referrers {
+            let referrers = try await registry.referrers(of: tag.subject, in: repository)
+            if !referrers.isEmpty { return try ImageManifest(indexOf: referrers) }
+        }
+        return try await source.manifest(reference, in: repository)
     }
 
     func tags(in repository: Repository, _ request: APIRequest) async throws -> APIResponse {
@@ -90,13 +102,10 @@ extension RegistryHandler {
     ) async throws -> APIResponse {
         let type = request.parameter("artifactType").map { MediaType($0.replacing(" ", with: "+")) }
         let referrers = try await registry.referrers(of: subject, in: repository)
-        let index: JSONValue = [
-            "schemaVersion": 2, "mediaType": .string(MediaType.imageIndex.description),
-            "manifests": .array(referrers.filter { type == nil || $0.artifactType == type }.map(\.json)),
-        ]
+        let index = try ImageManifest(indexOf: referrers.filter { type == nil || $0.artifactType == type })
         return Self.response(
             200, type == nil ? [] : [("oci-filters-applied", "artifactType")], type: MediaType.imageIndex.description,
-            body: index.encoded)
+            body: index.bytes)
     }
 }
 

@@ -13,7 +13,7 @@ public struct RegistryHandler: RequestHandler {
 
     let source: any ContentSource
     /// `nil` if the handler only serves pulls.
-    private let registry: Registry?
+    let registry: Registry?
     let projects: @Sendable () async throws -> [String]
     let authorize: Authorization
 

@@ -7,8 +7,8 @@ import Registry
 /// The pull side of the OCI distribution API over the host's cache. It fetches what the cache lacks before it responds.
 struct ContentHandler: RequestHandler {
     enum Audience: Sendable {
-        /// This host's containerd, which names the image's registry in the parameter `ns`. It reads only container
-        /// images.
+        /// This host's containerd, which names the image's registry in the parameter `ns`. Other clients on the host,
+        /// such as cosign, start the repository with the registry. Both read only container images and attachments.
         case containerRuntime
         /// The site's other hosts, whose permissions the function checks.
         case peers(allows: @Sendable (_ host: String, ContentItem, _ isCached: Bool) async throws -> Bool)
@@ -37,10 +37,10 @@ struct ContentHandler: RequestHandler {
     func handle(_ original: APIRequest) async -> APIResponse {
         var request = original
         if case .containerRuntime = audience {
-            let registry = (request.parameter("ns") ?? "docker.io").lowercased().replacing(":", with: "_")
+            let registry = request.parameter("ns").map { $0.lowercased().replacing(":", with: "_") + "/" } ?? ""
             let path = request.path.dropFirst(RegistryHandler.pathPrefix.count)
             let area = ContentItem.Area.images.rawValue
-            if !path.isEmpty { request.path = "\(RegistryHandler.pathPrefix)\(area)/\(registry)/\(path)" }
+            if !path.isEmpty { request.path = "\(RegistryHandler.pathPrefix)\(area)/\(registry)\(path)" }
         }
         let mayFetch = request.header("cache-control") != Self.onlyIfCached
         let response = await RegistryHandler(source: cache.registry) { access, user in
@@ -67,17 +67,29 @@ struct ContentHandler: RequestHandler {
         switch (access, access.repository.flatMap { ContentItem.Area(rawValue: $0.project) }) {
         case (.pullManifest(let reference, let repository), .images?): .image(repository, reference)
         case (.pullBlob(let digest, _), let area?): .blob(digest, area)
+        // Only after a 404 does a client look for the referrers of an image under their tag.
+        case (.list, _): throw StatusError(.notFound, "a host lists neither tags nor referrers")
         default: throw StatusError(.forbidden, "a host serves only manifests and blobs, and only for reading")
+        }
+    }
+
+    /// Fetches an image as a whole when its manifest is requested.
+    private func prepareForHost(_ item: ContentItem) async throws {
+        guard case .image(_, let reference) = item else {
+            _ = try await cache.contains(item)
+            return
+        }
+        do {
+            _ = try await cache.fetch(item)
+        } catch let error as StatusError where AttachmentTag(reference.description) != nil {
+            // A verifier tries each form of signature in turn, and may give up at any other error.
+            throw StatusError(.notFound, "the site lacks \(item), and cannot get it now: \(error.message)")
         }
     }
 
     /// Authorizes a request, and fetches its item.
     private func prepare(_ item: ContentItem, for user: UserInfo, mayFetch: Bool) async throws {
-        guard case .peers(let allows) = audience else {
-            // An image is fetched as a whole when its manifest is requested.
-            if case .image = item { _ = try await cache.fetch(item) } else { _ = try await cache.contains(item) }
-            return
-        }
+        guard case .peers(let allows) = audience else { return try await prepareForHost(item) }
         guard !user.isAnonymous else { throw StatusError(.unauthorized, "a host's certificate is required") }
         let isCached = try await cache.contains(item)
         guard try await allows(user.name, item, isCached || !mayFetch) else {

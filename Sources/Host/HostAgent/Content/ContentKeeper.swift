@@ -9,6 +9,8 @@ struct ContentKeeper: Sendable {
     private static let retryInterval = Duration.seconds(15)
     /// How long the cache must be unused before content is removed, since containerd or a peer may be reading it.
     static let idleTime = Duration.seconds(300)
+    /// Longer than ``idleTime``, because each attempt is a use of the cache.
+    private static let attachmentRetryInterval = idleTime * 2
 
     let cache: ContentCache
     /// Returns the current plan; `nil` while it is unknown.
@@ -41,6 +43,7 @@ struct ContentKeeper: Sendable {
     /// Follows a plan until it is cancelled, or the disk fails.
     private func follow(_ first: ContentPlan) async throws -> ContentPlan {
         var (plan, pending, hasMadeRoom) = (first, first.steps, false)
+        var attachmentsDue: Duration? = time.uptime
         // Only the hub knows which images it lacks, so a revision stays complete while the hub is unreachable.
         let known = await reported()
         var status = ContentStatus(revisions: first.steps.compactMap(\.revision).filter(known.contains))
@@ -48,6 +51,9 @@ struct ContentKeeper: Sendable {
         while true {
             let (failed, isFull) = try await fetch(pending, of: plan, &status)
             pending = failed
+            if pending.isEmpty, let due = attachmentsDue, due <= time.uptime {
+                attachmentsDue = try await fetchAttachments(of: plan) ? nil : time.uptime + Self.attachmentRetryInterval
+            }
             if isFull, !hasMadeRoom {
                 plan.previous = []
                 pending = failed.filter(plan.steps.contains)
@@ -96,6 +102,19 @@ struct ContentKeeper: Sendable {
         }
         status.message = problem
         return (failed, isFull)
+    }
+
+    /// Fetches the signatures of the plan's images, and returns whether that succeeded. No revision waits for them,
+    /// since only the hub can tell that an image has none.
+    private func fetchAttachments(of plan: ContentPlan) async throws -> Bool {
+        do {
+            for tag in try await cache.registry.attachmentTags(of: plan.items) { _ = try await cache.fetch(tag) }
+            return true
+        } catch {
+            try Task.checkCancellation()
+            logger.info("cannot fetch the signatures of images yet", metadata: ["error": "\(error)"])
+            return false
+        }
     }
 
     /// Fetches an item, and names it in the status if that takes long. An earlier failure stays there instead.

@@ -25,10 +25,22 @@ extension Registry {
         }
     }
 
-    /// Removes everything that is not part of `items`. Nothing may write meanwhile.
+    /// Returns the tags under which the cached images among `items` may have signatures and other attachments.
+    func attachmentTags(of items: Set<ContentItem>) async throws -> Set<ContentItem> {
+        var tags: Set<ContentItem> = []
+        for case .image(let repository, let reference) in items {
+            guard let digest = try await manifest(reference, in: repository)?.digest else { continue }
+            for kind in AttachmentTag.Kind.allCases {
+                tags.insert(.image(repository, .tag(AttachmentTag(kind, of: digest).description)))
+            }
+        }
+        return tags
+    }
+
+    /// Removes everything that is neither part of `items` nor attached to them. Nothing may write meanwhile.
     func removeAll(except items: Set<ContentItem>) async throws {
         var kept: [Repository: Set<Digest>] = [:]
-        for item in items {
+        for item in items.union(try await attachmentTags(of: items)) {
             switch item {
             case .blob(let digest, let area): kept[area.repository, default: []].insert(digest)
             case .image(let repository, let reference):

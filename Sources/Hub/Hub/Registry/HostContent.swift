@@ -1,5 +1,6 @@
 import APIServer
 import ClusterControllers
+import ContentStore
 import CorbelAPI
 import HostRegistration
 import OCI
@@ -10,7 +11,7 @@ import Synchronization
 
 /// Decides what a host may pull: the system, Kubernetes and container images of its cluster's revisions, and for a
 /// control-plane host also the content of their layers. A host that is in no cluster may pull the image of its task,
-/// and one that prepares a restore the archive of its snapshot.
+/// and one that prepares a restore the archive of its snapshot. A container image includes its signatures.
 final class HostContent: Sendable {
     /// An image in the registry.
     private struct Image: Hashable {
@@ -110,25 +111,35 @@ final class HostContent: Sendable {
             return Image(repository: repository, reference: image.manifest)
         }
         if images.contains(requested) { return true }
-        guard case .digest(let digest) = requested.reference else { return false }
+        let name = requested.reference.description
+        guard let digest = Digest(name) ?? AttachmentTag(name)?.subject else { return false }
         if digests.withLock({ known in images.contains { known[$0]?.contains(digest) == true } }) { return true }
         for image in images where try await read(image).contains(digest) { return true }
         return false
     }
 
-    /// Returns the digests of an image's manifests and blobs, and remembers them.
+    /// Returns the digests of the manifests and blobs of an image and of its attachments, and remembers them.
     private func read(_ image: Image) async throws -> Set<Digest> {
-        var found: Set<Digest> = []
-        var pending = [image.reference][...]
-        for _ in 0..<Self.manifestLimit {
-            guard let reference = pending.popFirst() else { break }
-            guard let manifest = try await registry.manifest(reference, in: image.repository) else { continue }
-            found.formUnion([manifest.digest] + (manifest.blobs + manifest.manifests).map(\.digest))
-            pending += manifest.manifests.map { ManifestReference.digest($0.digest) }
-        }
+        let own = try await manifests(from: [image.reference], in: image.repository)
+        // A damaged signature must not keep hosts from the image.
+        let attachments = (try? await registry.attachments(of: own.map(\.digest), in: image.repository)) ?? []
+        let attached = try await manifests(from: attachments.map { .digest($0.root.digest) }, in: image.repository)
+        let found = Set((own + attached).flatMap { [$0.descriptor] + $0.blobs + $0.manifests }.map(\.digest))
         digests.withLock { known in
             if known.count >= Self.cacheLimit { known = [:] }
             known[image] = found
+        }
+        return found
+    }
+
+    /// Returns the manifests that the registry has of `roots` and below them.
+    private func manifests(from roots: [ManifestReference], in repository: Repository) async throws -> [ImageManifest] {
+        var (found, pending): ([ImageManifest], _) = ([], roots[...])
+        for _ in 0..<Self.manifestLimit {
+            guard let reference = pending.popFirst() else { break }
+            guard let manifest = try await registry.manifest(reference, in: repository) else { continue }
+            found.append(manifest)
+            pending += manifest.manifests.map { ManifestReference.digest($0.digest) }
         }
         return found
     }

@@ -27,8 +27,8 @@ struct BundleCommand: ParsableCommand {
             abstract: "Write a signed file with everything that profiles need.",
             discussion: """
                 The file has the profiles, their packs and charts, the system image, and the container images of the \
-                rendered layers. Images come from the hub, or else from their own registries. It has no clusters and \
-                no Secrets.
+                rendered layers and of Kubernetes, with their signatures. Images come from the hub, or else from \
+                their own registries. It has no clusters and no Secrets.
 
                   corbel bundle create 1.tar --profile infra --profile shop --key bundle.key
                   corbel bundle create 2.tar --cluster shop-1 --since 1.tar --key bundle.key
