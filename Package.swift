@@ -151,7 +151,7 @@ let package = Package(
         module("Cluster/Alerts", ["CorbelAPI", "APIMachinery", "ControlLoop", "ClusterControllers", "Reports"]),
         module(
             "Cluster/ClusterControllers",
-            ["CorbelAPI", "Digests", "APIMachinery", "ControlLoop", "Disruption", "Revisions", "Distributions"],
+            ["CorbelAPI", "Digests", "APIMachinery", "ControlLoop", "OCI", "Disruption", "Revisions", "Distributions"],
             settings: optimised),
         module("Cluster/Disruption", ["CorbelAPI", "ControlLoop"], settings: optimised),
         module(

@@ -1,3 +1,4 @@
+import ControlLoop
 import ControllerTestSupport
 import CorbelAPI
 import Testing
@@ -128,6 +129,28 @@ import Testing
             #expect(health.level == (reasons.isEmpty ? "Green" : "Yellow"))
             #expect(health.reasons == reasons)
         }
+    }
+
+    @Test(
+        "A missing image is reported once for all its pods, with a remedy that depends on whether a layer lists it",
+        arguments: [("web:1", "lists it, so check its name"), ("web:2", "add the image to pack.content.images")])
+    func reportsMissingImage(image: String, remedy: String) throws {
+        var world = TestWorld.running()
+        for var revision in world.site.snapshot.list(ClusterRevision.self) {
+            revision.layers[0].images = ["docker.io/library/web:1"]
+            world.site.put(revision)
+        }
+        for namespace in ["shop", "bar"] {
+            var pod = Pod(namespace: namespace, name: "p")
+            let state: JSONValue = ["waiting": ["reason": "ErrImagePull"]]
+            pod.json["status", "containerStatuses"] = [["image": .string(image), "state": state]]
+            world.site.put(pod)
+        }
+        world.step()
+        let messages = world.clusterAtSite.health?.findings.map(\.message) ?? []
+        try #require(messages.count == 1)
+        #expect(messages[0].contains("docker.io/library/\(image) cannot be pulled for the pod bar/p and 1 more"))
+        #expect(messages[0].contains(remedy))
     }
 
     @Test("A system pod that is not ready is reported, even if none of its containers says why")

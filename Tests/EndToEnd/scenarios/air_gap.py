@@ -47,6 +47,8 @@ def run(test: Scenario):
     test.check("the generated password is the same", password(test) == first_password)
     check_sent_once(test, network.bytes_from_hub() - before, LAYER_BYTES)
 
+    expect_missing_image_is_named(test)
+
     hub.kill()
     known = spare.run("ctr", "--namespace", "k8s.io", "images", "list", "--quiet")
     test.require(f"the hub is killed, and {spare.name} has never had the image", IMAGE not in known)
@@ -141,6 +143,19 @@ def expect_version(test: Scenario, version: str, hosts: list[Host]):
     test.expect(f"{image} runs on {', '.join(checks.names(hosts))}", runs)
     test.expect("the chart's hook has run with that image", has_migrated)
     test.check("the chart has generated a password", len(password(test)) == 24)
+
+
+def expect_missing_image_is_named(test: Scenario):
+    site, image = test.lab.site, "registry.shop.example/forgotten:1.0.0"
+    site.kubectl("run", "forgotten", "--image", image)
+
+    def is_named():
+        findings = field(test.lab.cluster(), "status", "health", "reasons", default=[])
+        messages = [finding["message"] for finding in findings]
+        return any(image in message and "pack.content.images" in message for message in messages), messages
+
+    test.expect("the cluster's health names an image that no bundle had, and the remedy", is_named)
+    site.kubectl("delete", "pod", "forgotten", "--now")
 
 
 def expect_pod_starts(test: Scenario, pod: str, image: str, host: Host):

@@ -170,25 +170,27 @@ struct ClusterHealth {
         guard scope.hasWorkloadAPI else { return [] }
         // The pods of a node that is not Ready are covered by that node's finding.
         let system = scope.unreadySystemPods.filter { scope.node(ofHost: $0.host)?.isReady == true }
-        return scope.snapshot.list(Pod.self).compactMap { pod in
+        let pods = scope.snapshot.list(Pod.self)
+        let images = MissingImage.all(of: pods)
+        let lackingImages = Set(images.flatMap(\.pods))
+        let others = pods.compactMap { pod -> Finding? in
             if let finding = pod.containerStatuses.lazy.compactMap({ stuckContainer($0, in: pod) }).first {
                 return finding
             }
-            return system.first { $0.pod.key == pod.key }.map {
+            return system.first { $0.pod.key == pod.key && !lackingImages.contains(pod.key) }.map {
                 Finding(level: .yellow, reason: .systemPodNotReady, message: $0.message)
             }
         }
+        let target: ClusterRevision? = scope.activeUpdate.flatMap { scope.find($0.toRevision) }
+        let revisions = [scope.revision, target].compactMap(\.self)
+        return images.map { $0.finding(layers: revisions.flatMap(\.layers)) } + others
     }
 
-    /// Returns a finding for a container that cannot start without intervention. The kubelet alternates between
-    /// ErrImagePull and ImagePullBackOff, so both map to one reason, which keeps the status stable.
+    /// Returns a finding for a container that cannot start without intervention, although it has its image.
     private static func stuckContainer(_ container: JSONValue, in pod: Pod) -> Finding? {
         let (reason, problem): (HealthStatus.Reason, String)
         switch container["state", "waiting", "reason"]?.stringValue ?? crashReason(of: container, in: pod) {
         case "CrashLoopBackOff": (reason, problem) = (.crashLoopBackOff, "keeps crashing")
-        case "ImagePullBackOff", "ErrImagePull", "ErrImageNeverPull", "InvalidImageName":
-            let image = container["image"]?.stringValue.map { " \($0)" } ?? ""
-            (reason, problem) = (.imagePullBackOff, "is waiting for its image\(image), which cannot be pulled")
         case "CreateContainerConfigError", "CreateContainerError":
             (reason, problem) = (.createContainerError, "cannot be created: configuration or files are missing")
         default: return nil
