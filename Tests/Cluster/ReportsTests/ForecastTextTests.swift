@@ -51,7 +51,7 @@ struct ForecastTextTests {
             { $0["workloads"] = [["namespace": "till", "name": "till", "pods": 2, "stayReady": 1, "mustStay": 2]] }
         ),
         (
-            "not safe: host-1 does not come back",
+            "not safe if host-1 does not come back",
             {
                 $0["faultScenarios"] = [
                     ["text": "host-1 does not come back", "ending": "Waits", "apiAvailable": false]

@@ -39,7 +39,7 @@ public struct ForecastText: Sendable {
         if forecast.isSafe == true { return "safe" }
         let unknown = list(forecast.notRehearsed)
         guard forecast.isUnsafe else { return "not known to be safe: \(unknown)" }
-        let text = forecast.dangers.isEmpty ? "not safe" : "not safe: " + list(forecast.dangers)
+        let text = forecast.dangers.isEmpty ? "not safe" : "not safe " + list(forecast.dangers.map { "if \($0)" })
         return unknown.isEmpty ? text : "\(text); unknown: \(unknown)"
     }
 
