@@ -161,6 +161,19 @@ import Testing
         #expect(world.update?.phase == .completed && world.update?.volumeSnapshotCount == 2, "\(world.waitReasons)")
     }
 
+    @Test("An update does not wait for a snapshot policy that it adds")
+    func ignoresNewPolicy() throws {
+        var world = withClaims()
+        world.setVariable("os", "2.0.0")
+        world.run(rounds: 3)
+        var target = try #require(world.site.get(ClusterRevision.self, world.update?.toRevision ?? ""))
+        target.layers[0].json["volumeSnapshots"] = [["name": "data", "namespace": "shop"]]
+        world.site.put(target)
+        world.approve()
+        world.run(rounds: 150) { $0.update?.phase == .completed }
+        #expect(world.update?.phase == .completed && world.update?.volumeSnapshotCount == nil, "\(world.waitReasons)")
+    }
+
     @Test("A drain requests the eviction of a virtual machine despite its budget, which starts its migration")
     func evictsVirtualMachine() throws {
         var world = TestWorld.draining()

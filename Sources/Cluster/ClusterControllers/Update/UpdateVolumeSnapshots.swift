@@ -12,8 +12,9 @@ struct UpdateVolumeSnapshots {
     init(before update: ClusterUpdate, in scope: ClusterScope) {
         snapshot = scope.snapshot
         self.update = update
+        // While the layers change, the cluster's revision is the target already, whose new policies do not apply yet.
         guard update.volumeSnapshotCount == nil, update.plan.impact != .noOp, let running = scope.revision,
-            let target: ClusterRevision = scope.find(update.toRevision)
+            running.name != update.toRevision, let target: ClusterRevision = scope.find(update.toRevision)
         else {
             sources = []
             return
