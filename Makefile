@@ -28,7 +28,7 @@ help:
 	@echo 'make store-test-long  kills a server two hundred times in the middle of writes'
 	@echo 'make conformance  stock clients against `corbel serve`, and a comparison with kube-apiserver'
 	@echo 'make corpus       tries the Palette packs in PACKS=DIR on a hub and kube-apiserver; ONLY=word selects some'
-	@echo 'make stack        the same for examples/, with copies of their charts in PACKS=DIR'
+	@echo 'make stack        the same for examples/, with their charts in PACKS=DIR; also checks their lists of images'
 	@echo 'make cloud-configs  loads the cloud-configs of checkouts in CANVOS=DIR and KAIROS_DOCS=DIR'
 	@echo 'make browser-test-short  the console in a real browser, with a hub alone'
 	@echo 'make browser-test the same, then with a real cluster and the demo; ONLY=word selects some'

@@ -55,15 +55,18 @@ class Project:
         """Returns the plan of the one cluster among the objects."""
         return self.corbel("plan", "-f", "-", objects=objects, code=HAS_CHANGES)["clusters"][0]
 
-    def rendered(self, cluster: str) -> list[dict]:
-        """Returns the objects of an applied cluster as its site would apply them: from the blobs, with secrets."""
+    def layers(self, cluster: str) -> list[dict]:
+        """Returns the layers of an applied cluster's revision."""
         deadline = time.monotonic() + COMMAND_SECONDS
         while "latestRevision" not in (status := self.corbel("get", "edgecluster", cluster).get("status", {})):
             if time.monotonic() > deadline:
                 raise Failure("apply", f"the cluster has no revision: {status.get('conditions')}")
             time.sleep(0.2)
-        layers = self.corbel("get", "clusterrevision", status["latestRevision"])["spec"]["layers"]
-        return [item for layer in layers if "content" in layer for item in self._objects(layer, cluster)]
+        return self.corbel("get", "clusterrevision", status["latestRevision"])["spec"]["layers"]
+
+    def rendered(self, cluster: str) -> list[dict]:
+        """Returns the objects of an applied cluster as its site would apply them: from the blobs, with secrets."""
+        return [item for layer in self.layers(cluster) if "content" in layer for item in self._objects(layer, cluster)]
 
     def _objects(self, layer: dict, cluster: str) -> list[dict]:
         request = urllib.request.Request(

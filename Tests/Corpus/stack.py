@@ -1,9 +1,12 @@
-"""Plans the examples with local copies of their packs, and lets a kube-apiserver check them. `make stack` runs it.
+"""Plans the examples with local copies of their packs, lets a kube-apiserver check their objects, and compares
+their container images with the lists that the projects publish. `make stack` runs it.
 
 The directory has NAME-VERSION.tgz for each chart that the profiles name, as `helm pull` saves it, and
-NAME-VERSION.yaml with the manifests of each pack in examples/push-packs."""
+NAME-VERSION.yaml with the manifests of each pack in examples/push-packs. The lists of image_lists.py are downloaded
+there as NAME-VERSION.images."""
 
 import argparse
+import subprocess
 import sys
 import tempfile
 import time
@@ -13,6 +16,7 @@ from pathlib import Path
 import yaml
 
 import control_plane
+import image_lists
 from api_server import APIServer
 from project import Failure, Project, manifest, scratch_project
 
@@ -28,7 +32,14 @@ def push(reference: dict, directory: Path, project: Project):
     """Stores a pack as the hub would import it, or as examples/push-packs would push it."""
     name, version, registry = reference["name"], reference["version"], reference.get("registry")
     source = directory / f"{name}-{version}.{'tgz' if registry else 'yaml'}"
-    pack = project.corbel("pack", "push", source, "--name", name, "--pack-version", version, "--print")
+    options = ["--name", name, "--pack-version", version, "--print"]
+    with tempfile.TemporaryDirectory() as scratch:
+        if name == "portworx":
+            versions = image_lists.path(f"{name}-{version}", directory)
+            subprocess.run([EXAMPLES / "add-px-versions", source.with_suffix(".tgz"), versions, scratch], check=True)
+            source = Path(scratch) / name
+            options += ["--layer", "csi"]
+        pack = project.corbel("pack", "push", source, *options)
     if registry:
         pack["metadata"]["name"] = f"{registry}.{pack['metadata']['name']}"
         pack["spec"]["registry"] = registry
@@ -54,6 +65,14 @@ def prepare(cluster: dict, directory: Path, project: Project):
         project.corbel("image", "push", image.name, "corbel/system:1.0.0")
 
 
+def check_images(layers: list[dict], directory: Path):
+    bundled = {image for layer in layers for image in layer.get("images", [])}
+    print(f"  a bundle has {len(bundled)} container images:", *sorted(bundled), sep="\n    ")
+    for pack in (f"{layer['pack']}-{layer['version']}" for layer in layers if "pack" in layer):
+        if pack in image_lists.LISTS:
+            print(f"  {image_lists.compare(pack, bundled, directory)}", flush=True)
+
+
 def check(cluster: dict, directory: Path, server: APIServer):
     with scratch_project() as project:
         prepare(cluster, directory, project)
@@ -65,6 +84,7 @@ def check(cluster: dict, directory: Path, server: APIServer):
             print(f"  warning: {warning['message']}")
         project.apply([cluster])
         objects = project.rendered(cluster["metadata"]["name"])
+        check_images(project.layers(cluster["metadata"]["name"]), directory)
     server.check(objects)
     print(f"  kube-apiserver accepts all {len(objects)} objects", flush=True)
 
@@ -73,6 +93,9 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("packs", type=Path, help="the directory with the charts and manifests")
     options = parser.parse_args()
+    packs = [layer["pack"] for profile in read("profiles/*.yaml") for layer in profile["spec"]["layers"]]
+    if outdated := image_lists.LISTS.keys() - {f"{pack['name']}-{pack['version']}" for pack in packs}:
+        sys.exit(f"no example uses {', '.join(sorted(outdated))}: update the versions in image_lists.py")
     [site] = read("site.yaml")
     clusters = [site]
     for names in ALTERNATIVES:

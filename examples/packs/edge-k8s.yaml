@@ -9,6 +9,15 @@ spec:
   description: Kubernetes, set up by kubeadm.
   version: 1.33.6
   layer: k8s
+  # What `kubeadm config images list --kubernetes-version 1.33.6` prints. Bundles carry these images.
+  images:
+    - registry.k8s.io/coredns/coredns:v1.12.0
+    - registry.k8s.io/etcd:3.5.24-0
+    - registry.k8s.io/kube-apiserver:v1.33.6
+    - registry.k8s.io/kube-controller-manager:v1.33.6
+    - registry.k8s.io/kube-proxy:v1.33.6
+    - registry.k8s.io/kube-scheduler:v1.33.6
+    - registry.k8s.io/pause:3.10
   values: |
     options:
       kubernetes:

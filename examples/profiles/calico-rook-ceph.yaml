@@ -16,6 +16,18 @@ spec:
       type: cni
       pack: {name: tigera-operator, version: v3.31.2, registry: calico}
       values: |
+        pack:
+          content:
+            images:
+              # The operator has these names built in. Change their versions together with the pack's.
+              - image: quay.io/calico/apiserver:v3.31.2
+              - image: quay.io/calico/cni:v3.31.2
+              - image: quay.io/calico/csi:v3.31.2
+              - image: quay.io/calico/kube-controllers:v3.31.2
+              - image: quay.io/calico/node:v3.31.2
+              - image: quay.io/calico/node-driver-registrar:v3.31.2
+              - image: quay.io/calico/pod2daemon-flexvol:v3.31.2
+              - image: quay.io/calico/typha:v3.31.2
         charts:
           tigera-operator:
             # Flow logs and their user interface.

@@ -94,6 +94,21 @@ spec:
       type: addon
       installPriority: 30
       pack: {name: kubevirt, version: 1.6.3}
+      values: |
+        pack:
+          content:
+            images:
+              # The operator derives these names from its own. Change their versions together with the pack's.
+              - image: quay.io/kubevirt/libguestfs-tools:v1.6.3
+              - image: quay.io/kubevirt/pr-helper:v1.6.3
+              - image: quay.io/kubevirt/sidecar-shim:v1.6.3
+              - image: quay.io/kubevirt/virt-api:v1.6.3
+              - image: quay.io/kubevirt/virt-controller:v1.6.3
+              - image: quay.io/kubevirt/virt-exportproxy:v1.6.3
+              - image: quay.io/kubevirt/virt-exportserver:v1.6.3
+              - image: quay.io/kubevirt/virt-handler:v1.6.3
+              - image: quay.io/kubevirt/virt-launcher:v1.6.3
+              - image: quay.io/kubevirt/virt-synchronization-controller:v1.6.3
       manifests:
         - name: kubevirt
           content: |

@@ -57,10 +57,19 @@ spec:
             hubble: {enabled: false}
     # Portworx Enterprise 3.5.0, which is commercial and starts with a trial licence. It takes all unused disks.
     # By default, the next host goes down only when all of its nodes are online again.
+    # ../push-packs makes the pack: the vendor's chart with the ConfigMap px-versions, which names the operator's images.
     - name: csi
       type: csi
-      pack: {name: portworx, version: 8.0.0, registry: portworx}
+      pack: {name: portworx, version: 8.0.0}
       values: |
+        pack:
+          content:
+            images:
+              # oci-monitor installs this image on each host.
+              - image: docker.io/portworx/px-enterprise:3.5.0
+              # The operator's defaults, unless px-versions names others.
+              - image: registry.k8s.io/kube-scheduler-amd64:v{{ .corbel.system.kubernetes.version }}
+              - image: registry.k8s.io/pause:3.1
         charts:
           portworx:
             clusterName: portworx

@@ -28,6 +28,7 @@ struct ExampleTests {
         let external = profiles.flatMap(\.layers).compactMap(\.pack).filter { reference in
             guard let registry = reference.registry else {
                 return script.contains("\npush \(reference.name) \(reference.version) ")
+                    || script.contains("/\(reference.name)-\(reference.version).tgz\n")
             }
             return sources.contains { $0.name == registry && PackRegistry($0).repositories.contains(reference.name) }
         }
@@ -42,8 +43,8 @@ struct ExampleTests {
     private static func samplePack(for reference: PackReference) -> Pack {
         var pack = Pack(name: Pack.objectName(reference.name, reference.version))
         pack.spec = reference.json
-        pack.layer = .addon
-        if reference.registry != nil {
+        pack.layer = reference.name == "portworx" ? .csi : .addon
+        if reference.registry != nil || pack.layer == .csi {
             let archive = BlobReference(digest: digest, size: 1)
             pack.spec["charts"] = [["name": .string(reference.name), "archive": archive.json]]
         }
