@@ -21,7 +21,7 @@ from api_server import APIServer
 from project import Failure, Project, manifest, scratch_project
 
 EXAMPLES = Path(__file__).resolve().parents[2] / "examples"
-ALTERNATIVES = [["calico-rook-ceph"], ["flannel-longhorn"]]
+ALTERNATIVES = [["calico-rook-ceph"], ["flannel-longhorn", "traefik"]]
 
 
 def read(pattern: str) -> list[dict]:

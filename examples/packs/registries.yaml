@@ -61,3 +61,10 @@ metadata: {name: rook}
 spec:
   url: https://charts.rook.io/release
   repositories: [rook-ceph, rook-ceph-cluster]
+---
+apiVersion: corbel.dev/v1alpha1
+kind: PackRegistry
+metadata: {name: traefik}
+spec:
+  url: https://traefik.github.io/charts
+  repositories: [traefik]

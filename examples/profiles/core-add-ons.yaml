@@ -57,7 +57,8 @@ spec:
             metadata: {name: site}
             spec:
               ipAddressPools: [site]
-    # The chart of the controller 1.14.1.
+    # The chart of the controller 1.14.1. The Kubernetes project retired ingress-nginx in March 2026, and it gets no
+    # more security fixes. For a new site, remove this layer and add the profile `traefik`.
     - name: ingress-nginx
       type: addon
       installPriority: 10
