@@ -233,7 +233,7 @@ let package = Package(
                 .embedInCode("Assets/watchdog.conf"),
                 .embedInCode("Assets/encrypted-data"), .embedInCode("Assets/initrd.sh"),
                 .embedInCode("Assets/signed-grub.cfg"), .embedInCode("Assets/signed-system"),
-                .embedInCode("Assets/start-signed"),
+                .embedInCode("Assets/start-signed"), .embedInCode("Assets/persistent-paths"),
             ]),
         module(
             "Host/LocalUI",

@@ -1,3 +1,5 @@
+import CloudConfig
+
 /// A file that Corbel puts into an image.
 struct SystemFile: Sendable {
     /// The absolute path on a host.
@@ -20,6 +22,7 @@ enum SystemFiles {
         SystemFile("/usr/lib/corbel/init", PackageResources.init_sh, mode: 0o755),
         SystemFile("/usr/lib/corbel/start-system", PackageResources.start_system, mode: 0o755),
         SystemFile("/usr/lib/corbel/stages", PackageResources.stages, mode: 0o755),
+        SystemFile("/usr/lib/corbel/persistent-paths", PackageResources.persistent_paths, mode: 0o755),
         SystemFile("/usr/lib/corbel/restart-if-stuck", PackageResources.restart_if_stuck, mode: 0o755),
         SystemFile("/usr/lib/corbel/kubernetes-image", PackageResources.kubernetes_image, mode: 0o755),
         SystemFile("/usr/lib/corbel/import-images", PackageResources.import_images, mode: 0o755),
@@ -75,6 +78,6 @@ enum SystemFiles {
     static let mountPoints = [
         "/boot/efi", "/dev", "/etc/kubernetes", "/home", "/mnt", "/opt/cni", "/proc", "/root", "/run", "/srv", "/sys",
         "/tmp", "/usr/lib/modules", "/usr/libexec/kubernetes/kubelet-plugins/volume/exec", "/var/cache",
-        "/var/lib/apt", "/var/lib/corbel", "/var/lib/dpkg", "/usr/local/share/ca-certificates",
-    ]
+        "/var/lib/apt", "/var/lib/corbel", "/var/lib/dpkg", "/usr/local/share/ca-certificates", "/etc/cni/net.d",
+    ] + PersistentPaths.defaults
 }

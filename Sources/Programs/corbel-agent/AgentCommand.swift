@@ -7,6 +7,7 @@ enum AgentCommand: Sendable, Hashable {
     case run(configuration: String, logFormat: LogFormat = .text)
     case stage(StageName)
     case site
+    case persistentPaths
     case startHub
     case install(medium: String)
     case readCIData(directory: String)
@@ -19,6 +20,7 @@ enum AgentCommand: Sendable, Hashable {
         USAGE: corbel-agent run --config FILE [--log-format text|json]
                corbel-agent stage NAME
                corbel-agent site
+               corbel-agent persistent-paths
                corbel-agent install DIRECTORY
                corbel-agent cidata DIRECTORY
                corbel-agent start-hub
@@ -30,6 +32,8 @@ enum AgentCommand: Sendable, Hashable {
           --log-format FORMAT   text, or json for one object per line. (default: text)
         stage           Run the steps of a stage, such as boot. The system does this at each boot.
         site            Write the files of the site properties. The system does this at each boot.
+        persistent-paths
+                        Print the paths that this host keeps besides the defaults. Each boot mounts them.
         install         Install this machine from an installer's directory. The installer's ISO does this.
         cidata          Merge a cidata volume into the user data in a data directory. A new host does this.
         start-hub       Start an empty hub that this host's cluster can move to, and print its kubeconfig.
@@ -52,6 +56,9 @@ enum AgentCommand: Sendable, Hashable {
         case "site":
             if let word = arguments.first { throw UsageError("site: unexpected argument \"\(word)\"") }
             self = .site
+        case "persistent-paths":
+            if let word = arguments.first { throw UsageError("persistent-paths: unexpected argument \"\(word)\"") }
+            self = .persistentPaths
         case "start-hub":
             if let word = arguments.first { throw UsageError("start-hub: unexpected argument \"\(word)\"") }
             self = .startHub

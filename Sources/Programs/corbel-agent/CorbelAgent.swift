@@ -16,7 +16,8 @@ struct CorbelAgent {
         do {
             switch try AgentCommand(Array(CommandLine.arguments.dropFirst())) {
             case .run(let configuration, let logFormat): try await run(configuration, logFormat)
-            case .stage(let stage): try await run(stage)
+            case .stage(let stage): try await stages().runAsStarted(stage)
+            case .persistentPaths: for path in try await stages().persistentPaths() { print(path) }
             case .site: try await installSiteProperties()
             case .install(let medium): await NewHostCommands.install(from: medium)
             case .readCIData(let directory): try await NewHostCommands.firstBoot(in: directory).readSiteUserData()
@@ -55,10 +56,10 @@ struct CorbelAgent {
     }
 
     /// Starts no server and needs no configuration, so it also works before systemd runs.
-    private static func run(_ stage: StageName) async throws {
+    private static func stages() -> HostStages {
         LogFormat.text.bootstrap()
         let logger = Logger(label: "corbel-agent")
-        try await HostStages(files: LinuxFiles(), commands: SubprocessRunner(), logger: logger).runAsStarted(stage)
+        return HostStages(files: LinuxFiles(), commands: SubprocessRunner(), logger: logger)
     }
 
     private static func installSiteProperties() async throws {

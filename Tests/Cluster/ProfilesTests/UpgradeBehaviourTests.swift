@@ -36,6 +36,9 @@ struct UpgradeBehaviourTests {
             Cell(layer: .os, values: "\(image)\nproviderCredentials: {a: X}", impact: .noOp),
             Cell(layer: .k8s, values: "clientConfig: {a: X}", impact: .noOp),
             Cell(layer: .k8s, values: "pack: {a: X}", impact: .noOp),
+            Cell(layer: .os, values: "\(image)\npack: {persistentPaths: [/etc/aX]}", impact: .reboot),
+            Cell(layer: .k8s, values: "pack: {persistentPaths: [/etc/aX]}", impact: .reboot),
+            Cell(layer: .k8s, values: "pack: {persistentPaths: [/var/lib/aX]}", impact: .noOp),
         ]
         let cluster = [
             "{config: {kubeletConfiguration: {maxPods: 10X}}}", "{config: {kubeProxyConfiguration: {oomScoreAdj: X}}}",

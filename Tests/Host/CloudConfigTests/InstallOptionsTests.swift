@@ -57,4 +57,20 @@ struct InstallOptionsTests {
         let error = #expect(throws: StatusError.self) { try load(JSONValue(parsing: text)) }
         #expect(error?.message.contains(field) == true)
     }
+
+    @Test("bind_mounts adds the paths that a host would not keep anyway")
+    func bindMounts() throws {
+        let options = try load(["bind_mounts": ["/opt/cni", "/etc/pwx", "/var/lib/osd", "/etc//ceph/", "/etc/ceph"]])
+        #expect(options.persistentPaths == ["/etc/ceph", "/opt/cni"] && options.warnings.isEmpty)
+    }
+
+    @Test(
+        "A path that cannot be persistent is refused",
+        arguments: [
+            "/", "/etc", "/etc/systemd", "/usr", "/usr/lib/a", "/var/run/a", "etc/a", "/var/../usr", "/etc/a b",
+            "/etc/*",
+        ])
+    func invalidPaths(path: String) {
+        #expect(PersistentPaths([.string(path)], field: "list").errors.map(\.field) == ["list[0]"])
+    }
 }

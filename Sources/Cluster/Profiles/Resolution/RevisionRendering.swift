@@ -48,6 +48,7 @@ struct RevisionRendering {
         content.arm64OSImage = arm64Image(of: .os, in: &rendered)
         content.arm64KubernetesImage = arm64Image(of: .k8s, in: &rendered)
         Self.joinStages(of: &rendered)
+        joinPersistentPaths(of: &rendered, isAgentMode: content.isAgentMode)
         let hasValidValues = problems.isEmpty
         for own in values { objects.addLayer(values: hasValidValues ? own : nil, macros: &macros) }
         guard requests.isEmpty, objects.problems.isEmpty else { return ResolvedRevision(spec: [:]) }
@@ -144,6 +145,27 @@ struct RevisionRendering {
         layers[kubernetes].values["stages"] = nil
         // Otherwise a plan would take a changed stage for a change of this layer's notation too.
         layers[kubernetes].valuesText = ""
+    }
+
+    /// Checks the persistent paths of all layers, and collects them in the operating-system layer, which hosts read. A
+    /// host in agent mode keeps all its files anyway.
+    private mutating func joinPersistentPaths(of rendered: inout [RevisionLayer], isAgentMode: Bool) {
+        guard macros.problems.isEmpty, let system = rendered.firstIndex(where: { $0.type == .os }) else { return }
+        var all: Set<String> = []
+        for (index, layer) in rendered.enumerated() {
+            let list = PersistentPaths(layer.values[path: PersistentPaths.valuePath])
+            for error in list.errors {
+                report(.invalidValue, index, path: error.field, value: error.value, error.detail)
+            }
+            if isAgentMode { continue }
+            all.formUnion(list.paths)
+            warnings += list.mountPoints.map { path in
+                let message = "the OS image needs the directory \(path), or the first host rolls back"
+                return layers[index].warning("MountPointNeeded", message)
+            }
+        }
+        if all.isEmpty, rendered[system].values[path: PersistentPaths.valuePath] == nil { return }
+        rendered[system].values[path: PersistentPaths.valuePath] = all.isEmpty ? nil : JSONValue(all.sorted())
     }
 
     /// Rejects a configuration that every host would reject. Skipped if macros are unresolved, since

@@ -29,6 +29,7 @@ struct UnreadValues {
         case .addon: readers.append(["pack", PackSettings.installPriority])
         case .cni, .csi: break
         }
+        readers.append(PersistentPaths.valuePath)
         if !source.charts.isEmpty || !source.manifests.isEmpty {
             readers += PackSettings.objectKeys.map { ["pack", $0] }
         }

@@ -10,6 +10,12 @@ enum ImpactTable {
     /// The first matching rule applies.
     private static let osRules: [(path: String, rule: ImpactRule)] = [
         (
+            "pack.persistentPaths",
+            ImpactRule(
+                "os:pack.persistentPaths", .reboot,
+                "the persistent paths of all layers: hosts are drained and reboot one by one to mount them")
+        ),
+        (
             "stages.reconcile",
             ImpactRule(
                 "os:stages.reconcile.*", .configReload, "a stage that runs regularly: hosts run it, nothing restarts")

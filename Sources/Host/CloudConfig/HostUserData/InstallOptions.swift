@@ -23,19 +23,21 @@ public struct InstallOptions: Sendable, Hashable {
     public var kernelArguments = ""
     /// Whether the data partition is encrypted with a key in the TPM.
     public var encryptsData = false
+    /// The paths of `bind_mounts` that the host keeps in addition to the defaults.
+    public var persistentPaths: [String] = []
     public var ending = Ending.reboot
     /// The keys that have no effect, each as `path: reason`.
     public var warnings: [String] = []
 
     private static let keys = [
         "device", "erase", "minimumHardware", "system", "grub_options", "reboot", "poweroff", "encrypted_partitions",
+        "bind_mounts",
     ]
     /// The name of the data partition, and those of the partitions of Kairos whose content it has.
     private static let dataPartitions = ["CORBEL_DATA", "COS_OEM", "COS_PERSISTENT"]
     /// The keys of Kairos and Palette that a host works without, with the reasons.
     private static let ignoredKeys = [
         "auto": "the installer always runs unattended",
-        "bind_mounts": "/var, /opt, /srv, /mnt, /home, /root and /etc/kubernetes are kept, and no other path can be",
         "extra-dirs-rootfs": "create the directories in the system image",
         "cosign": "images are verified with the host's trusted keys",
         "verify": "images are verified with the host's trusted keys",
@@ -64,6 +66,10 @@ public struct InstallOptions: Sendable, Hashable {
         }
         readDisk(install, &errors)
         readKernelArguments(install, &errors)
+        let mounts = PersistentPaths(json["bind_mounts"], field: "install.bind_mounts")
+        persistentPaths = mounts.paths
+        errors += mounts.errors
+        warnings += mounts.mountPoints.map { "install.bind_mounts: each OS image needs the directory \($0)" }
         if let text = install.text("minimumHardware", &errors) {
             if let policy = HardwarePolicy(rawValue: text) {
                 minimumHardware = policy

@@ -58,7 +58,7 @@ extension CloudConfigParser {
             return nil
         }
         if path.hasPrefix("/run/cos/") {
-            warn(field, "only Kairos reads the files in /run/cos; on these hosts, /var, /opt and /srv always persist")
+            warn(field, "only Kairos reads the files in /run/cos; name persistent paths in install.bind_mounts")
         } else if !Self.writable.contains(where: { (path + "/").hasPrefix($0 + "/") }) {
             warn(field, "the step fails unless a file system is mounted there; write below /etc, /var or /opt instead")
         }

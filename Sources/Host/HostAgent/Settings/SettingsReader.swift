@@ -1,3 +1,4 @@
+import CloudConfig
 import CorbelAPI
 import Distributions
 import Effects
@@ -130,7 +131,9 @@ struct SettingsReader: Sendable {
     }
 
     private static func stages(in settings: JSONValue) -> StageDocuments {
-        StageDocuments(profile: settings["osValues", "stages"], userData: settings["userData"])
+        StageDocuments(
+            profile: settings["osValues", "stages"], userData: settings["userData"],
+            persistentPaths: settings[path: ["osValues"] + PersistentPaths.valuePath]?.stringList ?? [])
     }
 
     /// Returns the settings that the host last had, for its stages and for a reset: their `hostCA` is empty.

@@ -15,6 +15,7 @@ import HostStateMachine
 ///         <stage>                empty until the stage has ended; then removed, or the reason why it failed
 ///         trial, agent           this boot uses up a try; the agent has started in it
 ///         fallback               no tries are left, so this boot uses the last good documents
+///         persistent-paths       empty, or why a persistent path is not mounted
 struct BootStages: Sendable {
     /// The stages of a boot, in order.
     static let all: [StageName] = [.rootfs, .initramfs, .fs, .network, .boot]
@@ -109,7 +110,7 @@ struct BootStages: Sendable {
 
     /// Returns why the first of these stages has failed, or why the boot has fallen back; `nil` if neither happened.
     func failure(among stages: [StageName] = Self.all) async throws -> String? {
-        for name in ["fallback"] + stages.map(\.rawValue) {
+        for name in ["fallback", "persistent-paths"] + stages.map(\.rawValue) {
             guard let bytes = try await read("\(records)/\(name)"), !bytes.isEmpty else { continue }
             return String(decoding: bytes, as: UTF8.self).split(separator: "\n").joined(separator: " ")
         }

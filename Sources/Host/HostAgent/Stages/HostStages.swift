@@ -80,16 +80,36 @@ public struct HostStages: Sendable {
         try await files.writeDurably(path, document.encoded, mode: 0o600)
     }
 
+    /// Returns the paths that the host's own user data and its cluster make persistent in this boot.
+    public func persistentPaths() async throws -> [String] {
+        let own = try await ownUserData()?.install.persistentPaths ?? []
+        return try await own + boot.documents().persistentPaths
+    }
+
     /// Returns the host's own user data; empty if it has none.
     func ownSources() async throws -> [StageSource] {
+        try await ownUserData().map { [StageSource(origin: .host, document: $0.cloudConfig)] } ?? []
+    }
+
+    private func ownUserData() async throws -> HostUserData? {
         let path = "\(boot.dataDirectory)/\(DiskContent.userDataFile)"
-        guard try await files.exists(path) else { return [] }
-        let document = try JSONValue(parsing: try await files.read(path, limit: 8 << 20))
-        return [StageSource(origin: .host, document: try HostUserData(document).cloudConfig)]
+        guard try await files.exists(path) else { return nil }
+        return try HostUserData(JSONValue(parsing: try await files.read(path, limit: 8 << 20)))
     }
 
     /// - Throws: ``HostFailure``, as `stageFailed` unless the task is cancelled.
     func run(_ stage: StageName, from sources: [StageSource], root: String = "/") async throws {
+        // Each OS image runs these stages for itself, so their files need not outlast it.
+        let runsInEachSlot = root == "/" && (stage == .reconcile || Self.standalone.contains(stage))
+        guard runsInEachSlot, sources.contains(where: { $0.hasSteps(in: stage) }) else {
+            return try await runSteps(stage, from: sources, root: root)
+        }
+        try await SlotChanges(files: files, commands: commands).attributing(to: stage) {
+            try await runSteps(stage, from: sources, root: root)
+        }
+    }
+
+    private func runSteps(_ stage: StageName, from sources: [StageSource], root: String) async throws {
         for key in stage.keys {
             for source in sources {
                 do {

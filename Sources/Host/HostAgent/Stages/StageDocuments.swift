@@ -1,12 +1,14 @@
 import CloudConfig
 import CorbelAPI
 
-/// The stages that a host gets from its cluster.
+/// The stages that a host gets from its cluster, and the paths that it mounts before they run.
 struct StageDocuments: Sendable, Hashable {
     /// The `stages` of the profile: those of the operating-system layer, followed by those of the Kubernetes layer.
     var profile: JSONValue?
     /// The cluster's user data.
     var userData: JSONValue?
+    /// The `pack.persistentPaths` of all layers.
+    var persistentPaths: [String] = []
 
     /// The documents in the order in which they run, so that the user data takes precedence.
     var sources: [StageSource] {
@@ -20,13 +22,15 @@ struct StageDocuments: Sendable, Hashable {
     var forBoot: StageDocuments {
         var userData = userData
         userData?["stages"] = Self.withoutReconcile(self.userData?["stages"])
-        return StageDocuments(profile: Self.withoutReconcile(profile), userData: userData)
+        return StageDocuments(
+            profile: Self.withoutReconcile(profile), userData: userData, persistentPaths: persistentPaths)
     }
 
     var json: JSONValue {
         var json: JSONValue = [:]
         json["profile"] = profile
         json["userData"] = userData
+        if !persistentPaths.isEmpty { json["persistentPaths"] = JSONValue(persistentPaths) }
         return json
     }
 
@@ -38,5 +42,9 @@ struct StageDocuments: Sendable, Hashable {
 }
 
 extension StageDocuments {
-    init(json: JSONValue) { self.init(profile: json["profile"], userData: json["userData"]) }
+    init(json: JSONValue) {
+        self.init(
+            profile: json["profile"], userData: json["userData"],
+            persistentPaths: json["persistentPaths"]?.stringList ?? [])
+    }
 }

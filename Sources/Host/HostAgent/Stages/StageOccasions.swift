@@ -13,6 +13,7 @@ struct StageOccasions: Sendable {
     private let stages: HostStages
 
     private var boot: BootStages { stages.boot }
+    private var changes: SlotChanges { SlotChanges(files: effects.files, commands: effects.commands) }
     private var logger: Logger { stages.logger }
 
     init(effects: HostEffects, dataDirectory: String, logger: Logger) {
@@ -57,6 +58,7 @@ struct StageOccasions: Sendable {
     func observe(_ report: HostReport) async {
         guard report.task?.phase.isFinal ?? true else { return }
         await logging("cannot confirm the new stages") { try await boot.confirm(report.booted) }
+        if report.booted == report.committed { await logging("cannot confirm the slot's units", changes.endTrial) }
     }
 
     /// Runs `reconcile`, and removes the users and keys that no document has any more. A failure counts against the
@@ -106,6 +108,8 @@ struct StageOccasions: Sendable {
 
     private func prepareSpareSlot(_ documents: StageDocuments, own: [StageSource]) async throws {
         let slot = try await effects.slots.bootedSlot().other
+        // Only a good slot prepares the other, which must get its units in any case.
+        try await changes.endTrial()
         // The boot loader's trial of the slot covers its stages too.
         try await boot.replace(with: documents, own: own, in: slot)
         // Without the label, `start-system` discards the slot's changes to /etc. If the slot already had the image,
@@ -148,6 +152,7 @@ struct StageOccasions: Sendable {
         let used = BootStages.all.filter { stage in sources.contains { $0.hasSteps(in: stage) } }
         // `fs` mounts what running services would not notice. Only another boot clears the failure of this one.
         if failure != nil || used.contains(where: { $0 != .network && $0 != .boot }) { return true }
+        if !documents.persistentPaths.isEmpty { return true }
         for stage in used { try await stages.run(stage, from: sources) }
         if !used.isEmpty {
             // At boot, containerd would start after these stages. It has no containers yet.

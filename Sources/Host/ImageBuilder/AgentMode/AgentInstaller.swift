@@ -11,7 +11,7 @@ public import PKI
 public struct AgentInstaller: Sendable {
     private static let data = "/var/lib/corbel"
     private static let units = ["corbel-boot.service", "corbel-images.service", "corbel-agent.service"]
-    private static let unusedScripts = ["init", "start-system", "restart-if-stuck"].map { "/usr/lib/corbel/\($0)" }
+    private static let unusedScripts = ["init", "start-system", "persistent-paths", "restart-if-stuck"].map { "/usr/lib/corbel/\($0)" }
     private static let own: [SystemFile] =
         SystemFiles.own.filter { !unusedScripts.contains($0.path) } + [
             SystemFile("/usr/lib/corbel/agent-mode", PackageResources.agent_mode, mode: 0o755),

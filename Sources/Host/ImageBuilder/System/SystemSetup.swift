@@ -17,6 +17,12 @@ struct SystemSetup {
     ]
     /// How the names of Kairos' units start. They would run its stages, and look for its partitions.
     private static let kairosPrefixes = ["cos-setup-", "kairos"]
+    /// What packages generate when they are installed, although each machine needs its own.
+    private static let identityFiles = [
+        "/etc/hostid", "/etc/iscsi/initiatorname.iscsi", "/etc/lvm/devices/system.devices", "/etc/multipath/bindings",
+        "/etc/multipath/wwids", "/etc/nvme/hostid", "/etc/nvme/hostnqn", "/etc/openvswitch/system-id.conf",
+        "/var/lib/dbus/machine-id", "/var/lib/systemd/credential.secret", "/var/lib/systemd/random-seed",
+    ]
 
     let tree: RootTree
     let contents: SystemContents
@@ -96,10 +102,9 @@ struct SystemSetup {
 
     /// Removes what belongs to the container or the machine in which the tree was made.
     private func removeIdentity() async throws {
-        // With the first file, systemd takes the machine for a container.
-        for path in ["/.dockerenv", "/var/lib/dbus/machine-id", "/var/lib/systemd/random-seed"] {
-            try await tree.remove(path)
-        }
+        // With this file, systemd takes the machine for a container.
+        try await tree.remove("/.dockerenv")
+        for path in Self.identityFiles { try await tree.remove(path) }
         for name in try await tree.names(in: "/etc/ssh") where name.hasPrefix("ssh_host_") {
             try await tree.remove("/etc/ssh/\(name)")
         }
