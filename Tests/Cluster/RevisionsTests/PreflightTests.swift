@@ -322,4 +322,19 @@ struct PreflightTests {
         #expect(found(.seconds(3600)) == ["CertificateExpires m2"])
         #expect(found(.seconds(86_400 * 2), forecastHours: 49) == ["CertificateExpires m2"])
     }
+
+    @Test("An OS upgrade lists the changed files that it neither keeps nor makes persistent")
+    func discardedFiles() {
+        var site = Site()
+        site.change("m1") { $0.inventory.discardedFiles = ["/etc/ceph/keyring", "/etc/cephfs"] }
+        #expect(
+            site.preflight.findings.filter { $0.reason == .filesDiscarded }.map(\.line) == [
+                "warning: the new OS image discards what was changed on m1 in /etc/ceph/keyring, /etc/cephfs"
+            ])
+        var target = RevisionFixture().revision
+        target.layers[0].values["pack", "persistentPaths"] = ["/etc/ceph"]
+        #expect(Preflight.discardedFiles(on: site.hosts[0], by: target)?.message.hasSuffix("m1 in /etc/cephfs") == true)
+        site.isUpgrade = true
+        #expect(!site.preflight.findings.contains { $0.reason == .filesDiscarded })
+    }
 }

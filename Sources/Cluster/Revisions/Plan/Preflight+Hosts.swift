@@ -92,6 +92,24 @@ extension Preflight {
             ?? finding(inventory.imageRoomBytes, of: "the disk for downloads", remedy: "free some space on the disk")
     }
 
+    /// Lists the changed files in the host's `/etc` that the target's OS image replaces, and that it does not keep.
+    static func discardedFiles(on host: EdgeHost, by target: ClusterRevision) -> PreflightFinding? {
+        if let booted = host.os.digest, target.systemImages.contains(where: { $0.hasSuffix("@" + booted) }) {
+            return nil
+        }
+        let kept = target.osValues["pack", "persistentPaths"]?.stringList ?? []
+        let reported = host.inventory.discardedFiles.prefix(HostInventory.discardedFileLimit)
+        var listed = reported.filter { file in !kept.contains { file == $0 || file.hasPrefix($0 + "/") } }
+        if let count = host.inventory.discardedFileCount, count > reported.count {
+            listed.append("up to \(count - reported.count) files that the host has not listed")
+        }
+        guard !listed.isEmpty else { return nil }
+        return PreflightFinding(
+            .warns, .filesDiscarded, host: host.name,
+            message: "the new OS image discards what was changed on \(host.name) in \(listed.joined(separator: ", "))",
+            remedy: "to keep a file or a directory, add its path to pack.persistentPaths of any layer in this change")
+    }
+
     /// The hosts whose last attempt with the target's image or version of Kubernetes was rolled back.
     struct Rollbacks {
         private let target: ClusterRevision

@@ -59,6 +59,7 @@ public struct Preflight: Sendable, Hashable {
                 Self.unreachable(host, isBlocking: blocking.contains(host.name)), Self.maintenance(of: host),
                 Self.expiringCertificate(of: host, now: now),
                 planned.impact == .repave ? Self.diskTooSmall(on: host, for: imageBytes) : nil, rollback,
+                planned.impact == .repave ? Self.discardedFiles(on: host, by: target) : nil,
             ]
             return findings.compactMap(\.self)
         }

@@ -17,7 +17,7 @@ struct InventoryReporter: Sendable {
     private static let roomStep: Int64 = 256 << 20
 
     /// Runs until it is cancelled. It checks once an hour, and whenever the EdgeHost changes: the hub may have been
-    /// restored from a backup.
+    /// restored from a backup. It also reports when the files change that an OS upgrade would discard.
     func run() async throws {
         var reported: (patch: EdgeHost, version: String?)?
         while true {
@@ -27,6 +27,7 @@ struct InventoryReporter: Sendable {
                 reported = (patch, version)
                 try await runTogether([
                     { try await effects.time.sleep(for: .seconds(3600)) },
+                    { try await waitForDiscardedFiles(otherThan: patch.inventory) },
                     { await hub.session.wait { $0.instructions?.resourceVersion != version } },
                 ])
                 try Task.checkCancellation()
@@ -65,7 +66,26 @@ struct InventoryReporter: Sendable {
         inventory.osRelease = OSRelease.name(in: await text(at: "/etc/os-release") ?? "")
         inventory.slotBytes = try await effects.slots.inactiveSlotCapacity()
         inventory.imageRoomBytes = try await record.imageRoom() / Self.roomStep * Self.roomStep
-        return inventory
+        return await addingDiscardedFiles(to: inventory)
+    }
+
+    private func addingDiscardedFiles(to inventory: HostInventory) async -> HostInventory {
+        let changes = SlotChanges(files: effects.files, commands: effects.commands)
+        // A file may vanish during the search. The hub then keeps the last list.
+        guard let files = try? await changes.discardedFiles() else { return inventory }
+        var completed = inventory
+        completed.discardedFiles = files.prefix(HostInventory.discardedFileLimit).map {
+            String(decoding: $0.utf8.prefix(200), as: UTF8.self)
+        }
+        completed.discardedFileCount = files.count
+        return completed
+    }
+
+    private func waitForDiscardedFiles(otherThan reported: HostInventory) async throws {
+        if reported.discardedFileCount == nil { return await Signal().wait() }
+        repeat {
+            try await effects.time.sleep(for: .seconds(60))
+        } while await addingDiscardedFiles(to: reported) == reported
     }
 
     private func text(at path: String) async -> String? {

@@ -11,7 +11,15 @@ public struct HostInventory: NestedObject {
             "slotBytes", "The space for an image in the slot that is not booted, in bytes.")
         public let imageRoomBytes = Field<Int64?>(
             "imageRoomBytes", "The free space for downloading an image, in bytes.")
+        public let discardedFiles = Field<[String]>(
+            "discardedFiles", "The first 50 changed files in /etc that an OS upgrade would discard.",
+            .count(0...HostInventory.discardedFileLimit), .each(.length(0...256)))
+        public let discardedFileCount = Field<Int?>(
+            "discardedFileCount", "The number of all changed files in /etc that an OS upgrade would discard.", .counter)
     }
+
+    /// The length at which `discardedFiles` is cut off.
+    public static let discardedFileLimit = 50
 
     public static let fields = Fields()
     public var json: JSONValue

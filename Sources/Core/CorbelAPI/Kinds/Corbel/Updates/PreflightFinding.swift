@@ -66,6 +66,8 @@ public struct PreflightFinding: NestedObject {
         case platformMismatch = "PlatformMismatch"
         /// The image does not fit into a host's slot, or into its space for downloads.
         case diskTooSmall = "DiskTooSmall"
+        /// An OS upgrade discards files that were changed in a host's `/etc`.
+        case filesDiscarded = "FilesDiscarded"
         /// The provider refuses the credentials or a machine template, or does not respond.
         case providerFailed = "ProviderFailed"
         /// A host's disk is almost full.
