@@ -275,4 +275,18 @@ import Testing
         world.run(rounds: 5)
         #expect(world.site.get(Node.self, "b")?.isUnschedulable == false, "\(world.waitReasons)")
     }
+
+    @Test("A host reboots once its volumes have detached, or the timeout has expired", arguments: [true, false])
+    func waitsForVolumes(detaches: Bool) {
+        var world = TestWorld.running()
+        world.site.change(Node.self, "b") { $0.json["status", "volumesAttached"] = [["name": "data"]] }
+        world.approveUpdate(of: "os", to: "2.0.0")
+        world.run { $0.waitReasons.contains("VolumesAttached") }
+        world.run(rounds: 5)
+        #expect(world.waitReasons.contains("VolumesAttached"))
+        #expect(world.site.get(HostMachine.self, "edge-b")?.task?.gate == .prepare)
+        if detaches { world.site.change(Node.self, "b") { $0.json["status", "volumesAttached"] = [] } }
+        world.run(rounds: detaches ? 5 : 400) { $0.site.get(HostMachine.self, "edge-b")?.task?.gate == .proceed }
+        #expect(world.site.get(HostMachine.self, "edge-b")?.task?.gate == .proceed)
+    }
 }

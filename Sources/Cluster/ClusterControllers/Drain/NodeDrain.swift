@@ -84,6 +84,20 @@ struct NodeDrain {
                 "KubeVirt migrates it or shuts it down; stop it if it cannot migrate")
     }
 
+    /// Returns the wait for the volumes of the evicted pods; `nil` once they are detached. The volumes of pods that
+    /// stay, such as those of DaemonSets, stay attached.
+    ///
+    /// - Parameter limit: The name of the timeout that ends the wait.
+    func waitForVolumes(limitedBy limit: String) -> Wait? {
+        let pods = snapshot.list(Pod.self).filter { $0.nodeName == node.name && !$0.isFinished }
+        let attached = node.json["status", "volumesAttached"]?.arrayValue ?? []
+        let count = attached.count - Set(pods.flatMap(\.volumeClaims)).count
+        guard count > 0 else { return nil }
+        return Wait(
+            .volumesAttached, "volumes that are still attached to the node \(node.name): \(count)", on: node.key,
+            since: since, unblockedBy: "the storage driver detaches them, or \(limit) expires")
+    }
+
     /// The pods that still have to be evicted or to terminate.
     var remainingPods: [Pod] { snapshot.list(Pod.self).filter(mustBeEvicted) }
 

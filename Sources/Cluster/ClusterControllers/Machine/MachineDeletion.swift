@@ -113,23 +113,12 @@ struct MachineDeletion {
         guard !isClusterDeleting, !hostIsDead, let node = view.node, node.isReady, !hasExceeded(.detachment) else {
             return nil
         }
-        let count = (node.json["status", "volumesAttached"]?.arrayValue ?? []).count - claimsInUse(on: node)
-        guard count > 0 else { return nil }
-        let message = "volumes that are still attached to the node \(node.name): \(count)"
+        let drain = NodeDrain(of: node, in: scope.snapshot, author: machine.name, since: machine.deletionTimestamp)
+        let limit = "the Machine's spec.deletion.\(TimeLimit.detachment.seconds.key)"
+        guard let wait = drain.waitForVolumes(limitedBy: limit) else { return nil }
         decision.requeue(after: .seconds(20))
-        decision.wait(
-            Wait(
-                .volumesAttached, message, on: node.key, since: machine.deletionTimestamp,
-                unblockedBy: "the storage driver detaches them, or the Machine's "
-                    + "spec.deletion.\(TimeLimit.detachment.seconds.key) expires"))
-        return Step(reason: .waitingForVolumeDetach, message: message, limit: .detachment)
-    }
-
-    /// Returns how many volumes the pods on the node use. The drain has left only pods that stay, such as those of
-    /// DaemonSets, and their volumes stay attached.
-    private func claimsInUse(on node: Node) -> Int {
-        let pods = scope.snapshot.list(Pod.self).filter { $0.nodeName == node.name && !$0.isFinished }
-        return Set(pods.flatMap(\.volumeClaims)).count
+        decision.wait(wait)
+        return Step(reason: .waitingForVolumeDetach, message: wait.message, limit: .detachment)
     }
 
     private func leaveDatastore(_ decision: inout Decision) -> Step? {

@@ -12,7 +12,7 @@ import Revisions
 ///     preparing           the agent reports Prepared                                        prepared
 ///     prepared            no gate has a wait              cordon, or else open the gate     draining, applying
 ///     draining                                            evict pods                        drained
-///     drained             no gate has a wait              open the gate                     applying
+///     drained             no gate or volume waits         open the gate                     applying
 ///     draining, drained   the host is absent or blocked   uncordon                          prepared
 ///     awaitingQuorum      the host is blocked             close the gate                    drained, prepared
 ///     applying            the agent reports Done                                            settling
@@ -261,6 +261,11 @@ struct Rollout {
             case .drained: break
             case .draining(let waits): return continueDrain(of: host, waits, &decision)
             }
+            if let wait = waitForVolumes(of: host, after: drain) {
+                decision.requeue(after: .seconds(5))
+                decision.wait(wait)
+                return .continuing
+            }
             // Check all gates again: the drain may have taken minutes.
             if let wait = gates.wait(before: host) {
                 // No event marks the moment from which another host's task counts as stalled.
@@ -280,6 +285,19 @@ struct Rollout {
         let blockers = waits.map(\.message).joined(separator: "; ")
         let message = "\(host.host) was not drained within \(drainTimeout.goNotation): \(blockers)"
         return .halted(reason: .drainTimeout, message: message)
+    }
+
+    /// A volume that is attached to a rebooting host cannot follow its pod to another. After `drainTimeout`, the host
+    /// reboots anyway: no pod uses the volume there, and a reboot often frees it.
+    private func waitForVolumes(of host: HostRollout, after drain: NodeDrain) -> Wait? {
+        guard host.impact >= .reboot, host.node?.isReady == true else { return nil }
+        if drainTimeout > .zero, let entry = entry(of: host), entry.phase == .drained,
+            let since = entry.since?.notBefore(scope.snapshot.watchedSince, now: context.now),
+            context.now - since >= drainTimeout
+        {
+            return nil
+        }
+        return drain.waitForVolumes(limitedBy: "spec.update.drainTimeout")
     }
 
     private var drainTimeout: Duration { scope.updatePolicy.drainTimeout }
