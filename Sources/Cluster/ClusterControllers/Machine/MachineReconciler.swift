@@ -54,8 +54,14 @@ public struct MachineReconciler: Reconciler {
             return .done
         }
         let scope = ClusterScope(snapshot, of: machine)
-        guard !scope.isPaused(machine) else { return .done }
         var decision = Decision()
+        guard !scope.isPaused(machine) else {
+            // A pause must not keep traffic from a node that has recovered.
+            if let node = scope.node(ofHost: machine.hostName), node.isReady {
+                decision.updateStatus(node.reportingNetwork(in: snapshot, now: now), from: node)
+            }
+            return decision.outcome
+        }
         if machine.isDeleting {
             MachineDeletion(machine, scope, term, now).advance(&decision)
             return decision.outcome
@@ -67,7 +73,11 @@ public struct MachineReconciler: Reconciler {
         var status = machine
         MachineStatus(view, scope, now).write(into: &status)
         decision.updateStatus(status, from: machine)
-        if let node = view.node { decision.update(initialized(node, view, scope), from: node) }
+        guard let node = view.node else { return decision.outcome }
+        decision.update(initialized(node, view, scope), from: node)
+        decision.updateStatus(node.reportingNetwork(in: snapshot, now: now), from: node)
+        // The condition depends on other nodes, which do not wake this machine.
+        if node.awaitsNetwork { decision.requeue(after: .seconds(10)) }
         return decision.outcome
     }
 

@@ -73,6 +73,7 @@ extension ConditionReason {
     // MARK: Cluster and Machine
 
     public static let notReported = ConditionReason("NotReported")
+    public static let podNetworkStarting = ConditionReason("PodNetworkStarting")
     public static let nodeMissing = ConditionReason("NodeMissing")
     public static let updating = ConditionReason("Updating")
     public static let notUpdating = ConditionReason("NotUpdating")

@@ -60,6 +60,8 @@ extension ConditionType {
     public static let controlPlaneAvailable = ConditionType("ControlPlaneAvailable")
     /// The bootstrap Secret exists.
     public static let bootstrapConfigReady = ConditionType("BootstrapConfigReady")
+    /// Of a Node: its pod network does not work.
+    public static let networkUnavailable = ConditionType("NetworkUnavailable")
     /// The Ready condition of the Machine's Node.
     public static let nodeReady = ConditionType("NodeReady")
     /// The host is running the disruptive steps of a task.

@@ -1,0 +1,35 @@
+import ControlLoop
+import ControllerTestSupport
+import CorbelAPI
+import Testing
+
+@testable import ClusterControllers
+
+@Suite("The condition NetworkUnavailable")
+struct NodeNetworkTests {
+    private static let booting = Condition(
+        .ready, .isFalse, reason: "KubeletNotReady", message: "NetworkReady=false reason:NetworkPluginNotReady")
+
+    @Test(
+        "A node has it until its pod network works, unless no other node is ready",
+        arguments: [["b"], ["a", "b", "c"]])
+    func whileNetworkStarts(booted: [String]) throws {
+        var world = TestWorld.running()
+        let now = world.now
+        for name in booted { world.site.change(Node.self, name) { $0.set(Self.booting, now: now) } }
+        let snapshot = world.site.snapshot
+        var node = try #require(snapshot.list(Node.self).first { $0.name == "b" }).reportingNetwork(
+            in: snapshot, now: now)
+        #expect(node.isTrue(.networkUnavailable) == (booted.count == 1))
+        node.set(Condition(.ready, .isTrue, reason: "KubeletReady"), now: now)
+        #expect(node.reportingNetwork(in: snapshot, now: now).condition(.networkUnavailable) == nil)
+    }
+
+    @Test("It stays if the pod network has set it")
+    func keepsForeignCondition() throws {
+        let world = TestWorld.running()
+        var node = try #require(world.site.snapshot.list(Node.self).first)
+        node.set(Condition(.networkUnavailable, .isTrue, reason: "CalicoIsDown"), now: world.now)
+        #expect(node.reportingNetwork(in: world.site.snapshot, now: world.now).json == node.json)
+    }
+}
