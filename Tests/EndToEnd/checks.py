@@ -156,6 +156,7 @@ def expect_reset(test: Scenario, host: Host):
         files = ["/etc/kubernetes/kubelet.conf", "/etc/kubernetes/pki", "/var/lib/kubelet/pki", "/var/lib/etcd/member"]
         files += ["/var/lib/rancher/k3s", "/var/lib/rancher/rke2", "/var/snap/k8s/common"]
         left = [file for file in files if host.path(file).exists()]
+        left += host.run("ctr", "--namespace", "k8s.io", "containers", "list", "--quiet").split()
         left += {process.program for process in processes.running(host)} - {"containerd", "corbel-agent", "kubelet"}
         return not left, left or ""
 

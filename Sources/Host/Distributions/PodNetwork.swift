@@ -13,6 +13,28 @@ enum PodNetwork {
         return size - 16...size
     }
 
+    private static let networks = "/etc/cni/net.d"
+
+    /// Lets containerd remove pods in any order. A plugin such as Cilium's cannot release a pod's address once its own
+    /// pod is gone, so containerd gets a network that has nothing to release.
+    static var detach: [HostStep] {
+        // These containers would put their configuration back.
+        let stopAgents = """
+            export CONTAINERD_NAMESPACE=k8s.io
+            for id in $(ctr tasks list --quiet); do
+                ! ctr containers info "$id" | grep -q '"source": "/etc/cni' || ctr tasks kill --signal SIGKILL "$id"
+            done
+            """
+        let loopback = #"{"cniVersion": "0.3.1", "name": "reset", "plugins": [{"type": "loopback"}]}"#
+        return [
+            HostStep("stop the pod network", .shell(stopAgents, timeout: HostStep.commandTimeout), mayFail: true),
+            HostStep(
+                "replace the pod network", .writeFile(HostFile(path: "\(networks)/0-reset.conflist", text: loopback)),
+                mayFail: true),
+        ]
+    }
+
+    /// Removes what would disturb another attempt to join. A host that leaves its cluster also reboots.
     static func reset(_ node: NodeSpecification) -> [HostStep] { removePodRoutes(node) + resetNetwork }
 
     /// A host may get another host's range of pod addresses when it joins again. The former route to that range would
@@ -45,7 +67,6 @@ enum PodNetwork {
                 .run(["nft", "delete", "table", family, "kube-proxy"], timeout: timeout), mayFail: true)
         }
         // containerd watches the directory that it found at startup, and would miss changes in a new one.
-        let networks = "/etc/cni/net.d"
         return links + rules + tables + [
             HostStep(
                 "empty \(networks)",

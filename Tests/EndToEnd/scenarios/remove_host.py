@@ -25,7 +25,7 @@ def run(test: Scenario):
     checks.expect_web(test, [worker])
 
     scale_without_hub(test, control, worker)
-    test.check(f"{worker.name} has never rebooted", checks.slots(worker) == "A", checks.slots(worker))
+    test.check(f"{worker.name} has rebooted after each reset", checks.slots(worker) == "AAA", checks.slots(worker))
     checks.check_untouched(test, control.name, before)
 
 

@@ -140,7 +140,7 @@ struct CrashWorld {
         stateMachine = HostStateMachine(configuration: configuration)
         let facts = HostFacts(
             booted: booted, bootID: "boot-\(boots)", slots: slots, bootBlocks: blocks, journal: journal,
-            hasDatastoreMember: hasDatastoreMember)
+            hasDatastoreMember: hasDatastoreMember && performed.suffix(2) != ["resetHost", "reboot"])
         queue = stateMachine.handle(.started(facts), at: moment)
         feed(.specChanged(spec))
         if let standaloneTask { feed(.standaloneSpecChanged(HostSpec(task: standaloneTask))) }

@@ -32,10 +32,10 @@ struct HostStateMachineTests {
         Row(
             type: .renewCertificates, parameters: TaskParameters { $0.withinSeconds = 60 },
             performs: ["configure r1", "renew expiring"]),
-        Row(type: .reset, performs: ["configure r1", "resetHost"]),
+        Row(type: .reset, performs: ["configure r1", "resetHost", "reboot"]),
         Row(
             type: .reset, parameters: TaskParameters { $0.forgetsSite = true },
-            performs: ["configure r1", "resetHost", "forgetSite"]),
+            performs: ["configure r1", "resetHost", "forgetSite", "reboot"]),
     ]
 
     @Test("Each task type performs exactly its own actions", arguments: rows)

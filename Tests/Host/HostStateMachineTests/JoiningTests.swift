@@ -243,7 +243,7 @@ struct JoiningTests {
             world.run()
             #expect(world.status?.phase == .done)
             #expect(world.performed.contains { $0.hasPrefix("upgrade") })
-            #expect((world.performed.last == "resetHost") == leaves, "\(world.performed)")
+            #expect(world.performed.contains("resetHost") == leaves, "\(world.performed)")
         }
     }
 

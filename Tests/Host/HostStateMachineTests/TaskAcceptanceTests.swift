@@ -60,7 +60,7 @@ struct TaskAcceptanceTests {
         #expect(run(&world)?.phase == .done)
         var reset = CrashWorld.task(.reset, id: "reset-1")
         (reset.target, reset.epoch) = (nil, 5)
-        // The host does not boot in between, and the HostMachine's status still shows what ran before.
+        // The HostMachine's status still shows what ran before.
         world.assign(HostSpec(task: reset, reportedRunning: CrashWorld.new))
         #expect(world.status?.phase == .done && world.stateMachine.record.running == nil)
         #expect(world.reports.last?.running?.kubernetesVersion.isEmpty ?? true)

@@ -65,9 +65,15 @@ struct MachineDeletion {
     /// Whether the whole cluster is being deleted, so that nothing in it needs protection.
     private var isClusterDeleting: Bool { scope.cluster?.isDeleting ?? true }
 
-    /// Whether the host is marked as dead, or has been unreachable for `HealthThresholds.unreachableAfter`.
+    /// Whether the host is marked as dead, or has been unreachable for `gracePeriod`.
     private var hostIsDead: Bool {
-        machine.hostIsDead || unreachableSince.map { now - $0 >= HealthThresholds.unreachableAfter } ?? false
+        machine.hostIsDead || unreachableSince.map { now - $0 >= gracePeriod } ?? false
+    }
+
+    /// A reset ends with a reboot, and the firmware of a server may take many minutes.
+    private var gracePeriod: Duration {
+        let status = view.hostMachine?.taskStatus
+        return status?.type == .reset && status?.phase == .rebooting ? .seconds(900) : HealthThresholds.unreachableAfter
     }
 
     /// When the Node became unreachable or, without a ready Node, when the host got the Reset task that it has not
@@ -141,7 +147,7 @@ struct MachineDeletion {
             if hostIsDead, !machine.hostIsDead { markDead(&decision) }
             decision.delete(host)
             // No event marks the moment from which the host counts as dead.
-            if !hostIsDead, let delay = unreachableSince?.nextCheck(of: HealthThresholds.unreachableAfter, now: now) {
+            if !hostIsDead, let delay = unreachableSince?.nextCheck(of: gracePeriod, now: now) {
                 decision.requeue(after: delay)
             }
             decision.wait(
@@ -150,7 +156,7 @@ struct MachineDeletion {
                     since: host.deletionTimestamp,
                     unblockedBy:
                         "the agent of \(view.host) finishes its task Reset; if it is unreachable for "
-                        + "\(HealthThresholds.unreachableAfter.goNotation), the hub resets it later"))
+                        + "\(gracePeriod.goNotation), the hub resets it later"))
             return Step(reason: .waitingForInfrastructureDeletion, message: "\(view.host) is being reset")
         }
         guard let config: HostConfig = scope.find(machine.name) else { return nil }

@@ -99,10 +99,10 @@ public struct Kubeadm: KubernetesDistribution {
         let directories = [
             "/etc/kubernetes", Self.etcdDataDirectory, "/var/lib/kubelet", "/var/lib/cni",
         ]
-        return [
-            HostStep("stop kubelet", .stopService(Self.kubeletService), mayFail: true),
-            HostStep("reset", .run(["kubeadm", "reset", "--force"], timeout: Self.stepTimeout), mayFail: true),
-        ] + directories.map { HostStep("remove \($0)", .remove(path: $0)) } + PodNetwork.reset(node)
+        var steps = [HostStep("stop kubelet", .stopService(Self.kubeletService), mayFail: true)] + PodNetwork.detach
+        steps.append(
+            HostStep("reset", .run(["kubeadm", "reset", "--force"], timeout: Self.stepTimeout), mayFail: true))
+        return steps + directories.map { HostStep("remove \($0)", .remove(path: $0)) } + PodNetwork.reset(node)
     }
 }
 

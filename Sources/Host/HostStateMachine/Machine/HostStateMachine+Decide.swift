@@ -33,6 +33,11 @@ extension HostStateMachine {
             isUnchangedSinceGate = true
             advance()
             return nil
+        case .rebooting where progress.task.type == .reset && progress.bootID != world?.bootID:
+            // The end of a reset clears the fencing token, which first has to reject a stale task of the former site.
+            // The HostMachine may be gone, though.
+            if spec != nil || moment.uptime >= configuration.stableUptime { advance() }
+            return nil
         case .validating: return effectsOfValidation(progress)
         case .returning: return effectsOfReturning(progress)
         case .settling where progress.reason == .hubUnreachable && progress.cause == .cluster:

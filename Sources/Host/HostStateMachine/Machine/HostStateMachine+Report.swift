@@ -111,6 +111,7 @@ extension HostStateMachine {
         case .prepared: progress.task.isStandalone ? "waiting for the hub" : "waiting for its turn"
         case .snapshotting: "saving a datastore snapshot before the upgrade"
         case .applying: progress.task.activity
+        case .rebooting where progress.task.type == .reset: "rebooting to remove the pod network"
         case .rebooting:
             progress.newSlot.map { "starting slot \($0.rawValue)" } ?? "starting with the new configuration"
         case .configuring: "updating the configuration"

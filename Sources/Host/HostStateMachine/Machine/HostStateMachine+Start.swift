@@ -116,6 +116,7 @@ extension HostStateMachine {
         {
             return complete(progress)
         }
+        guard progress.task.type != .reset else { return }
         let isNewBoot = progress.bootID != world?.bootID
         if isNewBoot, progress.step == .rebooting || progress.step == .rebootingBack { advance() }
     }

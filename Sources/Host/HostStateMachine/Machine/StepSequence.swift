@@ -22,7 +22,8 @@ import CorbelAPI
 ///                             | validating                          | settling
 ///     ReloadConfiguration     | prepared configuring                | configuringBack
 ///     RenewCertificates       | prepared applying validating        |
-///     datastore tasks, Reset  | prepared applying                   |
+///     datastore tasks         | prepared applying                   |
+///     Reset                   | prepared applying [rebooting]       |
 ///
 /// Any task whose target has another Kubernetes image starts with `downloading` and, unless it is a `Bootstrap`,
 /// `importing`. `configuring` activates that image, and `undoing` or `configuringBack` the previous one. A repave whose
@@ -71,6 +72,9 @@ struct StepSequence {
         case .restartServices: return [.configuring, .restarting, .validating]
         case .reloadConfiguration: return [.configuring]
         case .renewCertificates: return [.applying, .validating]
+        // Only a reboot removes the links, rules and BPF programs of every pod network. A restore keeps its network.
+        case .reset where progress.wasBootstrapped && progress.task.parameters.restore == nil:
+            return [.applying, .rebooting]
         case .removeDatastoreMember, .moveDatastoreLeader, .snapshotDatastore, .reset: return [.applying]
         }
     }
