@@ -234,6 +234,7 @@ let package = Package(
                 .embedInCode("Assets/encrypted-data"), .embedInCode("Assets/initrd.sh"),
                 .embedInCode("Assets/signed-grub.cfg"), .embedInCode("Assets/signed-system"),
                 .embedInCode("Assets/start-signed"), .embedInCode("Assets/persistent-paths"),
+                .embedInCode("Assets/resolved.conf"),
             ]),
         module(
             "Host/LocalUI",

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from .shell import run
 
 BRIDGE = "site"
-# The bridge's own address. It is also the hosts' gateway, and the source of the tests' requests.
+# The bridge's own address. It is also the source of the tests' requests. The site has no router and no name server.
 HUB_ADDRESS = "192.0.2.1"
 VIRTUAL_IP = "192.0.2.10"
 API_PORT = 6443
@@ -42,9 +42,6 @@ def networkd_configuration(address: str) -> str:
 Name=eth0
 [Network]
 Address={address}/24
-Gateway={HUB_ADDRESS}
-# Nothing responds there, but CoreDNS does not start without an upstream server.
-DNS={HUB_ADDRESS}
 # Each boot would wait ten seconds for an IPv6 router.
 LinkLocalAddressing=no
 IPv6AcceptRA=no

@@ -185,6 +185,7 @@ private struct AgentServices: Sendable {
         try await runTogether([
             { try await supervise("balancer", balance) },
             { try await supervise("certificate requester", requester.run) },
+            { try await supervise("fallback route", keepFallbackRoute) },
             manageSession,
             { try await followHub(thenSend: shutdown) },
             manageContent,
@@ -402,6 +403,12 @@ private struct AgentServices: Sendable {
         return ActionExecutor(
             configuration: configuration, effects: effects, record: record, images: images, settings: settings,
             site: access, logger: logger, localManagement: localManagement)
+    }
+
+    private func keepFallbackRoute() async throws {
+        try await FallbackRoute(address: configuration.address, effects: effects).run {
+            try await record.settings() != nil
+        }
     }
 
     /// Forwards this host's connections to its site to an API server that is ready.

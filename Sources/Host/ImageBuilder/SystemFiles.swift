@@ -54,6 +54,7 @@ enum SystemFiles {
         SystemFile("/etc/sysctl.d/90-kubernetes.conf", PackageResources.sysctl_conf),
         SystemFile("/etc/systemd/network/90-dhcp.network", PackageResources.dhcp_network),
         SystemFile("/etc/systemd/networkd.conf.d/kubernetes.conf", PackageResources.networkd_conf),
+        SystemFile("/etc/systemd/resolved.conf.d/kubernetes.conf", PackageResources.resolved_conf),
         SystemFile("/etc/systemd/sleep.conf.d/never.conf", PackageResources.sleep_conf),
         SystemFile("/etc/systemd/system.conf.d/watchdog.conf", PackageResources.watchdog_conf),
         SystemFile("/etc/systemd/system/containerd.service.d/corbel-proxy.conf", PackageResources.proxy_conf),
@@ -75,9 +76,11 @@ enum SystemFiles {
     static let containerUnits = ["containerd.service", "corbel-images.service"]
 
     /// The directories that must exist as mount points, since the root is read-only.
-    static let mountPoints = [
-        "/boot/efi", "/dev", "/etc/kubernetes", "/home", "/mnt", "/opt/cni", "/proc", "/root", "/run", "/srv", "/sys",
-        "/tmp", "/usr/lib/modules", "/usr/libexec/kubernetes/kubelet-plugins/volume/exec", "/var/cache",
-        "/var/lib/apt", "/var/lib/corbel", "/var/lib/dpkg", "/usr/local/share/ca-certificates", "/etc/cni/net.d",
-    ] + PersistentPaths.defaults
+    static let mountPoints =
+        [
+            "/boot/efi", "/dev", "/etc/kubernetes", "/home", "/mnt", "/opt/cni", "/proc", "/root", "/run", "/srv",
+            "/sys",
+            "/tmp", "/usr/lib/modules", "/usr/libexec/kubernetes/kubelet-plugins/volume/exec", "/var/cache",
+            "/var/lib/apt", "/var/lib/corbel", "/var/lib/dpkg", "/usr/local/share/ca-certificates", "/etc/cni/net.d",
+        ] + PersistentPaths.defaults
 }

@@ -67,7 +67,7 @@ def virtual_machine(lab: Lab, system: systems.System):
 
 def create_disk(lab: Lab, system: systems.System) -> Path:
     hub = {"url": lab.hub.url, "ca": lab.hub.ca.read_text(), "token": lab.hub.corbel("token", "create").strip()}
-    port = {"name": "eth0", "addresses": [f"{network.host_address(2)}/24"], "gateway": network.HUB_ADDRESS}
+    port = {"name": "eth0", "addresses": [f"{network.host_address(2)}/24"]}
     user_data = {
         "corbel": {"name": WORKER, "hub": hub, "site": {"interfaces": [port]}},
         "install": {"system": {"size": 1024}, "grub_options": {"extra_cmdline": "net.ifnames=0"}},

@@ -1,7 +1,7 @@
 # The profile of the lab's cluster. The packs `system` and `edge-k8s` are written by `corbel image`: see systems.py.
 #
 # The EdgeCluster needs `taints: []` in its control-plane pool. Without it, control-plane hosts run workloads only if
-# they join a cluster that has no workers. The hosts need a default route, or they cannot reach Service addresses.
+# they join a cluster that has no workers.
 apiVersion: corbel.dev/v1alpha1
 kind: ClusterProfile
 metadata:

@@ -228,6 +228,7 @@ struct ActionExecutor: Sendable {
         case .bootstrap(let state, let restore):
             let node = try await requiredSettings(state)
             if try await stages.join(node.stages) { return HostResult(needsReboot: true) }
+            try await FallbackRoute(address: configuration.address, effects: effects).addIfMissing()
             if node.requiresFIPS { try await confirmFIPSMode() }
             try await kubernetes.activate(imageOf: state)
             try await confirmVersion(node)

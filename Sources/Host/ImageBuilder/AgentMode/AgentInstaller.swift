@@ -11,7 +11,9 @@ public import PKI
 public struct AgentInstaller: Sendable {
     private static let data = "/var/lib/corbel"
     private static let units = ["corbel-boot.service", "corbel-images.service", "corbel-agent.service"]
-    private static let unusedScripts = ["init", "start-system", "persistent-paths", "restart-if-stuck"].map { "/usr/lib/corbel/\($0)" }
+    private static let unusedScripts = ["init", "start-system", "persistent-paths", "restart-if-stuck"].map {
+        "/usr/lib/corbel/\($0)"
+    }
     private static let own: [SystemFile] =
         SystemFiles.own.filter { !unusedScripts.contains($0.path) } + [
             SystemFile("/usr/lib/corbel/agent-mode", PackageResources.agent_mode, mode: 0o755),
@@ -204,6 +206,8 @@ public struct AgentInstaller: Sendable {
                 // The cause may be a setting that is not Corbel's.
                 do { try await systemctl(["restart", unit]) } catch { progress("warning: \(unit): \(error)") }
             }
+            // A machine may have another resolver.
+            try? await systemctl(["try-restart", "systemd-resolved.service"])
             try await systemctl(["start", "corbel-boot.service"])
             try await systemctl(["restart", "containerd.service"])
             try await systemctl(["start", "corbel-images.service"])

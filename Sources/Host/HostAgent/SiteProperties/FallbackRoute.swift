@@ -1,0 +1,52 @@
+import CorbelAPI
+import Effects
+
+/// The default route of a cluster member at a site that has no router.
+///
+/// The kernel looks for a route to a Service's address before kube-proxy translates it, and Flannel and K3s find their
+/// interface by the default route. This route leads nowhere, and any other default route takes precedence.
+struct FallbackRoute: Sendable {
+    private static let metric = String(Int32.max)
+
+    /// The node's address.
+    let address: String
+    let effects: HostEffects
+
+    /// Keeps the route while `isMember` holds, until it is cancelled. A link loses its routes when it is reconfigured.
+    func run(while isMember: () async throws -> Bool) async throws {
+        while true {
+            if try await isMissing(), try await isMember() { try await add() }
+            try await effects.time.sleep(for: .seconds(10))
+        }
+    }
+
+    func addIfMissing() async throws { if try await isMissing() { try await add() } }
+
+    private var isIPv6: Bool { address.contains(":") }
+
+    private func isMissing() async throws -> Bool {
+        let path = isIPv6 ? "/proc/net/ipv6_route" : "/proc/net/route"
+        guard try await effects.files.exists(path) else { return false }
+        let table = String(decoding: try await effects.files.read(path, limit: 8 << 20), as: UTF8.self)
+        return !Self.hasDefaultRoute(table, isIPv6: isIPv6)
+    }
+
+    /// Whether the kernel's table has a route to all addresses that leads to an interface (proc_pid_net(5)).
+    static func hasDefaultRoute(_ table: String, isIPv6: Bool) -> Bool {
+        table.split(separator: "\n").contains { line in
+            let columns = line.split(whereSeparator: \.isWhitespace)
+            guard columns.count >= 10 else { return false }
+            return isIPv6 ? columns[1] == "00" && columns[9] != "lo" : columns[7] == "00000000" && columns[0] != "*"
+        }
+    }
+
+    private func add() async throws {
+        let interfaces = NetworkInterfaces(effects: effects)
+        let holder = try await interfaces.query(["address", "show", "up", "to", address])?.first
+        guard let name = holder?["ifname"]?.stringValue, name != "lo" else { return }
+        // No machine chooses these addresses for itself (RFC 3927, 2.1; RFC 5453).
+        let gateway = isIPv6 ? ["fe80::fdff:ffff:ffff:ff80"] : ["169.254.0.254", "onlink"]
+        try await interfaces.run(
+            ["route", "replace", "default", "via"] + gateway + ["dev", name, "src", address, "metric", Self.metric])
+    }
+}
