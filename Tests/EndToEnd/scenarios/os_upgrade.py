@@ -2,7 +2,12 @@
 
 import time
 
+import checks
+from host_files import StorageFiles
 from lab import systems
+from lab.api import field
+from lab.hub import documents
+from lab.lab import CLUSTER, control_plane
 from scenario import NEXT_SYSTEM, Scenario
 from scenarios.provision import check_cluster
 
@@ -10,10 +15,19 @@ SYSTEMS = [NEXT_SYSTEM]
 
 
 def run(test: Scenario):
-    hosts = test.provision()
+    hosts = test.start_hosts(3)
+    files = StorageFiles(hosts)
+    hosts[0].path("/etc/forgotten.conf").touch()
+    test.create_cluster([control_plane(hosts)])
     check_cluster(test, hosts)
     system = systems.system(**NEXT_SYSTEM)
-    update = test.propose(test.lab.system_change(system))
+    change = test.lab.system_change(system)
+    test.expect("host-1 reports its changed files", lambda: (
+        bool(field(checks.edge_host(test, hosts[0]), "status", "inventory", "discardedFiles")), ""))
+    shown = test.lab.hub.attempt("plan", CLUSTER, "-f", "-", input=documents(change)).stdout
+    discarded = [line.partition("changed on ")[2] for line in shown.splitlines() if "discards" in line]
+    test.check("the plan lists the one file that is lost", discarded == ["host-1 in /etc/forgotten.conf"], discarded)
+    update = test.propose(change)
     plan = update["spec"]["plan"]
     test.check(
         "the plan is a repave of every host, without downtime",
@@ -25,4 +39,5 @@ def run(test: Scenario):
         test.expect_green()
     test.expect_system(hosts, system, "B")
     test.check_rebooted_in_turn(hosts, since=start)
+    files.check(test)
     test.report_forecast(update)
