@@ -39,7 +39,7 @@ FINDINGS = {
     "degraded": ("Yellow", "ResourceThreshold", "ResourceUsage", "{}-3 uses more than 90 % of its disk"),
     "failing": ("Red", "CrashLoopBackOff", "PodStatus", "the pod default/till-6d9f7-x2k4q on {}-2 keeps crashing"),
 }
-CHECKS = ["NodeHeartbeat", "PodStatus", "ProfileDrift", "Datastore", "ResourceUsage"]
+CHECKS = ["NodeHeartbeat", "PodStatus", "ProfileDrift", "Datastore", "ResourceUsage", "ClockSkew"]
 # The phases of a host's task, and the second at which each starts.
 STEPS = {"Downloading": 0, "Writing": 70, "Prepared": 115, "Rebooting": 165, "Validating": 235, "Done": 280}
 

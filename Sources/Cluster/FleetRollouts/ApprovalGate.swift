@@ -80,8 +80,8 @@ extension EdgeCluster {
 
     /// The worst problem in ``gatingHealth``; `nil` if there is none.
     var healthProblem: String? {
-        // Some hosts are always busy, and the next update supersedes a halted one.
-        let tolerated: [HealthStatus.Reason?] = [.resourceThreshold, .updateHalted]
+        // Some hosts are always busy, the next update supersedes a halted one, and the wrong clock may be the hub's.
+        let tolerated: [HealthStatus.Reason?] = [.resourceThreshold, .updateHalted, .clockSkew]
         let health = gatingHealth
         let level = health.level
         let fallback = "its health is \(level.rawValue)"

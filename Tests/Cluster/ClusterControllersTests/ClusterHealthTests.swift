@@ -32,6 +32,23 @@ import Testing
     }
 
     @Test(
+        "A host's report of its clock decides the check ClockSkew",
+        arguments: [
+            (["unverified": false], nil), (["unverified": true], "was implausible at a boot"),
+            (["hubOffsetSeconds": -10_790], "about 3 hours behind the hub's"),
+            (["siteOffsetSeconds": 5], "about 5 seconds ahead of the control plane's"),
+        ] as [(JSONValue, String?)])
+    func checksClocks(clock: JSONValue, problem: String?) {
+        var world = TestWorld.running()
+        world.site.change(HostMachine.self, "edge-b") { $0.clock = ClockStatus(json: clock) }
+        world.step()
+        let cluster = world.clusterAtSite
+        let check = cluster.healthChecks.first { $0.name == .clockSkew }
+        #expect(check?.level == (problem == nil ? .green : .yellow))
+        if let problem { #expect(cluster.json.encodedText.contains(problem)) }
+    }
+
+    @Test(
         "A restore drill that has failed or is overdue is a finding, unless drills are off",
         arguments: [
             (6, false, 10_080, []), (8, false, 10_080, ["RestoreDrillOverdue"]),

@@ -25,13 +25,14 @@ struct ClusterHealth {
             hosts.flatMap { Self.resources($0, policy) },
             Self.pods(scope), layers.flatMap(Self.layer), Self.updates(scope), Self.certificates(scope),
             hosts.compactMap(Self.stages), Self.endpoint(scope), snapshots,
-            scope.edgeCluster?.drillFindings(now: now) ?? [],
+            scope.edgeCluster?.drillFindings(now: now) ?? [], hosts.compactMap(\.clockFinding),
         ]
         findings = groups.joined().sorted { Self.sortKey($0) < Self.sortKey($1) }
         hasSubject = [
             .nodeHeartbeat: true, .podStatus: scope.hasWorkloadAPI, .profileDrift: !layers.isEmpty,
             .datastore: hosts.contains { $0.datastoreMember != nil },
             .resourceUsage: hosts.contains { $0.has(\.resources) },
+            .clockSkew: hosts.contains { $0.clock != nil },
         ]
     }
 

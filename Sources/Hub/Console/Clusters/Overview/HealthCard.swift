@@ -80,6 +80,7 @@ extension HealthCheck.Name {
         case .profileDrift: "Profile drift"
         case .datastore: "etcd health"
         case .resourceUsage: "Resource utilization"
+        case .clockSkew: "Clock skew"
         }
     }
 
@@ -91,6 +92,7 @@ extension HealthCheck.Name {
         case .profileDrift: "The cluster matches its profiles"
         case .datastore: "Every member is healthy"
         case .resourceUsage: "No host is short of CPU, memory or disk"
+        case .clockSkew: "No host reports a wrong clock"
         }
     }
 }

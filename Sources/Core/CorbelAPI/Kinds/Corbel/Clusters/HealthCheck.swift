@@ -18,6 +18,7 @@ public struct HealthCheck: NestedObject {
         case profileDrift = "ProfileDrift"
         case datastore = "Datastore"
         case resourceUsage = "ResourceUsage"
+        case clockSkew = "ClockSkew"
     }
 }
 
@@ -32,6 +33,7 @@ extension HealthStatus.Reason {
         case .quorumLost, .datastoreMemberUnhealthy: .datastore
         case .snapshotOverdue, .restoreDrillFailed, .restoreDrillOverdue: .datastore
         case .resourceThreshold: .resourceUsage
+        case .clockSkew, .clockUnverified: .clockSkew
         case .kubernetesDown, .restored, .stageFailed, .dnsUpdateFailed, .certificateExpires, .certificateExpired,
             .updateHalted, .more:
             nil

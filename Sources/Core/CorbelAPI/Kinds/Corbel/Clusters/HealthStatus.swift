@@ -71,6 +71,10 @@ public struct HealthStatus: NestedObject {
         case dnsUpdateFailed = "DNSUpdateFailed"
         /// A host is short of CPU, memory or disk space.
         case resourceThreshold = "ResourceThreshold"
+        /// A host's clock differs from that of the hub or of the control plane.
+        case clockSkew = "ClockSkew"
+        /// A host has booted with an implausible clock, and has found no source of the time.
+        case clockUnverified = "ClockUnverified"
         /// The datastore has no quorum.
         case quorumLost = "QuorumLost"
         /// A member of the datastore is unhealthy.

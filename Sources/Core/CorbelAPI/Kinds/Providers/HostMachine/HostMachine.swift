@@ -43,6 +43,8 @@ public struct HostMachine: TypedResource, JSONView {
         public let resources = Field<ResourceUsage>(
             "status.resources", "The usage of the host over the last five minutes, in steps of ten per cent.",
             .omitEmpty)
+        public let clock = Field<ClockStatus?>(
+            "status.clock", "How the host's clock compares with those of the hub and the control plane.", .extensible)
         public let content = Field<ContentStatus?>(
             "status.content", "What a control-plane host keeps for its site.", .extensible)
         public let updateHold = Field<UpdateHold?>(
