@@ -15,7 +15,7 @@ public struct CertificateAuthority: Sendable {
     public let info: CertificateInfo
     /// The certificate that clients trust.
     public let certificate: PEM
-    private let key: Certificate.PrivateKey
+    let key: Certificate.PrivateKey
 
     /// Creates a CA from its stored certificate and key.
     ///

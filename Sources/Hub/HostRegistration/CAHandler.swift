@@ -5,15 +5,17 @@ import HubSync
 public import PKI
 
 /// Gives anybody {"ca", "time"}: the CA of the hub's own certificate, and the hub's clock. A host that is being paired
-/// compares the CA with a fingerprint that a person has entered.
+/// compares the CA with a fingerprint that a person has entered. With `?nonce=`, the response is also a `SignedTime`.
 public struct CAHandler: RequestHandler {
     public static let path: String = HubMessage.caPath
 
-    private let ca: PEM
+    private let ca: CertificateAuthority
+    private let revisionSigner: Signer
     private let time: any TimeSource
 
-    public init(ca: PEM, time: any TimeSource) {
+    public init(ca: CertificateAuthority, revisionSigner: Signer, time: any TimeSource) {
         self.ca = ca
+        self.revisionSigner = revisionSigner
         self.time = time
     }
 
@@ -21,7 +23,15 @@ public struct CAHandler: RequestHandler {
         guard request.method == "GET", request.path == Self.path else {
             return .failure(StatusError(.notFound, "the hub's CA is at GET \(Self.path)"))
         }
-        let json: JSONValue = ["ca": .string(ca.text), "time": .string(time.now.rfc3339)]
+        var json: JSONValue = ["time": .string(time.now.rfc3339)]
+        if let nonce = request.parameter("nonce") {
+            do {
+                json = try SignedTime.statement(of: time.now, nonce: nonce, ca: ca, revisionSigner: revisionSigner)
+            } catch {
+                return .failure(error)
+            }
+        }
+        json["ca"] = .string(ca.certificate.text)
         return .document(.init(body: json.encoded))
     }
 }

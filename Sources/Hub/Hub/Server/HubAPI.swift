@@ -84,7 +84,7 @@ struct HubAPI: Sendable {
         let snapshots = SnapshotHandler(client: client, registry: hub.registry, budget: hub.hostBudget, time: time)
         return [
             RegistrationHandler.pathPrefix: registration,
-            CAHandler.path: CAHandler(ca: hub.keys.ca.certificate, time: time),
+            CAHandler.path: CAHandler(ca: hub.keys.ca, revisionSigner: hub.keys.revisionSigner, time: time),
             HubSnapshots.pathPrefix: OpenRequestLimitHandler(snapshots, limit: { _ in 4 }),
             PivotHandler.pathPrefix: OpenRequestLimitHandler(pivot, limit: { _ in 2 }),
         ]
