@@ -212,6 +212,7 @@ let package = Package(
             resources: [
                 .embedInCode("Assets/agent-mode"), .embedInCode("Assets/agent-mode.conf"),
                 .embedInCode("Assets/corbel-boot.service"), .embedInCode("Assets/corbel-site.service"),
+                .embedInCode("Assets/corbel-chronyd.service"),
                 .embedInCode("Assets/cis-modprobe.conf"), .embedInCode("Assets/cis-sshd.conf"),
                 .embedInCode("Assets/cis-sysctl.conf"), .embedInCode("Assets/fips-sshd.conf"),
                 .embedInCode("Assets/container-scope.conf"), .embedInCode("Assets/containerd-config.toml"),

@@ -10,9 +10,9 @@ spec:
   variables:
     - name: timeServer
       displayName: Time server
-      description: Where hosts get the time from.
-      default: pool.ntp.org
-      regex: ^[A-Za-z0-9.:-]+$
+      description: The site's NTP server, if it has one and DHCP does not name it.
+      default: ''
+      regex: ^[A-Za-z0-9.:-]*$
     - name: maxPods
       displayName: Pods of a host
       description: How many pods a host may run.

@@ -44,8 +44,10 @@ public struct Agent: Sendable {
     /// Runs what needs no hub at once, and the rest when the host has registered.
     private func start(_ isStarted: Signal, until shutdown: Signal) async throws {
         let hub = HubLink(configuration, effects: effects, logger: logger)
+        let clock = try await ClockKeeper(configuration, effects: effects, hub: hub, logger: logger)
         let host = AgentHost(
-            configuration: configuration, effects: effects, hub: hub, localHub: localManagement, logger: logger)
+            configuration: configuration, effects: effects, hub: hub, clock: clock, localHub: localManagement,
+            logger: logger)
         if try await HostReset(host: host).performIfRequested(removingKubernetes: { try await leaveCluster(host) }) {
             logger.notice("rebooting after a reset")
             try await effects.power.reboot()
@@ -55,8 +57,12 @@ public struct Agent: Sendable {
         logger.notice("booted", metadata: ["slot": "\(facts.booted.rawValue)"])
         try await runTogether([
             host.run,
-            runLocalHub,
             {
+                try await clock.waitWhileImprobable()
+                try await runLocalHub()
+            },
+            {
+                try await clock.waitWhileImprobable()
                 let services = try await register(host)
                 isStarted.send()
                 try await services.run(from: facts, until: shutdown)
@@ -95,6 +101,9 @@ public struct Agent: Sendable {
         var services = makeServices(host, registration)
         services.localManagement = localManagement
         await host.attach(services.link, power: services.effects.power)
+        await host.clock.attach(services.link) { [access = services.access] in
+            await access.memberAddresses(in: registration.namespace)
+        }
         return services
     }
 

@@ -40,6 +40,10 @@ enum SystemFiles {
         SystemFile("/usr/lib/systemd/system/corbel-hub-store.service", PackageResources.corbel_hub_store_service),
     ]
 
+    /// The unit of an OS image that has chrony.
+    static let chronyUnit = SystemFile(
+        "/usr/lib/systemd/system/corbel-chronyd.service", PackageResources.corbel_chronyd_service)
+
     /// The settings of other programs.
     static let settings = [
         SystemFile("/etc/containerd/certs.d/_default/hosts.toml", PackageResources.containerd_hosts_toml),

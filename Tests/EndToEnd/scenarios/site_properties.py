@@ -103,9 +103,9 @@ def expect_condition(test: Scenario, host: Host, reason: str):
 def check_settings(test: Scenario, host: Host, ca: str):
     servers = host.run("resolvectl", "dns")
     test.check("systemd-resolved has the DNS server", "192.0.2.53" in servers, servers)
-    # systemd-timesyncd does not run in a container.
-    test.check("systemd-timesyncd is configured with the time server",
-               "NTP=192.0.2.123" in host.run("systemd-analyze", "cat-config", "systemd/timesyncd.conf"))
+    # chronyd does not run in a container.
+    test.expect("chrony is configured with the time server",
+                lambda: ("server 192.0.2.123 " in host.run("cat", "/run/chrony-dhcp/corbel.conf"), ""), TRIAL)
     test.check("the system trusts the CA", ca in host.run("cat", "/etc/ssl/certs/ca-certificates.crt"))
     for service in ["containerd", "kubelet"]:
         def has_proxy():

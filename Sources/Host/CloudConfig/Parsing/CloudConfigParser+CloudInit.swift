@@ -122,8 +122,8 @@ extension CloudConfigParser {
 
     private mutating func ntp(_ field: FieldReader) -> [StageAction] {
         checkKeys(of: field, ["enabled", "servers", "pools", "ntp_client"])
-        if let client = field.child("ntp_client"), client.json != "auto", client.json != "systemd-timesyncd" {
-            warn(client, "has no effect: hosts use systemd-timesyncd")
+        if let client = field.child("ntp_client"), client.json != "auto", client.json != "chrony" {
+            warn(client, "has no effect: a host uses chrony if its OS image has it, and otherwise systemd-timesyncd")
         }
         let servers = lines(field.child("servers")) + lines(field.child("pools"))
         guard field.flag("enabled", &errors) ?? true, !servers.isEmpty else { return [] }

@@ -68,7 +68,7 @@ extension CloudConfigParser {
         case "users": field.fields(&errors).flatMap { user($0.value, named: $0.key) }
         case "authorized_keys": field.fields(&errors).flatMap { keys($0.value, for: $0.key) }
         case "modules": modules(field)
-        case "timesyncd": Self.timesyncd(field.path, settings(field))
+        case "timesyncd": timesyncd(field)
         case "systemctl": systemctl(field)
         case "environment": environment(field, file: step.child("environment_file"))
         case "systemd_firstboot": firstBoot(field)

@@ -55,7 +55,15 @@ extension CloudConfigParser {
         }
     }
 
-    /// Returns the actions that write the section `[Time]` of timesyncd.conf(5).
+    mutating func timesyncd(_ field: FieldReader) -> [StageAction] {
+        let entries = settings(field)
+        for (key, _) in entries where key != "NTP" && key != "FallbackNTP" {
+            warn(field.child(key) ?? field, "has no effect on a host with chrony, which gets only NTP and FallbackNTP")
+        }
+        return Self.timesyncd(field.path, entries)
+    }
+
+    /// Returns the actions that write the section `[Time]` of timesyncd.conf(5). chrony gets the same servers.
     static func timesyncd(_ field: String, _ settings: [(key: String, value: String)]) -> [StageAction] {
         let text = StageText(lines: ["[Time]"] + settings.map { "\($0.key)=\($0.value)" })
         return [

@@ -47,6 +47,8 @@ actor HubLink {
     private var closedConnections = 0
     /// The site's proxy and CAs, which apply only to the hub, not to the site's own servers.
     private var site = SiteProperties()
+    /// The hub's time in its response to the last heartbeat.
+    private(set) var heartbeatTime: HubTime?
 
     init(_ configuration: AgentConfiguration, effects: HostEffects, logger: Logger) {
         self.init(
@@ -164,6 +166,16 @@ actor HubLink {
         try await RecoverableFile(configuration.caFile, files: files).read(limit: 64 << 10, logger: logger) {
             _ = try CertificateInfo.roots(in: PEM(bytes: $0))
         }
+    }
+
+    /// Requests the hub's time in a way that works with any clock. The connection is not verified, so it carries no
+    /// credentials and no other request.
+    func signedTime(effects: HostEffects) async throws -> HubTime {
+        var identity = routed(ClientIdentity(), by: site)
+        (identity.verifiesServer, identity.sharesConnections, identity.retriesConnections) = (false, false, false)
+        return try await HubTime(
+            signedBy: CertificateInfo.roots(in: PEM(bytes: caBundle())), or: knownRevisionKey(), from: url,
+            through: routedClient(identity), effects: effects)
     }
 
     func token() async throws -> String? {
@@ -428,6 +440,7 @@ actor HubLink {
         let request = HTTPRequest("POST", url + HubMessage.heartbeatPath, timeout: timeout)
         let response = try await client.send(request, limit: 1 << 16)
         guard (200..<300).contains(response.status) else { throw response.error(from: request.url) }
+        heartbeatTime = HubTime(dateOf: response, uptime: time.uptime)
     }
 
     /// Finds out from the failure of a session whether the host needs a new certificate.

@@ -227,7 +227,7 @@ final class PlacementFollower: Sendable {
         let url = LocalHubLayout.url(ofHubAt: code.address)
         let check = ConnectivityCheck(url: url, site: SiteProperties(), effects: hub.effects)
         do {
-            return try await check.ca(matching: code.fingerprint)
+            return try await check.ca(matching: code.fingerprint, setsClock: !registered.isSent)
         } catch is FormError {
             throw StatusError(.invalid, "code: the server at \(code.address) has not issued it; copy it again")
         }

@@ -9,10 +9,7 @@ extension AgentHost {
         switch change {
         case .tryProperties(let properties): try await startTrial(of: properties)
         case .endTrial(let keeps): try await endTrial(keeps: keeps)
-        case .setClock(let time):
-            try await effects.commands.output(of: "date", ["--utc", "--set=\(time.rfc3339)"])
-            // Not every machine has a hardware clock.
-            _ = try? await effects.commands.run(Command("hwclock", ["--systohc", "--utc"]))
+        case .setClock(let time): try await clock.set(time)
         case .pair(let pairing): try await pair(pairing)
         case .hold(let hold): try await save(hold)
         case .reboot(let isForced):
@@ -75,7 +72,7 @@ extension AgentHost {
     }
 
     private func pair(_ pairing: HubPairing) async throws {
-        let ca = try await check(of: pairing.url).ca(matching: pairing.fingerprint)
+        let ca = try await check(of: pairing.url).ca(matching: pairing.fingerprint, setsClock: status().canPair)
         guard await status().canPair else {
             throw StatusError(.conflict, "The host has registered with a hub, or is managed locally.")
         }

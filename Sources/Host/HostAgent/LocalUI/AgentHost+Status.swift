@@ -8,7 +8,7 @@ import WebUI
 
 /// What the local UI reads.
 extension AgentHost {
-    private static let systemUnits = ["systemd-networkd", "systemd-resolved", "systemd-timesyncd"]
+    private static let systemUnits = ["systemd-networkd", "systemd-resolved", ChronyConfiguration.unit]
 
     private var accounts: SystemAccounts { SystemAccounts(commands: effects.commands, time: effects.time) }
 

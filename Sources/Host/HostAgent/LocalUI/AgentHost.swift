@@ -4,7 +4,7 @@ import HostStateMachine
 import LocalUI
 import Logging
 
-/// The parts of the agent that need no registration: the local UI, the screen and the site properties.
+/// The parts of the agent that need no registration: the local UI, the screen, the clock and the site properties.
 struct AgentHost: LocalHost {
     /// How long a browser gets to load its next page, before a change that may end its connection.
     static let responseTime = Duration.seconds(2)
@@ -32,6 +32,7 @@ struct AgentHost: LocalHost {
     let configuration: AgentConfiguration
     let effects: HostEffects
     let hub: HubLink
+    let clock: ClockKeeper
     let localHub: (any LocalHubControl)?
     let logger: Logger
     let state = Observed(State())
@@ -91,6 +92,7 @@ struct AgentHost: LocalHost {
             { try await keepRunning("local UI", time: effects.time, logger: logger, serve) },
             { try await keepRunning("screen", time: effects.time, logger: logger, showScreen) },
             { try await keepRunning("site properties", time: effects.time, logger: logger, keeper.run) },
+            { try await keepRunning("clock", time: effects.time, logger: logger, clock.run) },
             { try await keepRunning("restarts", time: effects.time, logger: logger, restartOnRequest) },
         ])
     }

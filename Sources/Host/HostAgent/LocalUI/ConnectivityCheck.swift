@@ -29,8 +29,9 @@ struct ConnectivityCheck: Sendable {
     func steps(trusting ca: [UInt8]?) async throws -> [LocalStatus.Line] {
         let passed = ["DNS", connectionStep, "Clock", "TLS"].map { LocalStatus.Line($0, DisplayStatus(.success, "OK")) }
         do {
-            let offered = try await offeredCA()
-            try await checkTLS(trusting: ca ?? Array(offered.utf8))
+            let offered = try await offer()
+            if let failure = clockFailure(hubTime: offered.time) { throw failure }
+            try await checkTLS(trusting: ca ?? Array(offered.ca.utf8))
             return passed
         } catch let failure as Failure {
             let last = LocalStatus.Line(failure.step, DisplayStatus(.danger, "Failed", detail: failure.message))
@@ -39,18 +40,29 @@ struct ConnectivityCheck: Sendable {
     }
 
     /// Returns the hub's CA in PEM format, if it has this fingerprint and all steps pass.
-    func ca(matching fingerprint: PairingCode) async throws -> String {
+    ///
+    /// - Parameter setsClock: Whether a wrong clock is set to the time that this CA signs.
+    func ca(matching fingerprint: PairingCode, setsClock: Bool = false) async throws -> String {
+        let (text, time) = try await offer()
         // Only that one certificate: an attacker could append another.
-        let offered = SiteProperties.certificates(in: try await offeredCA()) ?? []
+        let offered = SiteProperties.certificates(in: text) ?? []
         guard let ca = offered.first, fingerprint.matches(try CertificateInfo(pem: PEM(text: ca)).fingerprint) else {
             throw FormError("The CA of \(url) has another fingerprint. Check it, and the URL.", field: "fingerprint")
+        }
+        if let failure = clockFailure(hubTime: time) {
+            guard setsClock else { throw failure }
+            let signed = try? await HubTime(
+                signedBy: [CertificateInfo(pem: PEM(text: ca))], from: url, through: client(as: unverified),
+                effects: effects)
+            guard let signed else { throw failure }
+            try await TimeService(effects: effects).set(signed.now(by: effects.time))
         }
         try await checkTLS(trusting: Array(ca.utf8))
         return ca
     }
 
-    /// Takes all steps but the last. Nothing in the response can be trusted.
-    private func offeredCA() async throws -> String {
+    /// Takes the steps up to the connection. Nothing in the response can be trusted.
+    private func offer() async throws -> (ca: String, time: Timestamp) {
         try await resolve(proxy?.host ?? server)
         let response = try await connect()
         let json = try? JSONValue(parsing: response.body)
@@ -58,12 +70,14 @@ struct ConnectivityCheck: Sendable {
             let message = "\(url) responds with status \(response.status), but not like a hub. Check the URL."
             throw Failure(step: connectionStep, message: message)
         }
+        return (ca, time)
+    }
+
+    private func clockFailure(hubTime time: Timestamp) -> Failure? {
         let now = effects.time.now
-        guard max(now - time, time - now) <= CertificateAuthority.backdating else {
-            let message = "This host has \(now), and the hub \(time). Set a time server, or the clock."
-            throw Failure(step: "Clock", message: message)
-        }
-        return ca
+        guard max(now - time, time - now) > CertificateAuthority.backdating else { return nil }
+        let message = "This host has \(now), and the hub \(time). Set a time server, or the clock."
+        return Failure(step: "Clock", message: message)
     }
 
     private func resolve(_ name: String) async throws {
@@ -73,11 +87,15 @@ struct ConnectivityCheck: Sendable {
         throw Failure(step: "DNS", message: "\(name) has no address. Check the name, and the DNS servers.")
     }
 
-    private func connect() async throws -> HTTPResponse {
+    private var unverified: ClientIdentity {
         var identity = ClientIdentity()
         identity.verifiesServer = false
+        return identity
+    }
+
+    private func connect() async throws -> HTTPResponse {
         do {
-            return try await request(as: identity)
+            return try await request(as: unverified)
         } catch let error as StatusError {
             if case .tls(let reason)? = error.connectionFailure {
                 throw Failure(step: connectionStep, message: "\(url) does not speak TLS: \(reason). Check its port.")
@@ -98,10 +116,14 @@ struct ConnectivityCheck: Sendable {
     }
 
     private func request(as identity: ClientIdentity) async throws -> HTTPResponse {
+        let request = HTTPRequest("GET", url + HubMessage.caPath, timeout: .seconds(10))
+        return try await client(as: identity).send(request, limit: 64 << 10)
+    }
+
+    private func client(as identity: ClientIdentity) throws -> any HTTPClient {
         var routed = identity.routed(to: server, by: site)
         routed.sharesConnections = false
         routed.retriesConnections = false
-        let request = HTTPRequest("GET", url + HubMessage.caPath, timeout: .seconds(10))
-        return try await effects.httpClient(routed).send(request, limit: 64 << 10)
+        return try effects.httpClient(routed)
     }
 }

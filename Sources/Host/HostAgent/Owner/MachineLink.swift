@@ -49,6 +49,7 @@ actor MachineLink {
     private var resources = ResourceUsage()
     /// What the host keeps for its site; `nil` until it is known, and on a worker.
     private var content: ContentStatus?
+    private var clock: ClockStatus?
     private var lastUpdateHold: UpdateHold?
     /// Whether reports are held back during a pivot: the objects that it moves must not change meanwhile.
     private(set) var isHeld = false
@@ -178,6 +179,11 @@ actor MachineLink {
         changeContinuation.yield()
     }
 
+    func record(_ clock: ClockStatus) {
+        self.clock = clock
+        changeContinuation.yield()
+    }
+
     func record(_ content: ContentStatus) {
         self.content = content
         changeContinuation.yield()
@@ -244,6 +250,7 @@ actor MachineLink {
         if let memory = resources.memory { updated.resources.memory = memory }
         if let disk = resources.disk { updated.resources.disk = disk }
         if let content, updated.role == .controlPlane { updated.content = content }
+        if let clock { updated.clock = clock }
         report?.write(into: &updated)
         guard updated != before else { return }
         do {

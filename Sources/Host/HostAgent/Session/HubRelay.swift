@@ -1,7 +1,6 @@
 import CorbelAPI
 import Effects
 import HostStateMachine
-import ResourceClient
 
 /// Lets the control-plane hosts of a site reach the hub through any of its hosts, so that a leader without a route of
 /// its own does not cut the site off.
@@ -34,20 +33,8 @@ struct HubRelay: Sendable {
     func neighbours() async -> [String] {
         guard await access.directory.hasAPIServer() else { return [] }
         // While the site's API servers are down, only their hosts are known.
-        let members = ((try? await machines()) ?? []).flatMap { $0.addresses }.map { $0.address }
-            .filter { IPAddress($0) != nil }
+        let members = await access.memberAddresses(in: namespace)
         return await Set(members + access.directory.otherServers().map(\.host)).subtracting([address]).sorted()
-    }
-
-    private func machines() async throws -> [HostMachine] {
-        guard let site = try await access.administrator() else { return [] }
-        return try await firstResult(of: [
-            { try await site.list(HostMachine.self, namespace: namespace) },
-            {
-                try await access.effects.time.sleep(for: .seconds(3))
-                return []
-            },
-        ])
     }
 }
 

@@ -74,6 +74,19 @@ struct SiteAccess: Sendable {
         try await client([effects.files.nodeLayout().adminKubeconfig])
     }
 
+    /// Returns the IP addresses of the cluster's hosts; none on a worker, and while no API server responds.
+    func memberAddresses(in namespace: String) async -> [String] {
+        guard let site = try? await administrator() else { return [] }
+        let machines: [HostMachine]? = try? await firstResult(of: [
+            { try await site.list(HostMachine.self, namespace: namespace) },
+            {
+                try await effects.time.sleep(for: .seconds(3))
+                return []
+            },
+        ])
+        return (machines ?? []).flatMap { $0.addresses }.map { $0.address }.filter { IPAddress($0) != nil }
+    }
+
     /// Returns the name of the user as whom ``administrator()`` acts.
     func administratorName() async throws -> String {
         try await CertificateInfo(pem: PEM(bytes: administratorCertificate())).subject.commonName

@@ -10,7 +10,7 @@ public struct SiteFiles: Sendable, Hashable {
     public let network: [HostFile]
     /// The file of systemd-resolved.
     public let resolver: HostFile?
-    /// The file of systemd-timesyncd.
+    /// The time servers, for ``ChronyConfiguration`` or, on a host without chrony, for systemd-timesyncd.
     public let time: HostFile?
     /// The environment of containerd and kubelet. Only root can read it, since it may contain a password.
     public let proxy: HostFile?

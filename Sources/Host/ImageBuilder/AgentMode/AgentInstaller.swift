@@ -123,6 +123,10 @@ public struct AgentInstaller: Sendable {
         if try await tree.tools.commands.run(Command("grep", ["-q", "^/", "/proc/swaps"])).isSuccess {
             progress("warning: kubelet does not start with swap: turn it off, or set failSwapOn to false")
         }
+        let clock = Command("timedatectl", ["show", "--value", "--property=NTPSynchronized"])
+        if (try? await tree.tools.commands.run(clock))?.output == Array("no\n".utf8) {
+            progress("warning: the clock is not synchronized: give this machine's time service a server")
+        }
     }
 
     /// Refuses a machine with a hub, a Corbel system or Kubernetes, and a path with files that a removal would delete.

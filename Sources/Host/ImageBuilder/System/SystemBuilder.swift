@@ -56,6 +56,10 @@ public struct SystemBuilder: Sendable {
             if !contents.hasContainerd {
                 writer.progress("warning: the image has no containerd, so its hosts cannot join a cluster")
             }
+            if try await !tree.hasProgram("chronyd") {
+                writer.progress(
+                    "warning: the image has no chrony, so its hosts need a time server to agree on the time")
+            }
             writer.progress("adding the agent and its services")
             let setup = SystemSetup(tree: tree, contents: contents)
             let kubernetes = try await setup.apply(agent: agent, version: writer.header.version)

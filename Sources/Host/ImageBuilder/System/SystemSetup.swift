@@ -40,6 +40,7 @@ struct SystemSetup {
         try await install(agent, as: Self.agentPath, testing: ["version"])
         try await moveNetworkPlugins()
         try await setUpUnits()
+        if try await tree.hasProgram("chronyd") { try await setUpChrony() }
         try await SystemHardening(tree: tree).apply()
         try await removeIdentity()
         try await record(version: version)
@@ -92,6 +93,15 @@ struct SystemSetup {
         for unit in present.sorted() where Self.isMasked(unit) {
             // `systemctl mask` refuses a unit that is in this directory itself.
             try await tree.link("/etc/systemd/system/\(unit)", to: "/dev/null")
+        }
+    }
+
+    /// Replaces the image's time services with a chronyd that the agent configures.
+    private func setUpChrony() async throws {
+        try await tree.write(SystemFiles.chronyUnit)
+        // Also if the image lacks them: a host refuses time servers if systemd does not know the last of these.
+        for unit in ["chrony", "chronyd", "chrony-wait", "systemd-timesyncd"] {
+            try await tree.link("/etc/systemd/system/\(unit).service", to: "/dev/null")
         }
     }
 

@@ -128,7 +128,9 @@ enum NetworkPages {
     }
 
     private static func clockPage(_ context: LocalContext) async throws -> LocalResponse {
-        let hint = "A time server overrides it. With a wrong time, certificates are invalid and Kubernetes stops."
+        let hint =
+            "A time server overrides it, and so does the control-plane host with the lowest address. "
+            + "With a wrong time, certificates are invalid and Kubernetes stops."
         let field = context.form.text("time", "Time in UTC", value: context.now.rfc3339, hint: hint, isRequired: true)
         return .page("Set the clock") {
             context.form.html(submit: "Set the clock", cancel: path) { HTML.card { field } }
