@@ -57,12 +57,20 @@ class Machine:
         self.stick: Path | None = None
         # For TCP ports of the guest, the ports on this machine's loopback interface that lead to them.
         self.ports: dict[int, int] = {}
+        # What the hardware clock shows at each start, such as 2001-01-01T00:00:00.
+        self.clock = "utc"
+        # A cable from a second network card to another machine: the UDP ports of its own end and of the other.
+        self.cable: tuple[int, int] | None = None
         self._shell = f"corbel-{os.getpid()}-{directory.name}"
         self._lock = threading.Lock()
         self._is_on = False
         self._process = None
         self._tpm = None
         self._thread = None
+
+    @property
+    def cable_mac(self) -> str:
+        return "52:54:00:00:" + self.cable[0].to_bytes(2).hex(":")
 
     def power_on(self):
         self._is_on = True
@@ -174,6 +182,11 @@ class Machine:
             -netdev user,id=net,ipv6=off{forwards} -device virtio-net-pci,netdev=net,romfile= -serial stdio
             -chardev socket,id=shell,path={self._shell},abstract=on,server=on,wait=off -serial chardev:shell
         """.split()
+        words += ["-rtc", f"base={self.clock}"]
+        if self.cable:
+            own, other = self.cable
+            words += ["-netdev", f"socket,id=cable,localaddr=127.0.0.1:{own},udp=127.0.0.1:{other}",
+                      "-device", f"virtio-net-pci,netdev=cable,romfile=,mac={self.cable_mac}"]
         words += ["-device", "i6300esb"] if self.has_watchdog else ["-no-reboot"]
         if self.has_secure_boot:
             # This firmware protects its variables with System Management Mode, which needs q35.

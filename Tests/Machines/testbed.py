@@ -22,6 +22,8 @@ from machine import STEP_SECONDS, Machine, create_disk
 
 # The address at which QEMU's guests reach the loopback interface of their host.
 HUB_ADDRESS = "10.0.2.2"
+# It never responds, and keeps hosts from using Debian's public servers.
+DEAD_TIME_SERVER = "127.0.0.123"
 DISK_SIZE = 4 << 30
 MIB = 1 << 20
 
@@ -53,9 +55,11 @@ class Site:
         return result.result()
 
     @contextlib.contextmanager
-    def machine(self, name: str) -> Iterator[Machine]:
-        """Waits for room for a machine. An error is given the end of its console."""
-        with self._room:
+    def machine(self, name: str, is_second: bool = False) -> Iterator[Machine]:
+        """Waits for room for a machine. An error is given the end of its console.
+
+        A test's second machine does not wait, since its first may have taken the only room."""
+        with contextlib.nullcontext() if is_second else self._room:
             machine = Machine(self.directory / name)
             try:
                 yield machine
@@ -66,14 +70,16 @@ class Site:
                 machine.power_off()
 
     @contextlib.contextmanager
-    def host(self, name: str, is_installed: bool = True, disk_size: int = DISK_SIZE) -> Iterator["Host"]:
+    def host(self, name: str, is_installed: bool = True, disk_size: int = DISK_SIZE,
+             is_second: bool = False) -> Iterator["Host"]:
         """Provides a machine that is off, with its site's user data in a CD drive. Its disk is a clone, or empty."""
-        with self.machine(name) as machine, Link(self.hub.port) as link:
+        with self.machine(name, is_second) as machine, Link(self.hub.port) as link:
             base = self.disk() if is_installed else None
             machine.disks = [create_disk(machine.directory / "disk.qcow2", disk_size, base)]
             settings = {"url": f"https://{HUB_ADDRESS}:{link.port}", "token": self.corbel("token", "create").strip()}
             user_data = machine.directory / "cidata.iso"
-            self.corbel("image", "user-data", "-", "--out", user_data, input=json.dumps({"corbel": {"hub": settings}}))
+            document = {"corbel": {"hub": settings, "site": {"ntpServers": [DEAD_TIME_SERVER]}}}
+            self.corbel("image", "user-data", "-", "--out", user_data, input=json.dumps(document))
             machine.cds = [user_data]
             yield Host(self, machine, link, user_data)
 
