@@ -7,6 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 
 import processes
+from lab import distribution
 from lab.api import field, is_ready, name
 from lab.host import Host
 from lab.lab import CORBEL_API, control_plane, pool
@@ -106,6 +107,21 @@ def check_untouched(test: Scenario, what: str, before: processes.Snapshot):
 def expect_web(test: Scenario, hosts: list[Host]):
     for host in hosts:
         test.expect(f"the web application responds through {host.name}", lambda: ("web-" in fetch(host.address), ""))
+
+
+def expect_spread(test: Scenario):
+    """Expects that a new cluster of several hosts does not run its replicas on the first host alone."""
+    def is_spread(namespace: str, selector: str):
+        pods = test.lab.site.items(f"/api/v1/namespaces/{namespace}/pods?labelSelector={selector}")
+        nodes = [pod["spec"]["nodeName"] for pod in pods if is_ready(pod)]
+        return len(set(nodes)) > 1, sorted(nodes)
+
+    test.expect("the web application runs on several hosts", lambda: is_spread("web", "app.kubernetes.io/name%3Dweb"))
+    if distribution.IS_KUBEADM:
+        test.expect("CoreDNS runs on several hosts", lambda: is_spread("kube-system", "k8s-app%3Dkube-dns"))
+    budget = "/apis/policy/v1/namespaces/kube-system/poddisruptionbudgets/corbel-coredns"
+    test.expect("the budget of CoreDNS allows one disruption",
+                lambda: (field(test.lab.site.get(budget), "status", "disruptionsAllowed") == 1, ""))
 
 
 def expect_rejoined(test: Scenario, hosts: list[Host]):

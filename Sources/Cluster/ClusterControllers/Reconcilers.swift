@@ -14,7 +14,7 @@ public enum Reconcilers {
         let working: [any Reconciler] =
             provisioning(term) + [
                 ClusterUpdateReconciler(term: term), LayerReconciler(), MachineHealthCheckReconciler(),
-                RevisionHistoryReconciler(pruning: .copies), VolumeSnapshotReconciler(),
+                RevisionHistoryReconciler(pruning: .copies), VolumeSnapshotReconciler(), ClusterDNSReconciler(),
             ]
         return working + [ClusterStatusReconciler(gathering: working, reportsLayers: true)]
     }

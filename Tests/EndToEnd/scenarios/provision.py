@@ -2,6 +2,7 @@
 
 import json
 
+import checks
 from lab import distribution
 from lab.api import field, name
 from lab.traffic import PROMETHEUS_PORT, fetch
@@ -10,6 +11,7 @@ from scenario import Scenario
 
 def run(test: Scenario):
     hosts = test.provision()
+    checks.expect_spread(test)
     check_cluster(test, hosts)
 
 

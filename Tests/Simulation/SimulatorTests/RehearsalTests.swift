@@ -466,6 +466,27 @@ struct RehearsalTests {
         #expect(forecast.workloads.map(\.stayReady) == [1])
     }
 
+    @Test("CoreDNS keeps a pod through every drain, even if both start on one host")
+    func protectsCoreDNS() throws {
+        var small = cluster
+        small.json["spec", "pools"] = [["name": "masters", "role": "control-plane", "hosts": ["m1", "m2", "m3"]]]
+        let pods = ["coredns-a", "coredns-b"].map { name -> Pod in
+            var pod = Pod(namespace: "kube-system", name: name)
+            pod.labels = ["k8s-app": "kube-dns"]
+            pod.nodeName = "m1"
+            pod.setController(Deployment(namespace: "kube-system", name: "coredns"))
+            return pod
+        }
+        let site = SiteWorkloads(nodes: ["m1", "m2", "m3"].map { Node(name: $0) }, pods: pods, budgets: [])
+        let (rehearsal, change) = try rehearsal(of: revision(2, os: "6.0.0"), small, site: site)
+        let forecast = Forecast(of: change, runs: [rehearsal.run(1)], trials: [])
+        #expect(forecast.ending == .completes, "\(forecast.text)")
+        var dns = try #require(forecast.workloads.first { $0.name == "coredns" })
+        #expect(dns.stayReady == 1 && dns.mustStay == 1 && !dns.isHarmed)
+        (dns.stayReady, dns.mustStay) = (0, 0)
+        #expect(dns.isHarmed)
+    }
+
     @Test("Times are scaled to earlier updates of the same kind, apart from those that were held up")
     func usesPrecedents() throws {
         let (rehearsal, proposed) = try rehearsal(

@@ -36,6 +36,7 @@ struct LayerInstallation {
             let waits = layer.waits
             if layer.missingInput == nil { advance(layer, of: plan, isReady: waits.isEmpty) }
             decision.wait(waits)
+            if let nodes = layer.awaitedNodes { decision.requeue(after: nodes.deadline - now) }
             for object in layer.objects { reportContested(object, of: layer) }
             guard layer.isSettled || waits.isEmpty else { return }
         }

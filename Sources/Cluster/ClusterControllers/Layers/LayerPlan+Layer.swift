@@ -31,6 +31,8 @@ extension LayerPlan {
         /// The operation as it is to be recorded; `nil` if the layer needs none.
         private(set) var operation: LayerOperation?
         private var runsHooks = true
+        /// Set while the first installation of the layer waits for nodes.
+        var awaitedNodes: AwaitedNodes?
 
         /// - Parameter revision: The revision with the layer; `nil` if it has been removed.
         init(

@@ -24,10 +24,10 @@ extension LayerPlan.Layer {
         return Self.wait(forDeletionOf: key, object, message)
     }
 
-    /// The wait for the manifests, or for the values of their placeholders. Nothing is written meanwhile.
+    /// The wait for the manifests, for the values of their placeholders, or for nodes. Nothing is written meanwhile.
     var missingInput: Wait? {
         if let missingContent { return missingContent }
-        if missingSecrets.isEmpty { return nil }
+        if missingSecrets.isEmpty { return awaitedNodes?.wait(ofLayer: name) }
         let names = missingSecrets.joined(separator: ", ")
         let own = Set(missingSecrets).isSubset(of: manifests.source.layer.secretKeys)
         return Wait(

@@ -21,6 +21,11 @@ struct LayerPlan {
             (right.creationTimestamp?.microseconds ?? 0, right.name)
                 < (left.creationTimestamp?.microseconds ?? 0, left.name)
         }.map { Layer($0.label(LayerInventory.layerLabel) ?? "", in: nil, $0, scope, now) }
+        // Nodes need the layers up to the pod network to become ready. Once a later one is installed, none waits.
+        let later = wanted.indices.filter { wanted[$0].type > .cni && !layers[$0].isEmpty }
+        if let first = later.first, later.allSatisfy({ layers[$0].map == nil }), scope.updates.isEmpty {
+            layers[first].awaitedNodes = AwaitedNodes(scope, now: now)
+        }
         let (present, all) = (layers, layers + removed)
         for index in layers.indices { layers[index].plan(beside: present, among: all) }
         for index in removed.indices { removed[index].plan(beside: present, among: all) }

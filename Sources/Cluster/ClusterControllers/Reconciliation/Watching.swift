@@ -28,10 +28,11 @@ public enum Watching {
     /// Passes only creations and deletions.
     static let presence = ChangePredicate.matching { $0.old == nil || $0.new == nil }
 
-    /// Passes changes to a Node's Ready condition, and to the author of its cordon.
+    /// Passes changes to a Node's Ready condition, to its first taints, and to the author of its cordon.
     static let nodeReadiness = ChangePredicate.matching { change in
         guard let old = change.old, let new = change.new else { return true }
         return old.condition(.ready) != new.condition(.ready)
+            || AwaitedNodes.hasStarted(Node(old)) != AwaitedNodes.hasStarted(Node(new))
             || old.annotation(Annotation.cordonedBy) != new.annotation(Annotation.cordonedBy)
     }
 

@@ -3,9 +3,8 @@ public import CorbelAPI
 extension ForecastRecord.Workload {
     /// Whether the workload is removed, stays down, loses all of several pods at once, or violates its disruption
     /// budget. A single pod without a budget is unavailable during every drain, which does not count.
-    /// Nor does CoreDNS, whose pods kubeadm starts together: no cluster's first drain could be safe.
     public var isHarmed: Bool {
-        let losesRedundancy = self.pods > 1 && losesAllPods && path != "kube-system/coredns"
+        let losesRedundancy = self.pods > 1 && losesAllPods
         return self.isRemoved || self.isDown || losesRedundancy || violatesBudget
     }
 

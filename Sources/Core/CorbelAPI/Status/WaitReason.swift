@@ -211,6 +211,8 @@ public enum WaitReason: String, CaseIterable, FieldValue {
 
     // MARK: Layers
 
+    /// A new cluster's layer waits for further nodes, over which its pods can spread.
+    case waitingForNodes = "WaitingForNodes"
     /// A layer's objects are being applied.
     case applyingLayer = "ApplyingLayer"
     /// An object of a layer is not ready.

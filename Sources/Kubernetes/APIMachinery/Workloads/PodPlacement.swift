@@ -67,6 +67,13 @@ public struct PodPlacement: Sendable {
         return pod.requests.firstLacking(in: free).map { "\(Self.insufficient) \($0)" }
     }
 
+    /// Whether a node's labels and taints allow the pod, apart from the taints that Kubernetes sets for a while.
+    public func suits(_ node: Node) -> Bool {
+        var healthy = node
+        healthy.taints.removeAll { $0.key.hasPrefix("node.kubernetes.io/") }
+        return selects(node) && untoleratedTaint(of: healthy) == nil
+    }
+
     /// Returns the first taint of a node that repels the pod.
     func untoleratedTaint(of node: Node) -> Taint? {
         node.taints.first { taint in

@@ -57,10 +57,12 @@ extension SimulatedWorld {
         }
     }
 
-    /// A pod goes to the node of the lowest rank: that with the fewest pods of its StatefulSet, then of any kind.
+    /// A pod goes to the node of the lowest rank: that with the fewest pods. The pods of a StatefulSet, and those with
+    /// anti-affinity such as CoreDNS, avoid each other first.
     private static func rank(of node: Node, for pod: Pod, among placed: [String: [Pod]]) -> (Int, Int, String) {
         let pods = placed[node.name] ?? []
-        guard let owner = pod.controllerReference, owner.kind == statefulSet.kind else {
+        let hasAntiAffinity = pod.spec["affinity", "podAntiAffinity"] != nil
+        guard let owner = pod.controllerReference, owner.kind == statefulSet.kind || hasAntiAffinity else {
             return (0, pods.count, node.name)
         }
         return (pods.count { $0.controllerReference?.uid == owner.uid }, pods.count, node.name)
