@@ -17,6 +17,8 @@ public protocol Datastore: Sendable {
     func membership() async throws -> DatastoreMembership
     /// Returns the state that decides whether the member with this name, which is this host's, may go down.
     func downtimeCheck(of name: String) async throws -> DatastoreDowntimeCheck
+    /// The operations that keep the database within its quota; `nil` for a datastore that has no quota.
+    var space: (any DatastoreSpace)? { get }
 
     // MARK: Membership
 

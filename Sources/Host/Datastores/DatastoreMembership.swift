@@ -5,6 +5,8 @@ public struct DatastoreMembership: Sendable, Hashable {
     public var members: [DatastoreMember]
     /// The leader's ID; `nil` if there is no leader.
     public var leader: String?
+    /// The alarm because of which the datastore refuses writes, if any.
+    public var alarm: DatastoreStatus.Alarm?
 
     /// Returns the number of members that share the datastore's availability with the named one. dqlite's only voter
     /// shares it with none.

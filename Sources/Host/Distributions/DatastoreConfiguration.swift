@@ -34,6 +34,8 @@ public struct EtcdLayout: Sendable, Hashable {
     public var clientKey: String
     /// Whether the client port serves the JSON gateway, and not only gRPC.
     public var hasGateway = true
+    /// Where a member without the gateway serves its metrics.
+    public var localMetrics = "http://127.0.0.1:2381/metrics"
     /// Whether a member's name is that of its host, a hyphen and a random word.
     public var hasNameSuffix = false
     /// Where a restore puts the snapshot for the distribution to load; `nil` if it has to create the member's data.

@@ -199,6 +199,7 @@ private struct AgentServices: Sendable {
             { try await followHub(thenSend: shutdown) },
             manageContent,
             snapshots.run,
+            DatastoreMaintainer(configuration: configuration, effects: effects, link: link, logger: logger).run,
             serveMetrics,
             { try await supervise("API server prober", prober.run) },
             { try await supervise("site leader", leader.run) },

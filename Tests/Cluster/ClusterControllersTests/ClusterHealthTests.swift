@@ -31,6 +31,12 @@ import Testing
         #expect(health.reasons == (expected == "Green" ? [] : ["ResourceThreshold"]))
     }
 
+    @Test("A database close to its quota is a finding", arguments: [(70, []), (80, ["DatastoreNearlyFull"])])
+    func reportsDatabaseSize(usage: Int, expected: [String]) {
+        let health = level { $0.site.change(HostMachine.self, "edge-b") { $0.datastore?.usage = usage } }
+        #expect(health.reasons == expected)
+    }
+
     @Test(
         "A host's report of its clock decides the check ClockSkew",
         arguments: [

@@ -34,6 +34,16 @@ struct SiteRepairTests {
         #expect(world.pendingWrites(of: world.hub) == [])
     }
 
+    @Test("The health of a site with a full etcd names the alarm and its remedy")
+    func reportsAlarm() {
+        var world = Self.broken()
+        world.hub.change(EdgeHost.self, "b") { $0.outage?.alarm = .noSpace }
+        world.step()
+        let findings = world.edgeCluster.health?.findings ?? []
+        #expect(findings.map { $0.reason } == [.kubernetesDown, .datastoreAlarm])
+        #expect(findings.last?.message.contains("quota-backend-bytes") == true)
+    }
+
     @Test("Control-plane hosts follow each other, and the repair halts if it has not helped")
     func repairsInTurn() {
         var world = Self.broken()

@@ -27,9 +27,12 @@ struct CommandClientTests {
         let output = """
             8e9e05c52164694d, started, host-1-0a1b2c3d, https://192.0.2.11:2380, https://192.0.2.11:2379, false
             1a, unstarted, , https://192.0.2.12:2380, , true
-            "Leader" : 10276657743932975437
             """
-        let found = try await client("k3s", RecordedCommands(.exited(0), output: output)).membership()
+        let status = #"[{"Status":{"leader":10276657743932975437}}]"#
+        let commands = RecordedCommands { command in
+            CommandResult(.exited(0), output: Array((command.arguments.contains("status") ? status : output).utf8))
+        }
+        let found = try await client("k3s", commands).membership()
         #expect(found.leader == "8e9e05c52164694d")
         #expect(
             found.members.map { "\($0.name) \($0.address) \($0.isVoter)" } == [

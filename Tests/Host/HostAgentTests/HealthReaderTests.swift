@@ -38,6 +38,16 @@ struct HealthReaderTests {
         #expect(await host.time.waitForSleepers(0), "no timeout is left running")
     }
 
+    @Test("An alarm of etcd fails the API server, although that is ready")
+    func reportsAlarm() async throws {
+        let host = try TestHost(files: TestHost.controlPlaneFiles) { request in
+            guard request.url.hasSuffix("maintenance/status") else { return try await Self.responses(request) }
+            return HTTPResponse(["leader": "26", "errors": ["memberID:26 alarm:NOSPACE "]])
+        }
+        let health = await reader(host).read().health
+        #expect(health.datastoreAlarm == .noSpace && health.apiServer == .failing("etcd refuses writes (NOSPACE)"))
+    }
+
     @Test("A host with an etcd member reports all members, whether or not they have started")
     func reportsAllMembers() async throws {
         let members: JSONValue = [

@@ -22,6 +22,7 @@ struct ClusterHealth {
         let snapshots: [Finding] = AwaitedSnapshot(scope)?.findings(now: now) ?? []
         let groups: [[Finding]] = [
             Self.nodes(hosts, scope), Self.systems(hosts, scope), Self.datastore(scope),
+            hosts.compactMap(Self.databaseSize),
             hosts.flatMap { Self.resources($0, policy) },
             Self.pods(scope), layers.flatMap(Self.layer), Self.updates(scope), Self.certificates(scope),
             hosts.compactMap(Self.stages), Self.endpoint(scope), snapshots,
@@ -137,6 +138,14 @@ struct ClusterHealth {
             Finding(
                 level: .yellow, reason: .datastoreMemberUnhealthy, message: "the etcd member of \($0) is unhealthy")
         }
+    }
+
+    private static func databaseSize(_ host: HostMachine) -> Finding? {
+        guard let usage = host.datastoreMember?.usage, usage >= DatastoreStatus.highUsage else { return nil }
+        return Finding(
+            level: .yellow, reason: .datastoreNearlyFull,
+            message: "the etcd database of \(host.hostName) has reached \(usage) % of its quota: delete objects, or "
+                + "raise etcd's quota-backend-bytes in the Kubernetes layer")
     }
 
     /// Returns findings about the usage of CPU, memory and disk, which the agent reports in per cent.

@@ -20,6 +20,7 @@ extension ClusterScope {
             if let datastore = host.datastoreMember {
                 let role = datastoreRole(of: datastore)
                 member.datastoreRole = role
+                member.datastoreUsage = datastore.usage
                 member.datastore = datastore.isLearner || (role ?? .voter) != .voter ? .learner : .voter
                 if unhealthy.contains(host.hostName) { member.datastore = .unhealthy }
             }

@@ -19,8 +19,26 @@ public struct SiteOutage {
     /// Whether all reachable hosts agree. One that is merely cut off from its neighbours reports an outage too.
     public var isDown: Bool { !reachable.isEmpty && reachable.allSatisfy { $0.outage != nil } }
 
+    private var alarm: DatastoreStatus.Alarm? { reachable.compactMap { $0.outage?.alarm }.first }
+
     public var message: String {
-        "Kubernetes is down: no API server responds to \(reachable.map(\.name).joined(separator: ", "))"
+        if let alarm { return "Kubernetes is down: etcd refuses writes (\(alarm.rawValue))" }
+        return "Kubernetes is down: no API server responds to \(reachable.map(\.name).joined(separator: ", "))"
+    }
+
+    /// The health of the cluster during the outage, which the site itself cannot report.
+    public var health: HealthStatus {
+        let down = HealthStatus.Finding(level: .red, reason: .kubernetesDown, message: message)
+        guard let alarm else { return HealthStatus(level: .red, findings: [down]) }
+        let advice =
+            switch alarm {
+            case .noSpace:
+                "etcd is full, and the site has not been able to free enough space: raise etcd's quota-backend-bytes "
+                    + "in the Kubernetes layer, and approve the update with --repair"
+            case .corrupt: "the data of etcd's members differ: restore a snapshot with `corbel cluster restore`"
+            }
+        return HealthStatus(
+            level: .red, findings: [down, .init(level: .red, reason: .datastoreAlarm, message: advice)])
     }
 
     /// Returns the wait for Kubernetes to work again.

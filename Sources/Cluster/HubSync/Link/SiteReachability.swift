@@ -27,8 +27,7 @@ public struct SiteReachability {
     public func adjustHealth(of cluster: inout EdgeCluster) {
         guard cluster.owner == .site, let report = cluster.lastKnownHealth else { return }
         if outage.isDown {
-            let finding = HealthStatus.Finding(level: .red, reason: .kubernetesDown, message: outage.message)
-            cluster.health = HealthStatus(level: .red, findings: [finding])
+            cluster.health = outage.health
             cluster.reportedHealth = report
             return
         }

@@ -17,6 +17,8 @@ struct DqliteClient: Datastore {
     /// The address of the member's host.
     let address: String
 
+    var space: (any DatastoreSpace)? { nil }
+
     func isMember() async throws -> Bool { try await effects.files.exists(layout.dataDirectory + "/info.yaml") }
 
     /// Only a leader lists the members, and it steps down without a quorum.

@@ -41,14 +41,19 @@ extension EtcdClient {
         ]
     }
 
-    private func etcdctl(_ words: [String]) async throws -> [UInt8] {
+    /// The time that an operation on the whole database may take.
+    func databaseTimeout() async throws -> Duration {
+        .seconds(60 + (try await databaseSize()) / Self.minimumBytesPerSecond)
+    }
+
+    func etcdctl(_ words: [String]) async throws -> [UInt8] {
         try await run("etcdctl", connectionOptions + ["--write-out=json"] + words)
     }
 
     private func run(_ program: String, _ arguments: [String]) async throws -> [UInt8] {
         var environment = Command.plainEnvironment
         environment["ETCDCTL_API"] = "3"
-        let timeout = Duration.seconds(60 + (try await databaseSize()) / Self.minimumBytesPerSecond)
+        let timeout = try await databaseTimeout()
         let result = try await effects.commands.run(
             Command(program, arguments, environment: environment, timeout: timeout))
         guard result.isSuccess else {

@@ -13,13 +13,13 @@ struct EtcdClient: Datastore {
     /// The member's client URL.
     var url: String { "https://\(address.contains(":") ? "[\(address)]" : address):2379" }
 
-    private func client(at address: String) -> EtcdClient {
+    func client(at address: String) -> EtcdClient {
         EtcdClient(layout: layout, effects: effects, address: address)
     }
 
     func isMember() async throws -> Bool { try await effects.files.exists(layout.dataDirectory + "/member") }
 
-    private var api: any EtcdAPI {
+    var api: any EtcdAPI {
         if layout.hasGateway { return EtcdGateway(layout: layout, effects: effects, url: url) }
         return Etcdctl(client: self)
     }
@@ -39,11 +39,11 @@ struct EtcdClient: Datastore {
     }
 
     func membership() async throws -> DatastoreMembership {
-        let leader = try await api.leader()
-        return DatastoreMembership(members: try await members(), leader: leader)
+        let status = try await api.status()
+        return DatastoreMembership(members: try await members(), leader: status.leader, alarm: status.alarm)
     }
 
-    /// Checks with a linearizable read, as `etcdctl endpoint health` does.
+    /// Checks with a linearizable read. An alarm does not count: it concerns the whole cluster, and the member votes.
     func isHealthy() async throws -> Bool {
         do {
             try await api.readWithQuorum()

@@ -21,10 +21,9 @@ struct EtcdGateway: EtcdAPI {
         }
     }
 
-    func leader() async throws -> String? {
-        let leader = try await call("maintenance/status")["leader"]?.stringValue
-        return leader == "0" ? nil : leader.map(Self.hexadecimal)
-    }
+    func status() async throws -> EtcdStatus { EtcdStatus(json: try await call("maintenance/status")) }
+
+    func quota() async throws -> Int64 { try await Self.quota(at: "\(url)/metrics", through: httpClient()) }
 
     func readWithQuorum() async throws {
         _ = try await call("kv/range", ["key": .string(Base64.encode(Array("health".utf8)))])
@@ -38,12 +37,16 @@ struct EtcdGateway: EtcdAPI {
         _ = try await call("maintenance/transfer-leadership", ["targetID": .string(Self.decimal(id))])
     }
 
-    private func call(_ path: String, _ body: JSONValue = [:]) async throws -> JSONValue {
+    private func httpClient() async throws -> any HTTPClient {
         func pem(_ file: String) async throws -> [UInt8] { try await effects.files.read(file, limit: 64 << 10) }
-        let httpClient = try effects.httpClient(
+        return try effects.httpClient(
             ClientIdentity(
                 caBundle: try await pem(layout.ca), certificate: try await pem(layout.clientCertificate),
                 privateKey: try await pem(layout.clientKey)))
+    }
+
+    private func call(_ path: String, _ body: JSONValue = [:]) async throws -> JSONValue {
+        let httpClient = try await httpClient()
         let request = HTTPRequest(
             "POST", "\(url)/v3/\(path)", body: body.encoded, timeout: Self.timeout)
         do {

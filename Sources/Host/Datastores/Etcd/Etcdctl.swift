@@ -1,3 +1,5 @@
+import CorbelAPI
+import Distributions
 import Effects
 
 /// Reaches a member without a gateway. It reads etcdctl's text, since the IDs in its JSON exceed a signed integer.
@@ -14,11 +16,16 @@ struct Etcdctl: EtcdAPI {
         }
     }
 
-    func leader() async throws -> String? {
-        let prefix = #""Leader" : "#
-        let line = try await lines("endpoint", "status", "--write-out=fields").first { $0.hasPrefix(prefix) }
-        let leader = line.map { String($0.dropFirst(prefix.count)) }
-        return leader == "0" ? nil : leader.map(Self.hexadecimal)
+    /// Only the JSON has all fields in every version. With its numbers in quotes, it is the same as the gateway's.
+    func status() async throws -> EtcdStatus {
+        let text = try await lines("endpoint", "status", "--write-out=json").joined()
+        let json = try JSONValue(parsing: text.replacing(/":(\d+)/) { "\":\"\($0.1)\"" })
+        return EtcdStatus(json: json.arrayValue?.first?["Status"] ?? [:])
+    }
+
+    /// Such a member serves its metrics only to its own host, so this host's quota stands for that of every member.
+    func quota() async throws -> Int64 {
+        try await Self.quota(at: client.layout.localMetrics, through: client.effects.httpClient(ClientIdentity()))
     }
 
     func readWithQuorum() async throws { _ = try await lines("get", "health") }

@@ -57,6 +57,11 @@ struct HealthReader: Sendable {
         (observation.health.node, observation.health.awaitsPodNetwork) = (node.health, node.awaitsNetwork)
         observation.health.systemPods = systemPods
         await member.write(to: &observation)
+        if let alarm = await readAlarm(member, apiServer: apiServer) {
+            // kube-apiserver stays ready, although nothing that needs a write works any more.
+            observation.health.datastoreAlarm = alarm
+            observation.health.apiServer = .failing("etcd refuses writes (\(alarm.rawValue))")
+        }
         observation.apiServer = await address
         observation.health.probes = await components
         return observation
@@ -140,6 +145,17 @@ struct HealthReader: Sendable {
         observation.count = await memberCount(observation.membership?.count(for: hostName))
         observation.name = hostName
         return observation
+    }
+
+    /// Returns the datastore's alarm. While the host's own member restarts, other members have to tell, or the host
+    /// would take an outage for over.
+    private func readAlarm(_ own: MemberObservation, apiServer: HealthSignal) async -> DatastoreStatus.Alarm? {
+        guard own.isMember == true, own.membership == nil, apiServer == .healthy else { return own.membership?.alarm }
+        for server in await site.directory.backends() where server.host != address {
+            let membership = await withTimeout { try await effects.datastore(at: server.host).membership() }
+            if let membership { return membership.alarm }
+        }
+        return nil
     }
 
     /// Returns the number of datastore members, which decides whether the host or the cluster is to blame when the

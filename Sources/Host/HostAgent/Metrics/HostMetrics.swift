@@ -12,6 +12,7 @@ struct HostMetrics: Sendable {
     var health = HealthReport()
     var resources = ResourceUsage()
     var isLeader = false
+    var databaseSize: DatabaseSize?
 
     var gauges: [Metric] {
         let expiry = report?.certificates.map { Int($0.expires.microseconds / 1_000_000) }
@@ -31,6 +32,24 @@ struct HostMetrics: Sendable {
                 "corbel_agent_certificate_expiry_timestamp_seconds",
                 "Unix time at which the first of the host's Kubernetes certificates expires.", expiry),
             usage,
+        ] + etcd
+    }
+
+    private var etcd: [Metric] {
+        let alarms = databaseSize == nil ? [] : DatastoreStatus.Alarm.allCases
+        return [
+            Metric(
+                "corbel_agent_etcd_size_bytes", "The size of the member's database.", databaseSize.map { Int($0.total) }
+            ),
+            Metric(
+                "corbel_agent_etcd_in_use_bytes", "The part of the database that holds data.",
+                databaseSize.map { Int($0.inUse) }),
+            Metric(
+                "corbel_agent_etcd_quota_bytes", "The size at which etcd refuses writes.",
+                databaseSize.map { Int($0.quota) }),
+            Metric(
+                "corbel_agent_etcd_alarm", "1 while etcd refuses writes because of this alarm.", labels: ["alarm"],
+                values: alarms.map { ([$0.rawValue], $0 == health.datastoreAlarm ? 1 : 0) }),
         ]
     }
 

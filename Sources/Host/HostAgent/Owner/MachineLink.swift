@@ -42,6 +42,7 @@ actor MachineLink {
     /// The state of the host's datastore member; `nil` if it is unreachable.
     private var datastore: DatastoreStatus?
     private var hasDatastoreMember: Bool?
+    private var databaseSize: DatabaseSize?
     /// How many health checks in a row the member has failed.
     private var failedDatastoreChecks = 0
     private var apiServer: APIServerAddress?
@@ -81,7 +82,7 @@ actor MachineLink {
     func metrics(isLeader: Bool) -> HostMetrics {
         HostMetrics(
             host: hostName, cluster: machine?.clusterName ?? "", report: report, health: health, resources: resources,
-            isLeader: isLeader)
+            isLeader: isLeader, databaseSize: databaseSize)
     }
 
     /// Watches the machine until it is cancelled, and calls `changed` with each new spec.
@@ -184,6 +185,8 @@ actor MachineLink {
         changeContinuation.yield()
     }
 
+    func record(databaseSize: DatabaseSize?) { self.databaseSize = databaseSize }
+
     func record(_ content: ContentStatus) {
         self.content = content
         changeContinuation.yield()
@@ -270,7 +273,10 @@ actor MachineLink {
         let isUnreachable = datastore == nil && failedDatastoreChecks > 1
         // A HostMachine is deleted only after the datastore has removed the member, which then stops.
         if datastore != nil || hasDatastoreMember == false || isUnreachable && machine.isDeleting {
+            // In steps, so that the status of an idle site does not change.
+            let usage = databaseSize.map { $0.usage / 10 * 10 } ?? machine.datastore?.usage
             machine.datastore = datastore
+            machine.datastore?.usage = usage
         } else if isUnreachable, machine.datastore != nil {
             // The member still has its vote, so the rest of its last report stays, even if that precedes a reboot.
             machine.datastore?.isHealthy = false

@@ -1,3 +1,5 @@
+public import CorbelAPI
+
 /// The state of one health signal. An unknown signal does not count as failing.
 public enum HealthSignal: Sendable, Hashable {
     case healthy
@@ -42,7 +44,9 @@ public struct HealthReport: Sendable, Hashable {
 
     /// Whether the datastore has a leader.
     public var quorum: HealthSignal
-    /// Whether any API server of the cluster is ready.
+    /// The alarm because of which the datastore refuses writes, if any.
+    public var datastoreAlarm: DatastoreStatus.Alarm?
+    /// Whether any API server of the cluster is ready, and no alarm keeps it from writing.
     public var apiServer: HealthSignal
 
     /// Whether the host reaches the hub by itself.

@@ -10,6 +10,7 @@ extension HostStateMachine {
         var start: HostMoment
         /// Whether a health check has failed after the threshold.
         var isConfirmed = false
+        var alarm: DatastoreStatus.Alarm?
     }
 
     mutating func observeAPIServers(_ report: HealthReport) {
@@ -20,7 +21,9 @@ extension HostStateMachine {
             return
         }
         let start = outage?.start ?? moment
-        outage = Outage(start: start, isConfirmed: moment.uptime - start.uptime >= Defaults.outageThreshold)
+        outage = Outage(
+            start: start, isConfirmed: moment.uptime - start.uptime >= Defaults.outageThreshold,
+            alarm: report.datastoreAlarm)
     }
 
     var isRepairing: Bool { record.current?.task.isRepair == true }

@@ -53,6 +53,7 @@ extension HostStateMachine {
         guard let outage, outage.isConfirmed else { return nil }
         var reported = HostOutage()
         reported.since = outage.start.now
+        reported.alarm = outage.alarm
         reported.running = runningState(world)
         return reported
     }

@@ -21,7 +21,9 @@ struct HealthCard {
 
     private var findings: [HealthStatus.Finding] {
         // The site cannot report its own outage.
-        let outage = (cluster.object.health?.findings ?? []).filter { $0.reason == .kubernetesDown }
+        let outage = (cluster.object.health?.findings ?? []).filter {
+            $0.reason == .kubernetesDown || $0.reason == .datastoreAlarm
+        }
         return (outage + (cluster.object.lastKnownHealth?.findings ?? [])).filter { !omitted.contains($0.message) }
     }
 
@@ -40,10 +42,15 @@ struct HealthCard {
     }
 
     private func row(_ name: HealthCheck.Name) -> [HTML] {
+        if name == .datastore, let alarm = findings.first(where: { $0.reason == .datastoreAlarm }) {
+            // The hosts report an alarm directly to the hub, so it is newer than the site's last report.
+            let subject = HTML([HTML("strong") { name.title }, HTML.paragraph(alarm.message)])
+            return [subject, Self.badge(alarm.level), HTML(), HTML(text: "Current")]
+        }
         let check = cluster.object.healthChecks.first { $0.name == name }
         let level = check?.level ?? .unknown
         let messages = findings.filter { $0.reason?.check == name }.map { $0.message }
-        let notes = level == .green ? [HTML.detail(name.condition)] : messages.map(HTML.paragraph)
+        let notes = level == .green ? [HTML.detail(summary(ofGreen: name))] : messages.map(HTML.paragraph)
         let isOutdated = !isCurrent && level != .unknown
         return [
             HTML([HTML("strong") { name.title }] + notes),
@@ -51,6 +58,12 @@ struct HealthCard {
             .ago(check?.since, now: cluster.now),
             level == .unknown && messages.isEmpty ? .muted("None yet") : age,
         ]
+    }
+
+    private func summary(ofGreen name: HealthCheck.Name) -> String {
+        guard name == .datastore, let usage = cluster.object.memberDetails.compactMap({ $0.datastoreUsage }).max()
+        else { return name.condition }
+        return "\(name.condition), and uses less than \(usage + 10) % of its quota"
     }
 
     private var age: HTML {

@@ -30,7 +30,7 @@ extension HealthStatus.Reason {
             .nodeHeartbeat
         case .systemPodNotReady, .crashLoopBackOff, .imagePullBackOff, .createContainerError: .podStatus
         case .layerMissing, .layerNotReady, .profileDrift, .systemRolledBack: .profileDrift
-        case .quorumLost, .datastoreMemberUnhealthy: .datastore
+        case .quorumLost, .datastoreMemberUnhealthy, .datastoreNearlyFull, .datastoreAlarm: .datastore
         case .snapshotOverdue, .restoreDrillFailed, .restoreDrillOverdue: .datastore
         case .resourceThreshold: .resourceUsage
         case .clockSkew, .clockUnverified: .clockSkew

@@ -79,6 +79,10 @@ public struct HealthStatus: NestedObject {
         case quorumLost = "QuorumLost"
         /// A member of the datastore is unhealthy.
         case datastoreMemberUnhealthy = "DatastoreMemberUnhealthy"
+        /// The database of a member is close to its quota.
+        case datastoreNearlyFull = "DatastoreNearlyFull"
+        /// etcd refuses writes because of an alarm that the site has not been able to clear.
+        case datastoreAlarm = "DatastoreAlarm"
         /// A scheduled snapshot has not been taken, or not been copied off its host.
         case snapshotOverdue = "SnapshotOverdue"
         /// The newest snapshot did not restore into a scratch etcd.

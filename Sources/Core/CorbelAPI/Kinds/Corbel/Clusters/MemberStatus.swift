@@ -6,6 +6,9 @@ public struct MemberStatus: NestedObject {
         public let slots = Field<SlotStatus?>("slots", "The operating-system slots, without their digests.")
         public let datastoreRole = Field<DatastoreStatus.Role?>("datastoreRole", "The member's role in dqlite.")
         public let datastore = Field<DatastoreState?>("datastore", "The state of the host's member of the datastore.")
+        public let datastoreUsage = Field<Int?>(
+            "datastoreUsage", "The size of the member's database, in per cent of its quota and in steps of ten.",
+            .range(0...100))
         public let resources = Field<ResourceUsage>(
             "resources", "The usage of the host over the last five minutes, in steps of ten per cent.", .omitEmpty)
     }

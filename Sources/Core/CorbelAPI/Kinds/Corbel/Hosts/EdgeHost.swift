@@ -44,7 +44,7 @@ public struct EdgeHost: TypedResource, JSONView {
             "status.observedRetries", "The value of `spec.system.retries` when the installation was assigned.")
         public let taskStatus = Field<HostTaskStatus?>("status.task", "The progress of the installation.")
         public let outage = Field<HostOutage?>(
-            "status.outage", "Set while a control-plane host has found no API server of its site for two minutes.",
+            "status.outage", "Set once a control-plane host has found no working API server for two minutes.",
             .extensible)
         public let updateHold = Field<UpdateHold?>(
             "status.updateHold", "The hold on updates that was set in the host's local UI.", .extensible)

@@ -8,6 +8,9 @@ public struct DatastoreStatus: NestedObject {
         public let isLeader = Field<Bool>("leader", "Whether the member is the leader.")
         public let isHealthy = Field<Bool>("healthy", "Whether the member is healthy.")
         public let members = Field<[Member]>("members", "All members that this member knows.")
+        public let usage = Field<Int?>(
+            "usage", "The size of the member's database, in per cent of its quota and in steps of ten.",
+            .range(0...100))
     }
 
     public static let fields = Fields()
@@ -22,6 +25,17 @@ public struct DatastoreStatus: NestedObject {
         case standBy = "StandBy"
         /// Has neither.
         case spare = "Spare"
+    }
+
+    /// The usage from which a database counts as nearly full.
+    public static let highUsage = 80
+
+    /// An alarm of etcd. While any member has one, all members refuse writes.
+    public enum Alarm: String, CaseIterable, FieldValue {
+        /// The members' data differ.
+        case corrupt = "CORRUPT"
+        /// A member's database has reached its quota.
+        case noSpace = "NOSPACE"
     }
 
     /// An entry of the datastore's member list.
