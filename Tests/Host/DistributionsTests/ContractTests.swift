@@ -34,6 +34,22 @@ struct ContractTests {
         #expect(Distributions.all.filter { $0.layout.marker.hasPrefix(own.layout.marker) }.count == 1)
     }
 
+    @Test("The layer's flags replace kubelet's reservations", arguments: ["k3s", "rke2", "canonical"])
+    func reservesResources(name: String) throws {
+        func text(_ flag: String, _ value: String) throws -> String {
+            let config: JSONValue =
+                name == "canonical"
+                ? ["extra-node-kubelet-args": JSONValue(["--\(flag)": value])]
+                : ["kubelet-arg": .string("\(flag)=\(value)")]
+            return files(try #require(Distributions.named(name)).join(node(.worker, config: config))).map(\.text)
+                .joined()
+        }
+        let own = try text("system-reserved", "cpu=1.5")
+        #expect(own.contains("system-reserved=cpu=1.5") && !own.contains("system-reserved=cpu=100m"))
+        #expect(own.contains("kube-reserved=cpu=100m,memory=256Mi"))
+        #expect(try !text("config", "/opt/kubelet.yaml").contains("kube-reserved"))
+    }
+
     @Test("Its files start with the marker, outlast a repave, and go with a reset", arguments: names, roles)
     func ownsItsFiles(name: String, role: HostPool.Role) throws {
         let (own, host) = (try #require(Distributions.named(name)), node(role))

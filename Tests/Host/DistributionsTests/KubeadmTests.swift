@@ -55,6 +55,8 @@ struct KubeadmTests {
     private let config = "--config /etc/kubernetes/corbel/kubeadm.json"
     private let file = "write /etc/kubernetes/corbel/kubeadm.json"
     private let policy = "write /etc/kubernetes/pki/corbel-audit-policy.json"
+    private let patch = "write /etc/kubernetes/corbel/patches/etcd-corbel+strategic.json"
+    private let patches = " --patches=/etc/kubernetes/corbel/patches"
     private let applied = "write /etc/kubernetes/corbel/kubeadm-applied.json"
     private let portSharing: JSONValue = ["name": "permit-port-sharing", "value": "true"]
     private let ready = [#"wait datastoreMemberVotes("edge-1")"#, #"wait nodeRegistered("edge-1")"#]
@@ -229,7 +231,7 @@ struct KubeadmTests {
         for (values, phases) in [([:], "preflight"), (skips, "preflight,addon/kube-proxy")] as [(JSONValue, String)] {
             let steps = try Kubeadm().initialize(Self.node { $0.values = ["cluster": ["config": values]] })
             let expected = [
-                file, "create a key", policy, "kubeadm init phase preflight \(config)",
+                file, "create a key", policy, patch, "kubeadm init phase preflight \(config)",
                 "write /etc/kubernetes/corbel/init-started",
                 "kubeadm init --skip-phases=\(phases) --skip-token-print \(config)", "sync", applied,
             ]
@@ -241,7 +243,7 @@ struct KubeadmTests {
     @Test("Other hosts join, and only a control-plane host waits until its etcd member votes")
     func joinsCluster() throws {
         let start = [file, "wait apiServerReady", "kubeadm join \(config)", "sync", applied]
-        let controlPlane: [String] = [file, policy] + start.dropFirst()
+        let controlPlane: [String] = [file, policy, patch] + start.dropFirst()
         #expect(commands(try Kubeadm().join(Self.node())) == controlPlane + ready)
         #expect(
             commands(try Kubeadm().join(Self.node(.worker))) == start + ["copy /var/lib/kubelet/config.yaml"]
@@ -266,7 +268,9 @@ struct KubeadmTests {
         ]
         let rendered =
             role == .controlPlane ? (components + ["kubelet-start"]).map { "kubeadm init phase \($0)" } : []
-        #expect(kubeadm.map { $0.replacing(" \(config)", with: "") } == rendered + expected)
+        #expect(
+            kubeadm.map { $0.replacing(" \(config)", with: "").replacing(patches, with: "") } == rendered + expected)
+        #expect(kubeadm.last?.hasSuffix(patches) == (role == .controlPlane))
         #expect(commands(steps).contains("restart kubelet"))
         #expect(
             commands(steps).drop { $0 != "sync" }.dropFirst().first == applied,
@@ -294,6 +298,26 @@ struct KubeadmTests {
         #expect(early.count < steps.count && early.contains { $0.hasPrefix("sed -i") } == isRemoved)
     }
 
+    @Test("The patch of etcd joins the layer's own patches")
+    func sharesPatchDirectory() throws {
+        let config: JSONValue = ["joinConfiguration": ["patches": ["directory": "/opt/patches"]]]
+        let node = Self.node { $0.values = ["cluster": ["config": config]] }
+        #expect(try documents(node)["JoinConfiguration"]?["patches", "directory"] == "/opt/patches")
+        #expect(commands(try Kubeadm().join(node)).contains("write /opt/patches/etcd-corbel+strategic.json"))
+    }
+
+    @Test(
+        "kubelet reserves CPU and memory, unless the layer decides otherwise",
+        arguments: [
+            ([:], ["cpu": "100m", "memory": "256Mi"]),
+            (["systemReserved": ["memory": "1Gi"]], ["cpu": "100m", "memory": "1Gi"]), (["reservedMemory": []], [:]),
+        ] as [(JSONValue, JSONValue)])
+    func reservesResources(_ given: JSONValue, _ expected: JSONValue) throws {
+        let node = Self.node { $0.values = ["cluster": ["config": ["kubeletConfiguration": given]]] }
+        let reserved = try documents(node)["KubeletConfiguration"]?["systemReserved"] ?? [:]
+        #expect(reserved == expected)
+    }
+
     @Test("Changed etcd arguments restart the member once the quorum allows it")
     func configuresEtcd() throws {
         let arguments: JSONValue = ["etcd": ["local": ["extraArgs": [["name": "quota-backend-bytes", "value": "1"]]]]]
@@ -301,7 +325,9 @@ struct KubeadmTests {
             let node = Self.node { $0.values = ["cluster": ["config": ["clusterConfiguration": values]]] }
             let commands = commands(try Kubeadm().configure(node))
             #expect(commands.contains(#"wait datastoreKeepsQuorum("edge-1")"#) == changesEtcd)
-            #expect(commands.contains("kubeadm upgrade node --certificate-renewal=false --etcd-upgrade=\(changesEtcd)"))
+            #expect(
+                commands.contains(
+                    "kubeadm upgrade node --certificate-renewal=false --etcd-upgrade=\(changesEtcd)" + patches))
         }
     }
 
@@ -340,7 +366,7 @@ struct KubeadmTests {
         let steps = try Kubeadm().renewCertificates(Self.node())
         #expect(commands(steps).contains("kubeadm certs renew all \(config)"))
         #expect(!steps.contains { if case .waitFor = $0.operation { true } else { false } })
-        #expect(!steps.contains { $0.name.contains("etcd") })
+        #expect(!steps.contains { $0.name.contains("etcd") && $0.name != patch })
         #expect(commands(steps).count { $0.contains("ctr tasks kill") && !$0.contains("crictl") } == 3)
         // If kubelet's certificate stayed, it would still expire first, and the renewal would be repeated forever.
         let own = steps.filter { $0.name.contains("kubelet") }

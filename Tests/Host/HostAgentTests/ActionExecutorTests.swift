@@ -147,7 +147,7 @@ struct ActionExecutorTests {
         host.skippingTime = SkippingClock()
         let upgrade = HostProcedure.upgradeKubernetes(from: state("1.34.2"), to: state("1.35.0"))
         _ = try await host.executor.perform(.runSteps(upgrade)) { _ in }
-        #expect(host.commands.lines.contains("kubeadm upgrade apply --yes v1.35.0"))
+        #expect(host.commands.lines.contains { $0.hasPrefix("kubeadm upgrade apply --yes v1.35.0") })
     }
 
     @Test("One of several control-plane hosts waits for an API server before it checks who has upgraded")
@@ -161,7 +161,9 @@ struct ActionExecutorTests {
         host.time.pass(.seconds(1))
         await passKubeletCheck(on: host)
         _ = try await done
-        #expect(host.commands.lines.contains("kubeadm upgrade node"), "the other host has upgraded the cluster already")
+        #expect(
+            host.commands.lines.contains { $0.hasPrefix("kubeadm upgrade node") },
+            "the other host has upgraded the cluster already")
     }
 
     @Test("The hourly stages do not run while a task changes the system")
@@ -189,10 +191,10 @@ struct ActionExecutorTests {
             host.time.pass(.seconds(1))
             await passKubeletCheck(on: host)
             try await group.next()
-            #expect(host.commands.lines.contains("kubeadm upgrade node"))
+            #expect(host.commands.lines.contains { $0.hasPrefix("kubeadm upgrade node") })
             // The stages have run once their next hour starts.
             #expect(await host.time.waitForSleepers(1))
-            let afterUpgrade = host.commands.lines.drop { $0 != "kubeadm upgrade node" }
+            let afterUpgrade = host.commands.lines.drop { !$0.hasPrefix("kubeadm upgrade node") }
             #expect(afterUpgrade.contains { $0.hasPrefix("sh -c eval") })
             group.cancelAll()
         }

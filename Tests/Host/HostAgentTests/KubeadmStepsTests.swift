@@ -11,7 +11,8 @@ import Testing
 struct KubeadmStepsTests {
     private static let initialize = "kubeadm init --skip-phases=preflight --skip-token-print"
     private static let uploadConfig = "kubeadm init phase upload-config all"
-    private static let upgradeNode = "kubeadm upgrade node --certificate-renewal=false --etcd-upgrade=false"
+    private static let patches = " --patches=/etc/kubernetes/corbel/patches"
+    private static let upgradeNode = "kubeadm upgrade node --certificate-renewal=false --etcd-upgrade=false" + patches
 
     /// The files of a control-plane host that the steps read.
     private static let controlPlane = [
@@ -118,7 +119,7 @@ struct KubeadmStepsTests {
         var next = node()
         next.kubernetesVersion = "1.34.2"
         let upgrade = try Kubeadm().upgrade(next, from: "1.33.6", isFirst: false)
-        let commands = [Self.uploadConfig, "kubeadm upgrade node"]
+        let commands = [Self.uploadConfig, "kubeadm upgrade node" + Self.patches]
         #expect(try await run(upgrade, &disk, cutOffAt: isCutOff ? "upgrade" : nil, kubelet: "1.34.2") == commands)
         #expect(try await run(try Kubeadm().configure(node()), &disk, kubelet: "1.34.2") == [])
         #expect(try await run(upgrade, &disk, kubelet: "1.34.2") == (isCutOff ? commands : []))

@@ -33,9 +33,14 @@ extension Canonical {
                 [
                     "container-runtime-endpoint": "unix://\(Self.containerd)", "containerd": Self.containerd,
                     "node-ip": node.address, "resolv-conf": "/run/systemd/resolve/resolv.conf",
-                ])
+                ].merging(reservations(node)) { $1 })
         default: [:]
         }
+    }
+
+    private func reservations(_ node: NodeSpecification) -> [String: String] {
+        let given = node.config[Self.argumentKey(of: "kubelet")]?.objectValue ?? [:]
+        return Reservations.flags(beside: given.map { String($0.key.drop { $0 == "-" }) })
     }
 
     private func ownedArguments(of component: String, _ node: NodeSpecification) -> [String: String] {

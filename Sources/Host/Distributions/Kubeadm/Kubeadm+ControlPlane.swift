@@ -48,16 +48,13 @@ extension Kubeadm {
     }
 
     /// Replaces the manifests of an etcd member and an API server that do not start, for example because of an unknown
-    /// flag. The member keeps its version, since its data may not work with an earlier one.
+    /// flag.
     func repairControlPlane(_ node: NodeSpecification) -> [HostStep] {
-        let keepsVersion =
-            "image=$(kubeadm config images list --config \(Self.configurationPath) | grep /etcd:) && "
-            + "grep -qF \"$image\" /etc/kubernetes/manifests/etcd.yaml"
-        return [
+        [
             HostStep(
                 "write the manifest of an unresponsive etcd member",
                 kubeadm("init", "phase", "etcd", "local", timeout: Self.stepTimeout),
-                onlyIf: [.fileExists(Self.etcdLog), .shell(keepsVersion)],
+                onlyIf: Self.canRenderEtcd,
                 unless: [.datastoreMemberVotes(node.nodeName)],
                 gracePeriod: Self.staticPodGracePeriod),
             HostStep(
@@ -65,6 +62,28 @@ extension Kubeadm {
                 gracePeriod: Self.staticPodGracePeriod),
         ]
     }
+
+    /// Gives etcd the layer's quota without `kubeadm upgrade`, which fails while etcd is full.
+    func applyEtcdQuota(_ node: NodeSpecification) throws -> [HostStep] {
+        let arguments = try KubeadmValues(node).clusterConfiguration["etcd", "local", "extraArgs"]?.arrayValue ?? []
+        guard let quota = arguments.last(where: { $0["name"] == "quota-backend-bytes" })?["value"]?.stringValue else {
+            return []
+        }
+        return [
+            HostStep(
+                "write the manifest of etcd with its new quota",
+                kubeadm("init", "phase", "etcd", "local", timeout: Self.stepTimeout), onlyIf: Self.canRenderEtcd,
+                unless: [.fileContains(Self.manifest(of: "etcd"), text: "--quota-backend-bytes=\(quota)\n")])
+        ]
+    }
+
+    /// The member has to keep its version, since its data may not work with an earlier one.
+    private static let canRenderEtcd: [HostCondition] = [
+        .fileExists(etcdLog),
+        .shell(
+            "image=$(kubeadm config images list --config \(configurationPath) | grep /etcd:) && "
+                + "grep -qF \"$image\" /etc/kubernetes/manifests/etcd.yaml"),
+    ]
 
     /// Needs no API server.
     var renderManifests: HostStep.Operation {

@@ -48,7 +48,10 @@ extension Kubeadm {
         var restart = restartKubelet
         restart.unless = [.localAPIServerReady]
         let isApplied = HostCondition.fileIs(try applied(node))
-        let steps = try [clearApplied] + startControlPlane(node) + repairControlPlane(node) + [sync, restart, wait]
+        let steps =
+            try [clearApplied] + startControlPlane(node) + repairControlPlane(node) + applyEtcdQuota(node) + [
+                sync, restart, wait,
+            ]
         return try files(node)
             + steps.map { step in
                 var step = step
@@ -106,6 +109,7 @@ extension Kubeadm {
         _ node: NodeSpecification, by words: [String], after first: [HostStep] = [], restartsNode: Bool
     ) throws -> [HostStep] {
         let isControlPlane = node.role == .controlPlane
+        let patches = isControlPlane ? ["--patches=\(try KubeadmValues(node).initPatches)"] : []
         var steps = [clearApplied] + first
         steps.append(HostStep("wait for the API server", .waitFor(.apiServerReady, timeout: Self.stepTimeout)))
         if isControlPlane { steps.append(publish) }
@@ -114,7 +118,7 @@ extension Kubeadm {
             // older ones are no longer needed.
             HostStep("remove the files of earlier upgrades", .remove(path: "/etc/kubernetes/tmp")),
             HostStep(
-                "run kubeadm upgrade", .run(["kubeadm", "upgrade"] + words, timeout: Self.imagePullTimeout),
+                "run kubeadm upgrade", .run(["kubeadm", "upgrade"] + words + patches, timeout: Self.imagePullTimeout),
                 clusterErrors: Self.clusterChecks),
         ]
         steps += try removeFormerPolicies(node)

@@ -52,6 +52,7 @@ struct KubeadmConfiguration {
         values.initConfiguration.overlaid(with: [
             "apiVersion": Self.apiVersion, "kind": "InitConfiguration", "localAPIEndpoint": localEndpoint,
             "nodeRegistration": registration(values.initConfiguration),
+            "patches": ["directory": .string(values.initPatches)],
         ])
     }
 
@@ -61,7 +62,10 @@ struct KubeadmConfiguration {
             "discovery": ["file": ["kubeConfigPath": .string(Kubeadm.discoveryKubeconfig)]],
             "nodeRegistration": registration(values.joinConfiguration),
         ]
-        if node.role == .controlPlane { over["controlPlane"] = ["localAPIEndpoint": localEndpoint] }
+        if node.role == .controlPlane {
+            over["controlPlane"] = ["localAPIEndpoint": localEndpoint]
+            over["patches", "directory"] = .string(values.joinPatches)
+        }
         var document = values.joinConfiguration.overlaid(with: over)
         if node.role == .worker { document["controlPlane"] = nil }
         return document
@@ -107,7 +111,7 @@ struct KubeadmConfiguration {
     }
 
     private var kubeletConfiguration: JSONValue {
-        shutdownDefaults.overlaid(with: values.kubeletConfiguration).overlaid(with: [
+        shutdownDefaults.overlaid(with: Reservations.added(to: values.kubeletConfiguration)).overlaid(with: [
             "apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration", "rotateCertificates": true,
         ])
     }

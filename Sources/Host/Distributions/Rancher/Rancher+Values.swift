@@ -74,6 +74,8 @@ extension Rancher {
         ]
         for (key, own) in lists where !own.isEmpty { config[key] = JSONValue(Self.list(config[key]) + own) }
         var arguments = defaultArguments
+        let kubeletFlags = Self.list(config["kubelet-arg"]).map { Self.parse($0).name }
+        arguments["kubelet-arg"]?.merge(Reservations.flags(beside: kubeletFlags)) { $1 }
         // RKE2 puts its argument for this key first, so the default would replace it.
         if config["audit-policy-file"] != nil { arguments[Self.apiServerKey]?["audit-policy-file"] = nil }
         // etcd does not start with cipher suites if it only speaks TLS 1.3.

@@ -57,6 +57,8 @@ struct Rancher: SupervisedDistribution {
             mkdir -p \(dataDirectory)/agent/images && cd \(dataDirectory)/agent/images
             find . -type l -delete
             find \(ImageRecipe.root)/usr/share/corbel -name '*.tar' -exec ln -s -t . {} +
+            # RKE2 cannot add a group to etcd's pod, which runs as root. So root keeps the disk's reserved blocks.
+            [ ! -x /usr/lib/corbel/start-system ] || mount -o remount,resuid=0 /var/lib/corbel || true
 
             """
         return hasStaticPods ? script + images : script

@@ -1,3 +1,4 @@
+import Distributions
 import Effects
 
 /// Turns a tree with a Linux distribution into the system of a Corbel host.
@@ -41,6 +42,7 @@ struct SystemSetup {
         try await moveNetworkPlugins()
         try await setUpUnits()
         if try await tree.hasProgram("chronyd") { try await setUpChrony() }
+        try await grantReservedBlocks()
         try await SystemHardening(tree: tree).apply()
         try await removeIdentity()
         try await record(version: version)
@@ -102,6 +104,16 @@ struct SystemSetup {
         // Also if the image lacks them: a host refuses time servers if systemd does not know the last of these.
         for unit in ["chrony", "chronyd", "chrony-wait", "systemd-timesyncd"] {
             try await tree.link("/etc/systemd/system/\(unit).service", to: "/dev/null")
+        }
+    }
+
+    /// Lets the services that a host depends on write to a data partition that workloads have filled.
+    private func grantReservedBlocks() async throws {
+        let (group, id) = ("corbel-reserve", String(Reservations.diskGroup))
+        try await tree.run(["groupadd", "--force", "--non-unique", "--gid", id, group])
+        for service in ["containerd", "corbel-agent", "corbel-hub", "corbel-hub-store", "kubelet"] {
+            let path = "/usr/lib/systemd/system/\(service).service.d/\(group).conf"
+            try await tree.write("[Service]\nSupplementaryGroups=\(group)\n", to: path)
         }
     }
 
