@@ -11,11 +11,16 @@ CA, CLIENT = ("ca", "healthcheck-client") if distribution.IS_KUBEADM else ("serv
 DQLITE = "/var/snap/k8s/common/var/lib/k8s-dqlite/cluster"
 
 
-def etcdctl(host: Host, *words: str):
-    return json.loads(host.run(
+def etcdctl(host: Host, *words: str, **options):
+    return json.loads(run(host, *words, **options))
+
+
+def run(host: Host, *words: str, **options) -> str:
+    """For the commands of etcdctl that print no JSON."""
+    return host.run(
         "etcdctl", "--endpoints", f"https://{host.address}:2379", "--cacert", f"{PKI}/{CA}.crt",
         "--cert", f"{PKI}/{CLIENT}.crt", "--key", f"{PKI}/{CLIENT}.key",
-        "--write-out", "json", *words, timeout=30))
+        "--write-out", "json", *words, timeout=30, **options)
 
 
 def expect_members(test: Scenario, hosts: list[Host]):

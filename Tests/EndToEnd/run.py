@@ -22,8 +22,9 @@ SCENARIOS = {
 }
 # These use the files, processes or values of kubeadm, or a second version of Kubernetes.
 ONLY_KUBEADM = {
-    "certificate-renewal", "cis", "forecasts", "kubernetes-upgrade", "kubernetes-upgrade-broken", "rehearsal", "repair",
-    "restore", "site-operations", "site-properties", "snapshots", "storage-gates", "system-pod-failure", "update-kinds",
+    "certificate-renewal", "cis", "etcd-full", "forecasts", "kubernetes-upgrade", "kubernetes-upgrade-broken",
+    "rehearsal", "repair", "restore", "site-operations", "site-properties", "snapshots", "storage-gates",
+    "system-pod-failure", "update-kinds",
 }
 
 
