@@ -215,6 +215,7 @@ let package = Package(
                 .embedInCode("Assets/corbel-chronyd.service"),
                 .embedInCode("Assets/cis-modprobe.conf"), .embedInCode("Assets/cis-sshd.conf"),
                 .embedInCode("Assets/cis-sysctl.conf"), .embedInCode("Assets/fips-sshd.conf"),
+                .embedInCode("Assets/lvmlocal.conf"), .embedInCode("Assets/multipath.conf"),
                 .embedInCode("Assets/container-scope.conf"), .embedInCode("Assets/containerd-config.toml"),
                 .embedInCode("Assets/containerd-hosts.toml"), .embedInCode("Assets/corbel-agent.service"),
                 .embedInCode("Assets/corbel-hub.service"), .embedInCode("Assets/corbel-hub-store.service"),
@@ -282,7 +283,7 @@ let package = Package(
                 "Registry", "Snapshots", "Alerts", "ClusterControllers", "EdgeClusterController", "FleetRollouts",
                 "HubSync", "ObjectChecks", "Planning", "Profiles", "Revisions", "Distributions", "ImageBuilder",
                 "Accounts", "Administration", "Audit", "Console", "HostRegistration", "Identity", "Providers",
-                "Provisioning", logging,
+                "ImageFormat", "Provisioning", logging,
             ]),
         module(
             "Hub/Identity",

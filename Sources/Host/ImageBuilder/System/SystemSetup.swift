@@ -16,6 +16,11 @@ struct SystemSetup {
         "NetworkManager.service", "networking.service", "wicked.service", "cloud-init.target",
         "systemd-firstboot.service",
     ]
+    /// Their packages enable them, and they would listen on every host. They are not masked, because a mount with NFS 3
+    /// and Portworx's shared volumes start them when they need them.
+    private static let onDemandUnits = [
+        "nfs-blkmap.service", "nfs-server.service", "rpcbind.service", "rpcbind.socket",
+    ]
     /// How the names of Kairos' units start. They would run its stages, and look for its partitions.
     private static let kairosPrefixes = ["cos-setup-", "kairos"]
     /// What packages generate when they are installed, although each machine needs its own.
@@ -90,6 +95,9 @@ struct SystemSetup {
         // Images for containers mask some of them.
         try await tree.run(["systemctl", "unmask"] + enabled)
         try await tree.run(["systemctl", "enable"] + enabled)
+        for unit in Self.onDemandUnits where try await tree.hasUnit(unit) {
+            try await tree.run(["systemctl", "disable", unit])
+        }
         var present: Set<String> = []
         for directory in RootTree.unitDirectories { present.formUnion(try await tree.names(in: directory)) }
         for unit in present.sorted() where Self.isMasked(unit) {
