@@ -1,4 +1,4 @@
-import CorbelAPI
+public import CorbelAPI
 import Digests
 public import Effects
 public import OCI
@@ -12,7 +12,7 @@ extension ImageFile {
     /// - Throws: `notAcceptable` if name and version do not fit into the header, or the file is too large for an index.
     @discardableResult
     public static func seal(
-        at path: String, header: ImageHeader, key: Signer?, files: any FileStore
+        at path: String, header: ImageHeader, inventory: ImageInventory? = nil, key: Signer?, files: any FileStore
     ) async throws -> Digest {
         let fileSystem = try await ImageBytes(path: path, files: files)
         var (hash, chunker) = (SHA256Digest(), Chunker())
@@ -21,16 +21,25 @@ extension ImageFile {
             chunker.add(block)
         }
         var index = chunker.finish().encoded
-        guard index.count <= ChunkIndex.sizeLimit else {
+        let listed = inventory?.json.encoded ?? []
+        guard listed.count <= inventoryLimit else {
+            throw StatusError(
+                .notAcceptable,
+                "the names of the image's programs and kernel modules take \(listed.count) bytes, but at most "
+                    + "\(inventoryLimit) fit into its inventory")
+        }
+        guard index.count + listed.count <= ChunkIndex.sizeLimit else {
             throw StatusError(.notAcceptable, "\(path) has \(fileSystem.size) bytes, which is too large for an image")
         }
-        let excess = (Int(fileSystem.size) + index.count + footerSize) % alignment
+        let excess = (Int(fileSystem.size) + index.count + listed.count + footerSize) % alignment
         index += [UInt8](repeating: 0, count: (alignment - excess) % alignment)
+        index += listed
 
         var json = header.json
         json["fileSystemBytes"] = JSONValue(fileSystem.size)
         json["fileSystemDigest"] = .string(hash.prefixed)
         json["indexDigest"] = .string(SHA256Digest.prefixed(of: index))
+        json["inventoryBytes"] = JSONValue(listed.count)
         if let verifier = try key?.verifier {
             json["signer"] = .string(verifier.keyID)
             json["signerKey"] = .string(try verifier.pem.text)

@@ -1,4 +1,4 @@
-import CorbelAPI
+public import CorbelAPI
 import Digests
 public import Effects
 import OCI
@@ -7,7 +7,7 @@ public import PKI
 /// A SquashFS file system with a trailer that describes and signs it (`docs/decisions/image-files.md`).
 ///
 ///     file system
-///     index       a ``ChunkIndex``, and zeros so that the file's size is a multiple of 4096
+///     index       a ``ChunkIndex``, zeros so that the file's size is a multiple of 4096, and the inventory in JSON
 ///     footer      the header in JSON, padded with spaces (944 bytes)
 ///                 the Ed25519 signature of the magic and the padded header, or zeros (64 bytes)
 ///                 the magic: "corbel-image-v1\n" (16 bytes)
@@ -25,6 +25,8 @@ public struct ImageFile: Sendable {
     static let signatureSize = 64
     static let footerSize = headerSize + signatureSize + magic.count
     static let alignment = 4096
+    /// The largest size of an inventory in bytes.
+    static let inventoryLimit = 1 << 20
 
     public let header: ImageHeader
     /// The ID of the key that the image claims to be signed with; `nil` if it is not signed.
@@ -38,6 +40,7 @@ public struct ImageFile: Sendable {
     private let fileSystemDigest: Digest
     private let indexDigest: Digest
     private let indexRange: Range<Int64>
+    private let inventorySize: Int64
 
     /// Reads the footer of a file, without verifying anything. Throws `notFound`, and `notAcceptable` if it has none.
     public static func read(at path: String, files: any FileReader) async throws -> ImageFile {
@@ -69,6 +72,7 @@ public struct ImageFile: Sendable {
         signer = json["signer"]?.stringValue.map { $0.filter(\.isHexDigit) }
         signerKey = json["signerKey"]?.stringValue.flatMap { try? SignatureVerifier(pem: PEM(text: $0)) }
         indexRange = size..<start
+        inventorySize = Int64(json["inventoryBytes"]?.intValue ?? 0)
     }
 
     /// The size of the whole file in bytes.
@@ -102,6 +106,18 @@ public struct ImageFile: Sendable {
         guard hash.prefixed == fileSystemDigest.description else {
             throw Self.damage("its file system has the digest \(hash.prefixed), not \(fileSystemDigest)")
         }
+    }
+
+    /// Reads the list of the image's software, without verifying it.
+    public func inventory() async throws -> ImageInventory {
+        if inventorySize == 0 { return ImageInventory() }
+        let end = indexRange.upperBound
+        guard (0...Int64(min(Self.inventoryLimit, indexRange.count))).contains(inventorySize) else {
+            throw Self.damage("its header is malformed")
+        }
+        let encoded = try await bytes.read(end - inventorySize..<end)
+        guard let json = try? JSONValue(parsing: encoded) else { throw Self.damage("its inventory is malformed") }
+        return ImageInventory(json: json)
     }
 
     /// Reads the index, and checks it against the header. Returns it with all the bytes after the file system.

@@ -1,3 +1,4 @@
+import CorbelAPI
 public import Effects
 public import ImageFormat
 import OCI
@@ -50,7 +51,9 @@ public struct ImageWriter: Sendable {
     }
 
     /// Writes the file, which appears only when it is complete.
-    func write(_ tree: RootTree, options: [String] = [], secureBoot: SecureBootKeys? = nil) async throws -> BuiltImage {
+    func write(
+        _ tree: RootTree, inventory: ImageInventory? = nil, options: [String] = [], secureBoot: SecureBootKeys? = nil
+    ) async throws -> BuiltImage {
         let partial = "\(tree.directory).img"
         let format = isForContainers ? ["-comp", "lz4"] : ImageFile.squashFSOptions
         progress("compressing the files")
@@ -58,7 +61,7 @@ public struct ImageWriter: Sendable {
         try await tools.run("mksquashfs", [tree.directory, partial, "-quiet", "-no-progress"] + format + options)
         try await secureBoot?.appendHashTree(to: partial)
         progress(key == nil ? "indexing the image; without --key, it is unsigned" : "indexing and signing the image")
-        let digest = try await ImageFile.seal(at: partial, header: header, key: key, files: files)
+        let digest = try await ImageFile.seal(at: partial, header: header, inventory: inventory, key: key, files: files)
         try await tools.run("mv", ["--no-target-directory", partial, path])
         return BuiltImage(header: header, digest: digest, isFIPS: isFIPS)
     }

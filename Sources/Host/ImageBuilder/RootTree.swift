@@ -72,6 +72,16 @@ struct RootTree: Sendable {
         return false
     }
 
+    /// Returns the names of all programs, sorted.
+    func programs() async throws -> [String] {
+        var candidates: Set<String> = []
+        for place in Self.programDirectories { candidates.formUnion(try await names(in: place)) }
+        var found: [String] = []
+        // A link that loops is no program, and no reason to refuse an image.
+        for name in candidates.sorted() where (try? await hasProgram(name)) == true { found.append(name) }
+        return found
+    }
+
     func hasUnit(_ name: String) async throws -> Bool {
         for place in Self.unitDirectories where try await files.entry(at: resolve("\(place)/\(name)"))?.kind == .file {
             return true

@@ -14,6 +14,7 @@ import Testing
 struct ImageFileTests {
     private static let header = ImageHeader(kind: .system, name: "shop", version: "1.0.0")
     private static let key = Signer()
+    private static let inventory = ImageInventory(json: ["containerd": "2.1.9"])
 
     /// Returns an image with one chunk of 10,000 bytes for each number.
     private func sealed(_ blocks: [UInt8]) async throws -> [UInt8] {
@@ -21,7 +22,8 @@ struct ImageFileTests {
             let (path, files) = (directory + "/image", LinuxFiles())
             let content: [UInt8] = blocks.flatMap { [0x78, 0x9C] + [UInt8](repeating: $0, count: 9998) }
             try await files.writeDurably(path, content, mode: 0o600)
-            let digest = try await ImageFile.seal(at: path, header: Self.header, key: Self.key, files: files)
+            let digest = try await ImageFile.seal(
+                at: path, header: Self.header, inventory: Self.inventory, key: Self.key, files: files)
             let bytes = try await files.read(path, limit: 1 << 20)
             #expect(digest == Digest(of: bytes) && bytes.starts(with: content) && bytes.count % 4096 == 0)
             return bytes
@@ -33,6 +35,20 @@ struct ImageFileTests {
         try image?.verify(trusting: [try Signer().verifier, try Self.key.verifier])
         try await image?.verifyContent()
         return image?.header
+    }
+
+    @Test("The inventory is read from the trailer, and a size beyond it is refused")
+    func readsInventory() async throws {
+        var bytes = try await sealed([1, 2])
+        #expect(try await ImageFile(ImageBytes(bytes))?.inventory() == Self.inventory)
+        let place = bytes.count - 1024..<bytes.count - 80
+        var header = try JSONValue(parsing: Array(bytes[place]))
+        for size: Int64 in [-1, 10_000, .max, .min] {
+            header["inventoryBytes"] = JSONValue(size)
+            bytes[place] = (header.encoded + [UInt8](repeating: 0x20, count: place.count)).prefix(place.count)
+            let image = try await ImageFile(ImageBytes(bytes))
+            await #expect(throws: StatusError.self) { try await image?.inventory() }
+        }
     }
 
     @Test(

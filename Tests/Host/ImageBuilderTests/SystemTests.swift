@@ -90,6 +90,22 @@ struct SystemTests {
         }
     }
 
+    @Test("The inventory lists the programs, and the modules and headers of the booted kernel")
+    func inventory() async throws {
+        let files = """
+            install -D /dev/null usr/sbin/containerd; touch usr/sbin/text; ln -s loop usr/sbin/loop
+            mkdir -p lib/modules/6 usr/src/6; touch usr/src/6/Makefile; cd lib/modules/6; ln -s /usr/src/6 build
+            echo 'kernel/md/dm-crypt.ko.xz: kernel/md/dm-mod.ko' > modules.dep; echo kernel/tun.ko > modules.builtin
+            """
+        try await Self.withTree(files) { tree in
+            let found = try await ImageInventory(of: tree, kernel: Kernel(release: "6", path: "")) { _, _ in
+                "containerd github.com/containerd/containerd 1.6.20~ds1 1.6.20~ds1-1+b1"
+            }
+            #expect(found.programs == ["containerd"] && found.containerd == "1.6.20")
+            #expect(found.kernelModules == ["dm_crypt", "tun"] && found.hasKernelHeaders == true)
+        }
+    }
+
     @Test("sshd reads the hardened settings first, and FIPS mode needs a kernel that has it")
     func hardening() async throws {
         let files = "mkdir -p etc/ssh boot; echo Port 22 > etc/ssh/sshd_config; echo CONFIG_X=y > boot/config-6"

@@ -25,6 +25,18 @@ public struct SemanticVersion: Sendable, Hashable, CustomStringConvertible {
         self.build = buildParts
     }
 
+    /// Finds the first version among the words of a program's output or of an image's tag, without the suffix of its
+    /// build: `1.6.20` in `containerd github.com/containerd/containerd 1.6.20~ds1`, and `3.6.5` in `v3.6.5-0`.
+    public init?(firstIn text: String) {
+        let words = text.split(whereSeparator: \.isWhitespace)
+        let numbers = words.map { word in word.drop { $0 == "v" }.prefix { $0.isNumber || $0 == "." } }
+        guard let version = numbers.compactMap({ SemanticVersion(String($0)) }).first else { return nil }
+        self = version
+    }
+
+    /// The release series, such as `1.33`.
+    public var series: String { "\(major).\(minor)" }
+
     public var description: String {
         let tail = prerelease.isEmpty ? "" : "-" + prerelease.joined(separator: ".")
         return "\(major).\(minor).\(patch)" + tail + (build.isEmpty ? "" : "+" + build.joined(separator: "."))

@@ -1,3 +1,4 @@
+import CorbelAPI
 import Effects
 
 /// What a `kubeadm` says about itself.
@@ -8,6 +9,12 @@ struct KubeadmRelease {
     let images: [String]
     /// The image with which pods start. A site may have no other.
     let pauseImage: String
+
+    /// The version of etcd that it deploys, unless its configuration names another.
+    var etcdVersion: SemanticVersion? {
+        let tag = images.first { $0.contains("/etcd:") }?.split(separator: ":").last
+        return tag.flatMap { SemanticVersion(firstIn: String($0)) }
+    }
 
     /// - Parameter run: Runs `kubeadm` with arguments, and returns its output.
     init(running run: ([String]) async throws -> String) async throws {

@@ -67,7 +67,10 @@ public struct SystemBuilder: Sendable {
             if let hub { try await setup.installHub(from: hub) }
             if let boot = contents.boot { try await makeBootable(tree, kernel: boot.kernel, with: boot.generator) }
             try await secureBoot?.signBootFiles(in: tree)
-            var image = try await writer.write(tree, secureBoot: secureBoot)
+            let inventory = try await ImageInventory(of: tree, kernel: contents.boot?.kernel) {
+                try await tree.run([$0] + $1)
+            }
+            var image = try await writer.write(tree, inventory: inventory, secureBoot: secureBoot)
             image.ownKubernetes = kubernetes?.version
             image.containerImages.needed = kubernetes?.images ?? []
             image.osRelease = OSRelease.name(in: try await tree.text(of: "/etc/os-release"))

@@ -1,0 +1,21 @@
+/// The software that the builder has found in an OS image or a Kubernetes image. It is part of the image file, and
+/// plans check it. An image from an earlier release of Corbel has an empty inventory.
+public struct ImageInventory: NestedObject {
+    public final class Fields: Sendable {
+        public let programs = Field<[String]?>("programs", "The names of the programs in the usual directories.")
+        public let kernelModules = Field<[String]?>(
+            "kernelModules", "The loadable and built-in modules, with underscores. Absent without a kernel.")
+        public let hasKernelHeaders = Field<Bool?>(
+            "kernelHeaders", "Whether the image has the headers of its kernel. Absent without a kernel.")
+        public let containerd = Field<String?>("containerd", "The version of containerd.")
+        public let etcd = Field<String?>("etcd", "The version of etcd that the image's kubeadm deploys by default.")
+        public let etcdTools = Field<String?>("etcdTools", "The version of the program `etcd`, which restores use.")
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+    public init(json: JSONValue) { self.json = json }
+
+    /// Returns the name of a module as the kernel writes it. modprobe takes hyphens and underscores as the same.
+    public static func moduleName(_ name: some StringProtocol) -> String { String(name.map { $0 == "-" ? "_" : $0 }) }
+}
