@@ -63,7 +63,8 @@ def passes(name: str) -> bool:
     programs.helm()
     for arguments in [{"version": FIRST_VERSION}, *getattr(module, "SYSTEMS", [])]:
         systems.system(**arguments)
-    for version in [distribution.version(), *getattr(module, "KUBERNETES_IMAGES", [])]:
+    first = systems.kubernetes(runtime=not getattr(module, "STARTS_WITH_OS_RUNTIME", False))
+    for version in getattr(module, "KUBERNETES_IMAGES", []):
         systems.kubernetes(version)
 
     def in_lab(groups: list[Path]) -> int:
@@ -71,7 +72,7 @@ def passes(name: str) -> bool:
             if getattr(module, "EMPTY_HUB", False):
                 lab.hub.start()
             else:
-                lab.start_hub()
+                lab.start_hub(first)
             return 0 if Scenario(lab).play(module.run) else 1
 
     start = time.monotonic()

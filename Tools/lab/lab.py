@@ -49,11 +49,11 @@ class Lab:
         self.hub.kill()
         shutil.rmtree(self.hub.data / "registry", ignore_errors=True)
 
-    def start_hub(self):
+    def start_hub(self, kubernetes: systems.Kubernetes | None = None):
         """Starts a new hub with the first system and Kubernetes, the lab's packs and its profile."""
         self.hub.start()
         self.hub.publish(systems.system(FIRST_VERSION))
-        self.hub.publish(systems.kubernetes())
+        self.hub.publish(kubernetes or systems.kubernetes())
         profile = shutil.copytree(PACKS, self.directory / "packs", dirs_exist_ok=True) / "profile.yaml"
         profile.write_text(re.sub(r"\{name: edge-k8s, .*?\}", json.dumps(distribution.pack()), profile.read_text()))
         self.hub.corbel("apply", "-f", profile.parent)

@@ -22,6 +22,7 @@ KUBERNETES = os.environ.get("CORBEL_KUBERNETES") or "1.33.4"
 NEXT_KUBERNETES = "1.34.3"
 KUBERNETES_PROGRAMS = [
     "kubeadm", "kubelet", "kubectl", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kube-proxy"]
+RUNTIME_PROGRAMS = ["containerd", "containerd-shim-runc-v2", "runc"]
 KUBERNETES_RELEASES = "https://dl.k8s.io/release"
 COREDNS_RELEASES = "https://github.com/coredns/coredns/releases/download"
 # The version that kubeadm 1.33 installs, and the only one that conda-forge has.
@@ -95,6 +96,22 @@ def etcd() -> Path:
                 shutil.copy(Path(root, "usr/bin", name), directory)
 
     return cached(CACHE / "programs/etcd", build)
+
+
+def runtime() -> Path:
+    """Returns a directory with the `RUNTIME_PROGRAMS`: containerd 2 from Debian 14, and runc from Debian 12, since
+    later builds of runc need a newer C library than hosts have. CORBEL_RUNTIME names a directory to use instead, such
+    as one with the projects' static releases."""
+    def build(directory: Path):
+        with tempfile.TemporaryDirectory(dir=directory) as root:
+            for suite, package in [("forky", "containerd"), ("bookworm", "runc")]:
+                unpack_debian(suite, [package], Path(root), dependencies=False)
+            for name in RUNTIME_PROGRAMS:
+                shutil.copy(Path(root, "usr/bin", name), directory)
+
+    if own := os.environ.get("CORBEL_RUNTIME"):
+        return Path(own).absolute()
+    return cached(CACHE / "programs/runtime", build)
 
 
 def unpack_debian(suite: str, packages: list[str], root: Path, dependencies: bool, architecture: str = ARCHITECTURE):

@@ -63,9 +63,11 @@ def system(version: str, broken: bool = False, recipe: str = "lab", hub: bool = 
     return _system(version, broken, recipe, hub)
 
 
-def kubernetes(version: str | None = None) -> Kubernetes:
-    """Returns a Kubernetes image, and builds it if any of its inputs has changed."""
-    return _kubernetes(version or distribution.version())
+def kubernetes(version: str | None = None, runtime: bool = True) -> Kubernetes:
+    """Returns a Kubernetes image, and builds it if any of its inputs has changed.
+
+    Without `runtime`, it has no containerd and runc, so that hosts use those of the OS image."""
+    return _kubernetes(version or distribution.version(), runtime)
 
 
 def write_plain_root(tree: Path, files: dict[str, str]):
@@ -126,8 +128,10 @@ def _system(version: str, broken: bool, recipe: str, hub: bool) -> System:
 
 
 @functools.cache
-def _kubernetes(version: str) -> Kubernetes:
+def _kubernetes(version: str, runtime: bool) -> Kubernetes:
     sources, own = distribution.sources(version), distribution.archives()
+    runtime_files = {name: programs.runtime() / name for name in programs.RUNTIME_PROGRAMS if runtime}
+    sources |= runtime_files
     # Other distributions need the pause image of these, and the lab's applications.
     archives = containers.archives(version if distribution.IS_KUBEADM else programs.KUBERNETES)
 
@@ -139,10 +143,11 @@ def _kubernetes(version: str) -> Kubernetes:
                 "--for-containers"]
 
     # The names of the archives' directories cover the cached programs too.
-    inputs = [archive.parent.name for archive in archives]
+    inputs = [archive.parent.name for archive in archives] + list(runtime_files.values())
     if not distribution.IS_KUBEADM:
         inputs += [PROJECT / "Sources/Host/Distributions", *sources.values(), *own]
     kind = "kubernetes" if distribution.IS_KUBEADM else distribution.NAME
+    kind += "" if runtime else "-without-runtime"
     return Kubernetes(*_build(kind, version, prepare, inputs, distribution.values(version)))
 
 

@@ -16,7 +16,8 @@ from lab.cache import CACHE, cached
 
 SCRIPT = Path(__file__).parents[2] / "Sources/Host/ImageBuilder/Assets/import-images"
 
-PAUSE, PROXY, NEXT_PROXY = "registry.k8s.io/pause:3.10", "registry.k8s.io/proxy:v1", "registry.k8s.io/proxy:v2"
+# Not containerd's default pause image, which it pins by itself.
+PAUSE, PROXY, NEXT_PROXY = "registry.k8s.io/pause:v1", "registry.k8s.io/proxy:v1", "registry.k8s.io/proxy:v2"
 IMPORTED, PINNED = "corbel.dev/image-id", "io.cri-containerd.pinned"
 # Gives containerd empty directories in place of the machine's, and the systems a place to be booted at.
 CONTAINERD = """
@@ -29,14 +30,20 @@ exec containerd > /dev/null 2>&1
 """
 
 
+def debian_containerd() -> Path:
+    """Returns the unpacked package of Debian 12."""
+    return cached(CACHE / "programs/containerd",
+                  lambda root: programs.unpack_debian("bookworm", ["containerd"], root, dependencies=False))
+
+
 class ImportTests(unittest.TestCase):
+    def search_path(self) -> str:
+        return f"{debian_containerd()}/usr/bin:{os.environ['PATH']}"
+
     def setUp(self):
-        root = cached(CACHE / "programs/containerd",
-                      lambda root: programs.unpack_debian("bookworm", ["containerd"], root, dependencies=False))
         self.directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
         # Not every file system can be the base of an overlay.
-        self.environment = os.environ | {
-            "PATH": f"{root}/usr/bin:{os.environ['PATH']}", "CONTAINERD_SNAPSHOTTER": "native"}
+        self.environment = os.environ | {"PATH": self.search_path(), "CONTAINERD_SNAPSHOTTER": "native"}
         self.containerd = self.enterContext(subprocess.Popen(
             ["unshare", "--mount", "--net", "sh", "-ec", CONTAINERD], env=self.environment, stdout=subprocess.PIPE))
         self.addCleanup(self.containerd.kill)
@@ -138,6 +145,13 @@ class ImportTests(unittest.TestCase):
         next(system.glob("usr/share/corbel/images/*.tar")).write_text("no archive")
         with self.assertRaisesRegex(RuntimeError, "ctr: "):
             self.prepare(system)
+
+
+class Containerd2ImportTests(ImportTests):
+    """The containerd of a Kubernetes image, with the older ctr of the OS."""
+
+    def search_path(self) -> str:
+        return f"{programs.runtime()}:{super().search_path()}"
 
 
 def write_archive(path: Path, images: dict[str, str]):

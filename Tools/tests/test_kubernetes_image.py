@@ -1,9 +1,13 @@
 """The hosts' program `kubernetes-image`, with real images in a mount namespace of its own. Needs root."""
 
+import shutil
 import subprocess
 import tempfile
 import unittest
 from pathlib import Path
+
+from lab import programs
+from test_import_images import debian_containerd
 
 PROGRAM = Path(__file__).parents[2] / "Sources/Host/ImageBuilder/Assets/kubernetes-image"
 # A host in slot A. No systemd runs here, so `systemctl` only logs, and fails for the verb in /run/failing.
@@ -17,7 +21,14 @@ echo corbel.slot=A > /run/cmdline
 mount -n --bind /run/cmdline /proc/cmdline
 ln -sf /run/corbel-kubernetes/active/usr/bin/kubelet /usr/bin/kubelet
 rm -f /usr/bin/systemctl
-printf '#!/bin/sh\\necho "$*"; ! grep -qsx "$1" /run/failing' > /usr/bin/systemctl
+cat > /usr/bin/systemctl << 'END'
+#!/bin/sh
+[ "$1" != show ] || exec cat /run/containerd.pid
+echo "$*"; ! grep -qsx "$1" /run/failing
+END
+echo 0 > /run/containerd.pid
+ln -sf "$1/usr/bin/containerd" /usr/bin/containerd
+ln -sf true /usr/bin/ctr
 chmod +x /usr/bin/systemctl
 mkdir -p /etc/containerd
 echo 'sandbox_image = "registry.k8s.io/pause:3.9"' > /etc/containerd/config.toml
@@ -30,7 +41,7 @@ RESTART = ["daemon-reload", "stop kubelet", "restart containerd", "restart corbe
 
 class KubernetesImageTests(unittest.TestCase):
     def setUp(self):
-        directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.directory = directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
         (directory / "cache").mkdir()
         for name, pause in [("one", "3.10"), ("two", "3.10.1"), ("three", "3.10.1")]:
             for path, text in {
@@ -44,7 +55,7 @@ class KubernetesImageTests(unittest.TestCase):
             subprocess.run(["mksquashfs", directory / name, directory / "cache" / name],
                            check=True, capture_output=True)
         self.host = self.enterContext(subprocess.Popen(
-            ["unshare", "--mount", "sh", "-ec", HOST, directory / "cache"],
+            ["unshare", "--mount", "sh", "-ec", HOST, directory / "cache", debian_containerd()],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE))
         self.assertEqual(self.host.stdout.readline(), b"ready\n")
 
@@ -60,6 +71,15 @@ class KubernetesImageTests(unittest.TestCase):
 
     def add(self, name: str, *kept: str):
         self.image("add", name, f"/var/lib/cache/{name}", *kept)
+
+    def add_with_runtime(self, name: str, *kept: str, **scripts: str):
+        """Adds an image with the real containerd 2 and runc, apart from the programs that `scripts` replace."""
+        tree = self.directory / name
+        shutil.copytree(programs.runtime(), tree / "usr/bin", dirs_exist_ok=True)
+        for program, text in scripts.items():
+            (tree / "usr/bin" / program).write_text(text)
+        self.inside("mksquashfs", tree, f"/var/lib/cache/{name}", "-noappend", "-noD", "-noF")
+        self.add(name, *kept)
 
     def assert_runs(self, name: str, pause: str):
         units = "/run/systemd/system.attached"
@@ -88,6 +108,32 @@ class KubernetesImageTests(unittest.TestCase):
         self.assertEqual([self.image("activate", "two"), self.image("activate", "two")], [RESTART, []])
         self.assert_runs("two", "3.10.1")
         self.assertEqual(self.image("activate", "one"), RESTART)
+        self.assert_runs("one", "3.10")
+
+    def test_containerd_follows_the_image_and_only_a_downgrade_stops_containers(self):
+        drop_in = "/run/systemd/system.attached/containerd.service.d/10-corbel-image.conf"
+        self.add("one")
+        self.add_with_runtime("two", "one")
+        self.assertEqual(self.image("activate", "two"), RESTART)
+        program = self.inside("cat", drop_in)[-1].removeprefix("ExecStart=")
+        # containerd waits for its configuration, so it has a process but does nothing. Opening the pipe waits for that.
+        self.inside("mkfifo", self.directory / "config")
+        running = self.enterContext(subprocess.Popen(
+            ["nsenter", f"--target={self.host.pid}", "--mount", program, "--config", self.directory / "config"]))
+        self.enterContext(open(self.directory / "config", "w"))
+        self.addCleanup(running.kill)
+        self.inside("sh", "-c", f"echo {running.pid} > /run/containerd.pid")
+        self.add_with_runtime("three", "one")
+        self.assertEqual(self.image("activate", "three"), RESTART)
+        self.assertEqual(self.image("activate", "one"), ["stop kubelet", "stop cri-containerd-*.scope", *RESTART])
+        self.assertRaises(RuntimeError, self.inside, "cat", drop_in)
+
+    def test_a_runtime_that_does_not_run_is_never_activated(self):
+        self.add("one")
+        self.image("activate", "one")
+        self.add_with_runtime("two", runc="#!/lib/another-loader")
+        for verb in ["mount", "activate"]:
+            self.assertRaisesRegex(RuntimeError, "runc does not run on this OS", self.image, verb, "two")
         self.assert_runs("one", "3.10")
 
     def test_only_images_that_a_slot_or_the_caller_names_are_kept(self):

@@ -7,6 +7,7 @@ import checks
 import etcd
 import processes
 from lab import programs, systems
+from lab.api import field, name
 from lab.host import Host
 from lab.lab import FIRST_VERSION, control_plane, pool
 from lab.network import API_PORT
@@ -17,6 +18,7 @@ from scenarios.provision import check_cluster
 
 OLD, NEW = programs.KUBERNETES, programs.NEXT_KUBERNETES
 KUBERNETES_IMAGES = [NEW]
+STARTS_WITH_OS_RUNTIME = True
 # The components of a control-plane host that may use its own API server, with their kubeconfigs.
 KUBECONFIGS = {
     "kubelet": "kubelet.conf", "kube-controller-manager": "controller-manager.conf", "kube-scheduler": "scheduler.conf",
@@ -28,6 +30,8 @@ def run(test: Scenario):
     control = hosts[:3]
     test.create_cluster([control_plane(control), pool("workers", "worker", hosts[3:])])
     update = test.propose(test.lab.kubernetes_change(systems.kubernetes(NEW)))
+    expect_containerd(test, {host.name: 1 for host in hosts})
+    check_plan(test, update)
 
     boots, skew = [checks.boot_id(host) for host in hosts], SkewMonitor(test, hosts, control)
     skew.sample()
@@ -38,6 +42,7 @@ def run(test: Scenario):
     skew.check()
     served = {test.lab.site.get("/version", server=f"{host.address}:{API_PORT}")["gitVersion"] for host in control}
     test.check(f"every API server reports {NEW}", served == {f"v{NEW}"}, served)
+    expect_containerd(test, {host.name: 2 for host in hosts})
     check_no_pulls(test)
     check_snapshot(test)
     etcd.expect_members(test, control)
@@ -45,6 +50,21 @@ def run(test: Scenario):
     test.check("no host has rebooted", [checks.boot_id(host) for host in hosts] == boots)
     check_cluster(test, hosts, NEW)
     test.report_forecast(update)
+
+
+def expect_containerd(test: Scenario, majors: dict[str, int]):
+    """The OS image has containerd 1, and the new Kubernetes image has containerd 2."""
+    def runs():
+        found = {name(node): field(node, "status", "nodeInfo", "containerRuntimeVersion") for node in test.lab.nodes()}
+        return all(found[host].startswith(f"containerd://{major}.") for host, major in majors.items()), found
+
+    test.expect(f"containerd has the major versions {majors}", runs)
+
+
+def check_plan(test: Scenario, update: dict):
+    messages = [finding["message"] for finding in test.expect_forecast(update).get("findings", [])]
+    test.check("the hub has read the versions of containerd from the images",
+               any(re.match(r"containerd 1\.\S+ to 2\.", message) for message in messages), messages)
 
 
 def check_no_pulls(test: Scenario):

@@ -1,13 +1,16 @@
 """The next kubelet does not start on a worker. It rolls back without a reboot, and a later attempt succeeds."""
 
 import checks
+import processes
 from lab import programs, systems
 from lab.api import field, name
 from lab.lab import CLUSTER
 from scenario import ROLLOUT, Scenario
+from scenarios.kubernetes_upgrade import expect_containerd
 
 OLD, NEW = programs.KUBERNETES, programs.NEXT_KUBERNETES
 KUBERNETES_IMAGES = [NEW]
+STARTS_WITH_OS_RUNTIME = True
 DROP_IN = "/etc/systemd/system/kubelet.service.d/broken.conf"
 REFUSE_NEW = f"[Service]\nExecStartPre=/bin/sh -c '! kubelet --version | grep -F {NEW}'\n"
 
@@ -24,10 +27,18 @@ def run(test: Scenario):
     phases = checks.host_phases(test.current(update))
     test.check(f"{worker.name} has rolled back", phases == {control.name: "Done", worker.name: "Reverted"}, phases)
     expect_versions(test, {control.name: NEW, worker.name: OLD})
+    expect_containerd(test, {control.name: 2, worker.name: 1})
+
+    def has_one_proxy():
+        proxies = [process for process in processes.running(worker) if process.program == "kube-proxy"]
+        return len(proxies) == 1, proxies
+
+    test.expect(f"the pods of {worker.name} run again, each once", has_one_proxy)
 
     worker.run("rm", DROP_IN)
     test.lab.hub.corbel("rollout", "resume", CLUSTER, "--no-wait")
     expect_versions(test, {control.name: NEW, worker.name: NEW})
+    expect_containerd(test, {control.name: 2, worker.name: 2})
     test.expect_phase(update)
     test.check("no host has rebooted", [checks.boot_id(host) for host in hosts] == boots)
 

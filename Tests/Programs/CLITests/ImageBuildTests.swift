@@ -17,6 +17,7 @@ struct ImageBuildTests {
         printf '#!/bin/sh\necho Kubernetes v1.33.6\n' > programs/kubelet
         printf '#!/bin/sh\n[ $1 = version ] && echo v1.33.6 || echo k8s.example/pause:3.10 k8s.example/etcd:3\n' \
             > programs/kubeadm
+        cp -r programs partial; touch partial/containerd
         archive() {
             printf %s "$2" > image.json
             echo "[{\"Config\": \"image.json\", \"RepoTags\": $3}]" > manifest.json
@@ -67,6 +68,7 @@ struct ImageBuildTests {
                 ("--from programs --version 1.33.6 --no-push", "edge-k8s-1.33.6.img exists already"),
                 ("--from programs --version 1.34.0", "but kubeadm is 1.33.6"),
                 ("--from programs --version 1:2", "may have only letters"),
+                ("--from partial --version 1.34.0", "lacks containerd-shim-runc-v2, runc"),
                 ("--from images --version 1.34.0", "lacks etcd, etcdctl, etcdutl, kubeadm, kubectl, kubelet"),
                 ("--from programs --version 1.34.0 --images programs", "contains no archives"),
                 ("--from programs --version 1.34.0 --images clashing", "another image named docker.io/library/busybox"),

@@ -63,6 +63,11 @@ extension HostStateMachine {
             // A plain reboot starts with this step, so the quorum is checked before anything changes.
             (progress.isPlainReboot ? quorumCheck : [])
                 + configure(progress.task.target ?? record.running, by: progress.task)
+        // The return to an earlier containerd stops all containers. Where `undoing` has done that, it has checked.
+        case .configuringBack
+        where progress.changesKubernetesImage && progress.newSlot == nil && !progress.changesKubernetes
+            && progress.task.type != .upgradeKubernetes:
+            quorumCheck + configure(progress.previous, by: progress.task)
         case .configuringBack: configure(progress.previous, by: progress.task)
         case .restarting, .restartingBack: [.restartServices(progress.task.parameters.services)]
         case .undoing: undo(progress)

@@ -13,6 +13,8 @@ public struct KubernetesImageBuilder: Sendable {
         .sorted()
 
     private static let crictl = "crictl"
+    /// The container runtime. An image has all of these programs, or none.
+    private static let runtime = ["containerd", "containerd-shim-runc-v2", "runc"]
     /// The image with which pods start, unless kubeadm names another.
     private static let pauseImage = "registry.k8s.io/pause:3.10"
     private static let units = [
@@ -49,8 +51,12 @@ public struct KubernetesImageBuilder: Sendable {
             for archive in archives { try await add(archive, to: tree) }
             let absent = named.needed.filter { name in archives.allSatisfy { $0.images[name] == nil } }
             if !absent.isEmpty { writer.progress("hosts will have to pull \(absent.joined(separator: ", "))") }
+            let inventory = try await ImageInventory(of: tree, kernel: nil) {
+                try await writer.tools.run(tree.resolve("/usr/bin/\($0)"), $1)
+            }
+            if inventory.containerd == nil { writer.progress("hosts will use the containerd and runc of their OS") }
             // Without the time of the build, the same programs yield the same image.
-            var image = try await writer.write(tree, options: ["-all-root", "-all-time", "0"])
+            var image = try await writer.write(tree, inventory: inventory, options: ["-all-root", "-all-time", "0"])
             image.containerImages = (named.needed, archives.flatMap { $0.images.keys })
             return image
         }
@@ -58,13 +64,14 @@ public struct KubernetesImageBuilder: Sendable {
 
     private func programs(in source: String) async throws -> [String] {
         let present = try await writer.files.list(source).map(\.name)
-        let missing = (recipe.programs + [recipe.snap?.file].compactMap { $0 }).filter { !present.contains($0) }
+        let programs = recipe.programs + (Self.runtime.contains(where: present.contains) ? Self.runtime : [])
+        let missing = (programs + [recipe.snap?.file].compactMap { $0 }).filter { !present.contains($0) }
         guard missing.isEmpty else {
             throw EffectError(
                 .invalid,
                 "--from \(source) lacks \(missing.joined(separator: ", ")): add them from their projects' releases")
         }
-        return recipe.programs + [Self.crictl].filter { present.contains($0) }
+        return programs + [Self.crictl].filter { present.contains($0) }
     }
 
     /// Adds the units and scripts, checks the version, and returns the container images that hosts are known to need.

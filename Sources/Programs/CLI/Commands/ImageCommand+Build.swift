@@ -109,7 +109,8 @@ extension ImageCommand {
         @Option(
             help: ArgumentHelp(
                 "The directory with the programs. For kubeadm: kubeadm, kubelet, kubectl, etcd, etcdctl, etcdutl, "
-                    + "and before 1.31 crictl.",
+                    + "and before 1.31 crictl. Add containerd, containerd-shim-runc-v2 and runc, or hosts use those of "
+                    + "their OS.",
                 valueName: "directory"), completion: .directory)
         var from: String
 
