@@ -150,6 +150,18 @@ struct ActionExecutorTests {
         #expect(host.commands.lines.contains { $0.hasPrefix("kubeadm upgrade apply --yes v1.35.0") })
     }
 
+    @Test("A rollback reports what the manifest of etcd shows, and succeeds without that", arguments: [true, false])
+    func reportsUpgradedEtcd(isReadable: Bool) async throws {
+        let commands = RecordedCommands { command in
+            guard command.arguments.last?.contains("stays upgraded") == true else { return CommandResult(.exited(0)) }
+            return CommandResult(.exited(isReadable ? 0 : 1), output: Array("etcd stays\n".utf8))
+        }
+        let host = try controlPlaneHost(members: "1", commands) { true }
+        let undo = HostProcedure.undoUpgrade(from: state("1.34.3"), to: state("1.34.2"))
+        let result = try await host.executor.perform(.runSteps(undo)) { _ in }
+        #expect(result.cannotBeUndone == [isReadable ? "etcd stays" : "the host's datastore member may stay upgraded"])
+    }
+
     @Test("One of several control-plane hosts waits for an API server before it checks who has upgraded")
     func waitsForAPIServerBeforeListingNodes() async throws {
         let isUp = Mutex(false)

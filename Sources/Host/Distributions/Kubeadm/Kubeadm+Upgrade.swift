@@ -86,8 +86,20 @@ extension Kubeadm {
             "write the manifests of Kubernetes \(node.kubernetesVersion)", renderManifests,
             unless: [.fileContains(Self.manifest(of: "kube-apiserver"), text: image)])
         let steps = try files(node) + [clearApplied] + (node.role == .controlPlane ? [manifests, sync] : [])
-        return UndoPlan(steps: steps, cannotBeUndone: irreversibleChanges(node, from: current))
+        return UndoPlan(
+            steps: steps, cannotBeUndone: irreversibleChanges(node, from: current),
+            inspection: node.role == .controlPlane ? Self.reportUpgradedEtcd : nil)
     }
+
+    /// kubeadm never downgrades etcd. Only the member's manifest shows whether the upgrade came that far.
+    private static let reportUpgradedEtcd = """
+        set -eu
+        tag() { sed -n 's|.*/etcd:||p' | grep .; }
+        running=$(grep ' image: ' \(manifest(of: "etcd")) | tag)
+        previous=$(kubeadm config images list --config \(configurationPath) | tag)
+        [ "$running" = "$previous" ] ||
+            echo "etcd stays upgraded to $running on this host, because $previous may not read its data"
+        """
 
     /// The changes that a rollback cannot undo.
     private func irreversibleChanges(_ node: NodeSpecification, from current: String) -> [String] {

@@ -250,9 +250,19 @@ struct ActionExecutor: Sendable {
             let plan = try node.distribution.undoUpgrade(node.specification, from: from.kubernetesVersion)
             try await steps.run(plan.steps)
             return HostResult(
-                cannotBeUndone: plan.cannotBeUndone, certificates: try? await certificates.check())
+                cannotBeUndone: await remainingChanges(after: plan), certificates: try? await certificates.check())
         }
         return HostResult(certificates: try? await certificates.check())
+    }
+
+    /// The rollback has succeeded, even if its inspection fails.
+    private func remainingChanges(after plan: UndoPlan) async -> [String] {
+        guard let script = plan.inspection else { return plan.cannotBeUndone }
+        guard let result = try? await effects.commands.run(Command("sh", ["-c", script])), result.isSuccess else {
+            return ["the host's datastore member may stay upgraded"] + plan.cannotBeUndone
+        }
+        let lines = String(decoding: result.output, as: UTF8.self).split(separator: "\n")
+        return lines.map { String($0) } + plan.cannotBeUndone
     }
 
     private func prepareSlot(kubernetesVersion: String?) async throws {
