@@ -270,6 +270,12 @@ struct ContractTests {
         }
     }
 
+    @Test("RKE2 installs no Traefik, which is its default from 1.36", arguments: ["1.35.0", "1.36.0"])
+    func installsNoIngress(version: String) throws {
+        let config = try JSONValue(parsing: Rancher.rke2.configuration(node(.controlPlane, version))[0].content)
+        #expect(config["ingress-controller"]?.stringValue == (version == "1.36.0" ? "none" : nil))
+    }
+
     @Test("K3s and RKE2 warn about what another `disable` turns on")
     func warnsAboutEnabledComponents() {
         let given: JSONValue = ["disable": ["local-storage,servicelb", "rke2-ingress-nginx"]]

@@ -149,9 +149,15 @@ private enum SupportReference {
             matches applies. A plan warns when a change leads to a configuration that is not tested.
             """
         let header = ["Level", "Distribution", "Kubernetes", "OS", "CNI", "CSI", "Architecture", "Agent mode"]
+        let releases = KubernetesRelease.all.reversed().map { release -> [String] in
+            let containerd = release.containerd.map { "\($0)+" }.joined(separator: ", ")
+            return ["1.\(release.minor)", release.endOfLife, containerd.isEmpty ? "not recorded" : containerd]
+        }
         let providers: [[String]] = SupportMatrix.providers.map { [$0.level.rawValue, $0.name, $0.counterpart] }
         return [
-            "# Support matrix", introduction, table(header, SupportMatrix.rows.map(cells)), "## Providers",
+            "# Support matrix", introduction, table(header, SupportMatrix.rows.map(cells)), "## Kubernetes releases",
+            "Plans show the end of life, and [check containerd and etcd](plans.md#versions-of-containerd-and-etcd).",
+            table(["Kubernetes", "End of life", "Recommended containerd"], releases), "## Providers",
             table(["Level", "Provider", "Its tests use"], providers),
         ]
     }

@@ -36,9 +36,9 @@ public enum SupportMatrix {
         Row(
             level: .tested, distribution: .kubeadm, minors: 29...34, systems: ["debian-12"], networks: ["bridge"],
             storage: [], architectures: [.amd64], includesAgentMode: false),
-        Row(level: .preview, distribution: .kubeadm, minors: 26...34),
-        Row(level: .preview, distribution: .k3s, minors: 29...34),
-        Row(level: .preview, distribution: .rke2, minors: 26...34),
+        Row(level: .preview, distribution: .kubeadm, minors: 26...38),
+        Row(level: .preview, distribution: .k3s, minors: 29...36),
+        Row(level: .preview, distribution: .rke2, minors: 26...36),
         Row(
             level: .preview, distribution: .canonical, minors: 32...33, systems: ["ubuntu"],
             networks: ["calico", "cilium"], storage: ["longhorn"], architectures: [.amd64]),

@@ -2,7 +2,7 @@ import CorbelAPI
 
 extension Rancher {
     /// RKE2 (https://docs.rke2.io), which runs the control plane as static pods. It has no local-path provisioner, and
-    /// ServiceLB and Traefik only on request.
+    /// ServiceLB only on request.
     static let rke2 = Rancher(
         name: "rke2", title: "RKE2", supervisorPort: 9345, hasStaticPods: true, firstVersions: ["1.26.4"],
         agentFlags: RancherFlags.agent.subtracting(RancherFlags.onlyK3s).union(RancherFlags.onlyRKE2),

@@ -67,6 +67,10 @@ extension Rancher {
     func configuration(_ node: NodeSpecification) -> [HostFile] {
         var config = defaults.overlaid(with: node.config)
             .overlaid(with: determined(podCIDR: node.podCIDR, serviceCIDR: node.serviceCIDR))
+        // From 1.36, RKE2 installs Traefik by default. Early releases refuse this flag.
+        if serverFlags.contains("ingress-controller"), SemanticVersion(node.kubernetesVersion)?.minor ?? 0 >= 36 {
+            config["ingress-controller"] = config["ingress-controller"] ?? "none"
+        }
         config["node-name"] = .string(node.nodeName)
         config["node-ip"] = .string(node.address)
         let lists = [

@@ -1,6 +1,7 @@
 import CorbelAPI
 import HTML
 import Reports
+import Revisions
 import WebUI
 
 /// The table of clusters.
@@ -26,7 +27,7 @@ struct FleetTable {
         columns.append(Column("Status", sortedBy: \.status.tone) { status(of: $0) })
         columns.append(Column("Hosts", sortedBy: \.desiredHosts) { Self.hosts(of: $0) })
         columns.append(
-            Column("Kubernetes", sortedBy: { VersionOrder($0.kubernetesVersion) }) { HTML.value($0.kubernetesVersion) })
+            Column("Kubernetes", sortedBy: { VersionOrder($0.kubernetesVersion) }) { kubernetes(of: $0) })
         columns.append(Column("Profiles") { Self.profiles(of: $0) })
         columns.append(
             Column("Update", sortedBy: { $0.pendingUpdate?.status.tone ?? Tone.success }) { Self.update(of: $0) })
@@ -36,6 +37,14 @@ struct FleetTable {
     private func status(of cluster: ClusterRow) -> HTML {
         let outage = cluster.site.outageMessage(now: now).map { "\($0). This is its last report." }
         return HTML([cluster.status.badge, .detail(outage ?? cluster.status.detail)])
+    }
+
+    private func kubernetes(of cluster: ClusterRow) -> HTML {
+        let endOfLife = EndOfLife(ofKubernetes: cluster.kubernetesVersion, now: now)
+        return HTML("span", .class("fleet-line"), Attribute("title", endOfLife?.sentence ?? "")) {
+            HTML.value(cluster.kubernetesVersion)
+            if endOfLife?.hasPassed == true { HTML.tags(["EOL"]) }
+        }
     }
 
     private static func hosts(of cluster: ClusterRow) -> HTML {

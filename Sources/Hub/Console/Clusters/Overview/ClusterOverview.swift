@@ -1,6 +1,7 @@
 import CorbelAPI
 import HTML
 import Reports
+import Revisions
 import WebUI
 
 /// The first tab of a cluster: what needs attention, its hosts and their load, and its health.
@@ -43,9 +44,13 @@ struct ClusterOverview {
     private var stats: HTML {
         let object = cluster.object
         let ready = "\(object.readyHosts) of \(object.desiredHosts)"
+        let endOfLife = EndOfLife(ofKubernetes: object.kubernetesVersion, now: cluster.now)
         return HTML.stats {
             HTML.stat(cluster.site.isUnreachable ? "Hosts last ready" : "Hosts ready", ready)
-            HTML.stat("Kubernetes", object.kubernetesVersion ?? "–")
+            HTML.stat(
+                "Kubernetes", object.kubernetesVersion ?? "–",
+                detail: endOfLife.map { "End of life: \($0.date)" } ?? "",
+                tone: endOfLife?.hasPassed == true ? .warning : nil)
             for resource in HostResource.allCases { busiestHost(by: resource) }
         }
     }
