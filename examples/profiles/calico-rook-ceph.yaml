@@ -1,5 +1,5 @@
-# An alternative to the profile `infrastructure`. Ceph needs three hosts with an unused disk each, takes all unused
-# disks, and needs the package lvm2 in the system image.
+# An alternative to the profile `infrastructure`. Ceph needs three hosts with an unused disk each, and takes all
+# unused disks.
 apiVersion: corbel.dev/v1alpha1
 kind: ClusterProfile
 metadata:
@@ -44,6 +44,9 @@ spec:
       values: |
         pack:
           namespace: rook-ceph
+          hostRequirements:
+            programs: [lvm]
+            kernelModules: [rbd]
         charts:
           rook-ceph-cluster:
             # Only block storage, in the default StorageClass ceph-block.

@@ -110,6 +110,8 @@ spec:
               - image: quay.io/kubevirt/virt-handler:v1.6.3
               - image: quay.io/kubevirt/virt-launcher:v1.6.3
               - image: quay.io/kubevirt/virt-synchronization-controller:v1.6.3
+          hostRequirements:
+            kernelModules: [kvm, tun, vhost_net]
       manifests:
         - name: kubevirt
           content: |

@@ -1,5 +1,4 @@
-# An alternative to the profile `infrastructure`. Longhorn keeps its volumes in /var/lib/longhorn, and needs the
-# packages open-iscsi and nfs-common in the system image.
+# An alternative to the profile `infrastructure`. Longhorn keeps its volumes in /var/lib/longhorn.
 apiVersion: corbel.dev/v1alpha1
 kind: ClusterProfile
 metadata:
@@ -32,3 +31,6 @@ spec:
       values: |
         pack:
           namespace: longhorn-system
+          hostRequirements:
+            programs: [awk, bash, blkid, cryptsetup, curl, dmsetup, findmnt, iscsiadm, iscsid, lsblk, mount.nfs4]
+            kernelModules: [dm_crypt, iscsi_tcp, nfsv4]

@@ -70,6 +70,12 @@ spec:
               # The operator's defaults, unless px-versions names others.
               - image: registry.k8s.io/kube-scheduler-amd64:v{{ .corbel.system.kubernetes.version }}
               - image: registry.k8s.io/pause:3.1
+          hostRequirements:
+            # Portworx builds a kernel module, and serves shared volumes with the host's NFS server.
+            kernelHeaders: true
+            kernelModules: [dm_thin_pool, nfsd]
+            programs: [dmsetup, exportfs, lvm, mdadm, mount.nfs, rpcbind, thin_check]
+            memory: 4Gi
         charts:
           portworx:
             clusterName: portworx

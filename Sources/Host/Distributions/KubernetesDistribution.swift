@@ -62,6 +62,9 @@ public protocol KubernetesDistribution: Sendable {
     /// - Parameter defaults: The images that it runs without any values.
     func containerImages(defaults: [String], values: JSONValue) -> [String]
 
+    /// The path of the value that selects another version of etcd than the default; `nil` if there is no such value.
+    var etcdVersionValue: [String]? { get }
+
     // MARK: Steps
 
     /// Returns steps that fail as invalid if ``programs`` are of another Kubernetes version than the specification.

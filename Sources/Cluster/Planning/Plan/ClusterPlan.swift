@@ -34,8 +34,8 @@ public struct ClusterPlan: Sendable, Hashable {
 
     /// The plan as in `ClusterUpdate.spec.plan`, with `namespace`, `digest`, `membership: [{pool, host, change}]`,
     /// the progress of `provisioning`, the preflight `findings`, how objects were checked (`contentCheck`), the start
-    /// of the next maintenance window (`windowOpensAt`), and the `forecast` of the requested rehearsal or else of the
-    /// pending update.
+    /// of the next maintenance window (`windowOpensAt`), the date `kubernetesEndOfLife`, and the `forecast` of the
+    /// requested rehearsal or else of the pending update.
     public var json: JSONValue {
         var json = plan.record.json
         json["namespace"] = .string(namespace)
@@ -46,6 +46,7 @@ public struct ClusterPlan: Sendable, Hashable {
         json["contentCheck"] = preflight?.content?.json
         json["contentCheck"]?["findings"] = nil
         json["windowOpensAt"] = preflight?.window.map { .string($0.opensAt.rfc3339) }
+        json["kubernetesEndOfLife"] = preflight?.endOfLife.map { .string($0.date) }
         json["forecast"] = (requestedForecast ?? pendingForecast)?.json
         return json
     }
@@ -66,7 +67,9 @@ public struct ClusterPlan: Sendable, Hashable {
         let findings = preflight.map(\.text) ?? ""
         let window = preflight?.window.map { "\nWhen:\n    \($0.text)\n" } ?? ""
         let checks = preflight?.content?.sentence.map { "\nChecks:\n    \($0)\n" } ?? ""
-        return progress + plan.text + window + members + checks + (findings.isEmpty ? "" : "\n" + findings)
+        let support = preflight?.endOfLife.map { "\nSupport:\n    \($0.sentence)\n" } ?? ""
+        let sections = [progress, plan.text, window, members, hasChanges ? support : "", checks]
+        return sections.joined() + (findings.isEmpty ? "" : "\n" + findings)
             + (requestedForecastText ?? pendingForecastText)
     }
 

@@ -106,7 +106,7 @@ struct RevisionRendering {
     private mutating func checkValues(_ values: JSONValue, at index: Int) {
         guard macros.problems.isEmpty else { return }
         let schema = ValuesSchema(layers[index].pack?.valuesSchema ?? [:], values: values)
-        for error in schema.errors + PackSettings(values: values).errors {
+        for error in schema.errors + PackSettings(values: values).errors + HostRequirements(values: values).errors {
             report(.invalidValue, index, path: error.field, value: error.value, error.detail)
         }
         for chart in layers[index].charts {

@@ -17,6 +17,7 @@ struct UnreadValues {
     init(of source: LayerSource, referenced: [[String]]) {
         self.source = source
         readers = referenced + PackSettings.imageLists.map { ["pack", "content", $0] }
+        readers.append(HostRequirements.path)
         switch source.layer.type {
         case .os: readers += [["stages"], ["options", "system", "uri"], ["options", "system", "arm64Uri"]]
         case .k8s:

@@ -12,6 +12,8 @@ public struct Preflight: Sendable, Hashable {
     public let window: AwaitedWindow?
     /// The check of the revision's objects and images, whose findings are among ``findings``.
     public let content: ContentCheck?
+    /// The end of life of the target's Kubernetes. It is not a finding, because it does not endanger the change.
+    public let endOfLife: EndOfLife?
     /// Whether the change needs an approval. Joining hosts need none.
     let awaitsApproval: Bool
 
@@ -33,13 +35,15 @@ public struct Preflight: Sendable, Hashable {
         content: ContentCheck? = nil, now: Timestamp
     ) {
         self.content = content
+        endOfLife = EndOfLife(ofKubernetes: target.kubernetesVersion, now: now)
+        let ofContent =
+            (content?.findings ?? []) + Self.unmetRequirements(of: target, plan, on: hosts, joining: joining)
         awaitsApproval = plan.fromRevision != nil && plan.hasChanges && !isPending
         let impact = awaitsApproval ? plan.hosts.map { $0.impact }.max() : nil
         window = AwaitedWindow(before: impact ?? .noOp, in: cluster, after: updates, now: now)
         let affected = plan.hosts.filter { $0.impact.touchesHosts || joining.contains($0.name) }
         guard !affected.isEmpty else {
-            findings = Self.sorted(
-                (plan.hasChanges ? Self.findings(of: cluster, plan) : []) + (content?.findings ?? []))
+            findings = Self.sorted((plan.hasChanges ? Self.findings(of: cluster, plan) : []) + ofContent)
             return
         }
         let blocking = Self.blockingHosts(plan, cluster, hosts)
@@ -75,7 +79,7 @@ public struct Preflight: Sendable, Hashable {
         if lacksImage, let finding = Self.missingImage(of: target, for: downloading, hosts) { all.append(finding) }
         let needsKubernetes = affected.contains { $0.impact >= .rollingUpgrade || joining.contains($0.name) }
         if lacksKubernetesImage, needsKubernetes { all.append(Self.missingKubernetesImage(of: target)) }
-        findings = Self.sorted(all + (content?.findings ?? []))
+        findings = Self.sorted(all + ofContent)
     }
 
     private static func sorted(_ findings: [PreflightFinding]) -> [PreflightFinding] {

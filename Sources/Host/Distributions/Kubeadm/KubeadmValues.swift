@@ -128,6 +128,10 @@ extension Kubeadm {
         ]
     }
 
+    public var etcdVersionValue: [String]? {
+        ["cluster", "config", "clusterConfiguration", "etcd", "local", "imageTag"]
+    }
+
     public var storageValues: [[String]] {
         ["etcd", "apiServer"].map { ["cluster", "config", "clusterConfiguration", $0] }
     }

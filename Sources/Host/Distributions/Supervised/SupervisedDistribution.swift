@@ -146,6 +146,8 @@ extension SupervisedDistribution {
         return restartsNode ? steps + [restart] + ready(node) : steps
     }
 
+    var etcdVersionValue: [String]? { nil }
+
     func undoUpgrade(_ node: NodeSpecification, from current: String) throws -> UndoPlan {
         try validate(node)
         let changesMinor = SemanticVersion(current)?.minor != SemanticVersion(node.kubernetesVersion)?.minor

@@ -64,6 +64,10 @@ struct InventoryReporter: Sendable {
         inventory.architecture = Architecture.local
         inventory.installationPath = await text(at: "\(record.directory)/\(AgentMode.markerFile)")
         inventory.osRelease = OSRelease.name(in: await text(at: "/etc/os-release") ?? "")
+        if inventory.installationPath != nil { inventory.containerdVersion = await containerdVersion() }
+        if try await effects.files.exists("/sys/fs/cgroup") {
+            inventory.cgroupVersion = try await effects.files.exists("/sys/fs/cgroup/cgroup.controllers") ? 2 : 1
+        }
         inventory.slotBytes = try await effects.slots.inactiveSlotCapacity()
         inventory.imageRoomBytes = try await record.imageRoom() / Self.roomStep * Self.roomStep
         return await addingDiscardedFiles(to: inventory)
@@ -86,6 +90,11 @@ struct InventoryReporter: Sendable {
         repeat {
             try await effects.time.sleep(for: .seconds(60))
         } while await addingDiscardedFiles(to: reported) == reported
+    }
+
+    private func containerdVersion() async -> String? {
+        guard let result = try? await effects.commands.run(Command("containerd", ["--version"])) else { return nil }
+        return SemanticVersion(firstIn: String(decoding: result.output, as: UTF8.self))?.description
     }
 
     private func text(at path: String) async -> String? {

@@ -13,6 +13,7 @@ struct PlanView {
     /// The maintenance window that the change waits for, in words.
     var window: String?
     var contentCheck: ContentCheck?
+    var endOfLife: EndOfLife?
 
     private var isCreation: Bool { plan.fromRevision == nil && plan.layers.allSatisfy { $0.change == .added } }
 
@@ -27,6 +28,7 @@ struct PlanView {
         var notices = findings.map(Self.notice(of:)) + plan.warnings.map { HTML.notice($0.message, .warning) }
         notices += plan.irreversible.map { HTML.notice($0, .warning, title: "Cannot be undone") }
         if let downtime = plan.downtime { notices.append(HTML.notice(downtime, .warning, title: "Downtime")) }
+        if let endOfLife { notices.append(HTML.notice(endOfLife.sentence, endOfLife.hasPassed ? .warning : .neutral)) }
         let effect = isCreation ? "The hosts join in the order below, and then the layers are installed." : plan.effect
         let checks: String? = contentCheck?.sentence.map { "\($0.prefix(1).uppercased())\($0.dropFirst())." }
         return HTML.stack {
@@ -112,6 +114,6 @@ extension PlanView {
         let preflight = planned.preflight
         self.init(
             plan: planned.plan.record, findings: preflight?.findings ?? [], window: preflight?.window?.text,
-            contentCheck: preflight?.content)
+            contentCheck: preflight?.content, endOfLife: preflight?.endOfLife)
     }
 }

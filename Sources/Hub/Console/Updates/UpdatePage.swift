@@ -59,7 +59,7 @@ struct UpdatePage: Page {
         let recorded = update.awaitsApproval ? ForecastRecord(of: update)?.findings ?? [] : []
         return PlanView(
             plan: update.plan, findings: review.preflight?.findings ?? recorded, window: window,
-            contentCheck: update.forecast?.contentCheck)
+            contentCheck: update.forecast?.contentCheck, endOfLife: review.preflight?.endOfLife)
     }
 
     /// The maintenance window that the update waits for, or would wait for.

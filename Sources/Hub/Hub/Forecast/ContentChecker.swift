@@ -14,6 +14,7 @@ struct ContentChecker: Sendable {
     let layers: LayerContentCache
     let registry: any ContentSource
     let dryRuns: SiteDryRuns
+    let software: SoftwareChecker
 
     /// - Parameters:
     ///   - cluster: The cluster as it is stored, or with a planned spec. Its status is read from the store.
@@ -26,6 +27,7 @@ struct ContentChecker: Sendable {
         let missing = try await missingImages(of: target, from: running)
         if !missing.isEmpty { check.findings.append(Self.finding(missing: missing, from: target, of: cluster)) }
         check.findings += try await missingARM64Images(of: target)
+        check.findings += try await software.findings(of: target, after: running, in: cluster)
         return check
     }
 

@@ -54,7 +54,9 @@ struct HubResolver: PlanningService {
         self.secret = secret
         self.providers = providers
         layers = LayerContentCache(source: registry)
-        checker = ContentChecker(client: client, layers: layers, registry: registry, dryRuns: dryRuns)
+        checker = ContentChecker(
+            client: client, layers: layers, registry: registry, dryRuns: dryRuns,
+            software: SoftwareChecker(client: client, registry: registry))
         fulfiller = RequestFulfiller(registry: registry, helm: helm, time: time)
     }
 

@@ -5,6 +5,10 @@ public struct HostInventory: NestedObject {
         public let installationPath = Field<String?>(
             "installationPath", "Where the agent is installed. Only a host in agent mode has it.")
         public let osRelease = Field<String?>("osRelease", "The booted Linux distribution, such as `debian-12`.")
+        public let containerdVersion = Field<String?>(
+            "containerdVersion", "The version of the machine's own containerd. Only a host in agent mode has it.",
+            .length(0...64))
+        public let cgroupVersion = Field<Int?>("cgroupVersion", "The version of the control groups.", .range(1...2))
         public let processors = Field<Int?>("processors", "The number of logical processors.")
         public let memoryBytes = Field<Int64?>("memoryBytes", "The size of the memory in bytes.")
         public let slotBytes = Field<Int64?>(

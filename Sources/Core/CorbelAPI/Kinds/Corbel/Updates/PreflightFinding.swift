@@ -64,6 +64,12 @@ public struct PreflightFinding: NestedObject {
         case imageQuarantined = "ImageQuarantined"
         /// The profile does not suit a host's architecture, or the way in which its agent is installed.
         case platformMismatch = "PlatformMismatch"
+        /// A host or its OS image lacks what a layer declares in `pack.hostRequirements`, or what Kubernetes needs.
+        case hostRequirementUnmet = "HostRequirementUnmet"
+        /// The version of containerd, or the step to it, is not one that its project supports.
+        case containerdVersion = "ContainerdVersion"
+        /// The same for etcd.
+        case etcdVersion = "EtcdVersion"
         /// The image does not fit into a host's slot, or into its space for downloads.
         case diskTooSmall = "DiskTooSmall"
         /// An OS upgrade discards files that were changed in a host's `/etc`.
