@@ -52,6 +52,8 @@ public protocol KubernetesDistribution: Sendable {
     ///
     /// - Parameter values: The values of the Kubernetes layer, which may set the size of a host's range.
     func podPrefixes(isIPv6: Bool, values: JSONValue) -> ClosedRange<Int>
+    /// Whether the distribution installs kube-proxy, given the values of the Kubernetes layer.
+    func installsKubeProxy(values: JSONValue) -> Bool
     /// The values of the Kubernetes layer that hosts read, by dotted path. A path covers the values below it, and the
     /// first path that covers a value decides.
     var valueUses: [(path: String, use: ValueUse)] { get }

@@ -54,6 +54,7 @@ struct RevisionRendering {
         guard requests.isEmpty, objects.problems.isEmpty else { return ResolvedRevision(spec: [:]) }
         objects.complete(&rendered, readers: macros.evaluator.readers)
         completeProbes(of: &rendered)
+        checkKubeProxy(of: distribution, in: rendered)
         content.layers = rendered
         let unread = zip(layers, macros.evaluator.referenced).flatMap { layer, paths in
             UnreadValues(of: layer, referenced: paths.sorted { $0.lexicographicallyPrecedes($1) }).warnings
@@ -74,6 +75,26 @@ struct RevisionRendering {
                 warnings.append(source.warning("ProbeMismatch", "check the probe \(probe.name): \(mismatch)"))
             }
         }
+    }
+
+    /// Rejects a pod network that depends on kube-proxy if the cluster has none, and warns when it is turned off.
+    private mutating func checkKubeProxy(of distribution: any KubernetesDistribution, in rendered: [RevisionLayer]) {
+        guard let kubernetes = rendered.firstIndex(where: { $0.type == .k8s }),
+            !distribution.installsKubeProxy(values: rendered[kubernetes].values),
+            !KubeProxyReplacement.hasOwnKubeProxy(rendered.flatMap(\.manifests))
+        else { return }
+        for (source, layer) in zip(layers, rendered) {
+            for message in KubeProxyReplacement.problems(in: layer.manifests) {
+                ownProblems.append(source.problem(.invalidConfiguration, path: "charts", message))
+            }
+        }
+        guard let running = input.running, distribution.installsKubeProxy(values: running.kubernetesValues) else {
+            return
+        }
+        let message =
+            "turning kube-proxy off does not remove it from an existing cluster. Once the pod network routes Services, "
+            + "delete any DaemonSet and ConfigMap kube-system/kube-proxy. Its rules stay on each host until a reboot"
+        warnings.append(layers[kubernetes].warning("KubeProxyRemains", message))
     }
 
     private mutating func layer(_ index: Int, values: JSONValue) -> RevisionLayer {

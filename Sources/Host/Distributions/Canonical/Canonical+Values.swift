@@ -114,6 +114,8 @@ extension Canonical {
         return domainProblems(at: ["cluster-config", "dns", "cluster-domain"], changing: old, to: new) + encryption
     }
 
+    func installsKubeProxy(values: JSONValue) -> Bool { true }
+
     func podPrefixes(isIPv6: Bool, values: JSONValue) -> ClosedRange<Int> {
         let arguments = values["cluster", "config", Self.argumentKey(of: "kube-controller-manager")]
         return PodNetwork.prefixes(isIPv6: isIPv6) { arguments?["--\($0)"]?.argumentText }

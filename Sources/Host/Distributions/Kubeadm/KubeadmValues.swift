@@ -149,6 +149,13 @@ extension Kubeadm {
             + encryption
     }
 
+    public func installsKubeProxy(values: JSONValue) -> Bool {
+        let config = values["cluster", "config"] ?? [:]
+        let skipped = config["initConfiguration", "skipPhases"]?.stringList ?? []
+        return config["clusterConfiguration", "proxy", "disabled"]?.boolValue != true
+            && Set(skipped).isDisjoint(with: ["addon", "addon/kube-proxy"])
+    }
+
     public func podPrefixes(isIPv6: Bool, values: JSONValue) -> ClosedRange<Int> {
         let manager = values["cluster", "config", "clusterConfiguration"]?["controllerManager", "extraArgs"]?.arrayValue
         func argument(_ name: String) -> String? {

@@ -166,6 +166,10 @@ extension Rancher {
             }
     }
 
+    func installsKubeProxy(values: JSONValue) -> Bool {
+        values["cluster", "config", "disable-kube-proxy"]?.argumentText != "true"
+    }
+
     func podPrefixes(isIPv6: Bool, values: JSONValue) -> ClosedRange<Int> {
         let arguments = Self.list(values["cluster", "config", "kube-controller-manager-arg"]).map(Self.parse)
         return PodNetwork.prefixes(isIPv6: isIPv6) { flag in arguments.last { $0.name == flag }?.value }
