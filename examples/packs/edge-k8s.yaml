@@ -9,7 +9,7 @@ spec:
   description: Kubernetes, set up by kubeadm.
   version: 1.33.6
   layer: k8s
-  # What `kubeadm config images list --kubernetes-version 1.33.6` prints. Bundles carry these images.
+  # Bundles carry these images. For another version, take them from its `kubeadm config images list`.
   images:
     - registry.k8s.io/coredns/coredns:v1.12.0
     - registry.k8s.io/etcd:3.5.24-0
