@@ -15,6 +15,7 @@ from pathlib import Path
 
 from . import cgroups, network
 from .disk import Disk
+from .isolation import restart_uptime
 from .shell import LabError, run
 
 BOOT = Path(__file__).with_name("boot")
@@ -117,7 +118,7 @@ class Host:
     def _run(self):
         try:
             self._keep_booting()
-        except (LabError, OSError) as error:
+        except (LabError, OSError, subprocess.SubprocessError) as error:
             self._failure = error
 
     def _keep_booting(self):
@@ -148,15 +149,13 @@ class Host:
         # systemd hangs up the console when it ends, so each boot has a new one.
         screen, console = pty.openpty()
         threading.Thread(target=self._record_console, args=[screen], daemon=True).start()
-        # The time namespace lets the host's uptime start at zero.
-        uptime = int(time.monotonic())
         # `isolated` takes CAP_SYS_TIME from the bounding set. Root would regain it from the inheritable set.
         self._process = subprocess.Popen(
             ["sh", "-ec", enter_groups, "sh", "setpriv", "--inh-caps=-sys_time",
              "nsenter", f"--net=/run/netns/{self.name}",
              "unshare", "--mount", "--uts", "--ipc", "--pid", "--cgroup", "--fork", "--kill-child",
-             "--time", f"--monotonic=-{uptime}", f"--boottime=-{uptime}", BOOT, self.directory, slot],
-            stdin=console, stdout=console, stderr=console, start_new_session=True)
+             BOOT, self.directory, slot],
+            stdin=console, stdout=console, stderr=console, start_new_session=True, preexec_fn=restart_uptime)
         os.close(console)
         self.boots.append(Boot(slot, time.monotonic()))
 

@@ -8,6 +8,7 @@ import fcntl
 import os
 import signal
 import sys
+import time
 import traceback
 from collections.abc import Callable
 from pathlib import Path
@@ -17,7 +18,7 @@ from .cache import CACHE
 from .shell import LabError, run
 
 # From sched.h, prctl.h and capability.h.
-CLONE_NEWNS, CLONE_NEWPID, CLONE_NEWNET = 0x00020000, 0x20000000, 0x40000000
+CLONE_NEWNS, CLONE_NEWPID, CLONE_NEWNET, CLONE_NEWTIME = 0x00020000, 0x20000000, 0x40000000, 0x80
 PR_SET_PDEATHSIG, PR_CAPBSET_DROP = 1, 24
 CAP_SYS_TIME = 25
 # A file for each lab, which lists its control groups and is locked while the lab runs.
@@ -60,6 +61,16 @@ def _remove_groups(record: Path):
     for group in record.read_text().splitlines():
         cgroups.remove(Path(group))
     record.unlink()
+
+
+def restart_uptime():
+    """Gives the caller's children a time namespace whose uptime starts at zero.
+
+    The program `unshare` cannot do this in a lab: it would need CAP_SYS_TIME, which no program gets there."""
+    if libc.unshare(CLONE_NEWTIME) != 0:
+        raise OSError(ctypes.get_errno(), "cannot create a time namespace")
+    uptime = int(time.monotonic())
+    Path("/proc/self/timens_offsets").write_text(f"monotonic -{uptime} 0\nboottime -{uptime} 0\n")
 
 
 def _enter_namespaces(body: Callable[[], int]) -> int:
