@@ -541,7 +541,8 @@ struct RehearsalTests {
             let (down, downBefore) = (try #require(host.down), try #require(before.down))
             // Five minutes, plus or minus a fifth, and 40 seconds until the services are up.
             #expect(down.atLeast >= .seconds(260) && down.atMost <= .seconds(420), "\(down)")
-            #expect(downBefore.atMost < .seconds(90), "\(downBefore)")
+            // By default up to 50 seconds, and the same 40 seconds, with the same margin.
+            #expect(downBefore.atMost <= .seconds(110), "\(downBefore)")
         }
         #expect(slow.json["fetch"] == ["imageBytes": 1_730_000_000, "hosts": 5, "totalBytes": 8_650_000_000])
         #expect(slow.text.contains("5 hosts download 1.73 GB each, 8.65 GB in total"))
