@@ -112,4 +112,13 @@ struct CertificateReaderTests {
         await host.time.advance(by: .seconds(60))
         #expect(await days() == 300)
     }
+
+    @Test("A certificate from a clock that was ahead is recognized", arguments: [0, 86_400])
+    func findsPrematureCertificate(ahead: Int) async throws {
+        let reader = CertificateReader(
+            files: MemoryFiles(["/etc/kubernetes/pki/apiserver.crt": try Self.issue(30).text]))
+        let starts = await reader.startsAny(
+            of: Kubeadm().certificates(.controlPlane), after: Self.now - .seconds(ahead))
+        #expect(starts == (ahead > 0))
+    }
 }

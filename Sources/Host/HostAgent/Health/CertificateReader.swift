@@ -26,13 +26,23 @@ struct CertificateReader: Sendable {
     }
 
     /// Returns the expiry of the certificate in the first of these files that contains one.
-    func expiry(ofFirstIn paths: [String]) async -> Timestamp? {
+    func expiry(ofFirstIn paths: [String]) async -> Timestamp? { await info(ofFirstIn: paths)?.validity.notAfter }
+
+    /// Returns whether any of the certificates becomes valid only after a time.
+    func startsAny(of certificates: [NodeCertificate], after time: Timestamp) async -> Bool {
+        for certificate in certificates {
+            if let info = await info(ofFirstIn: certificate.paths), info.validity.notBefore > time { return true }
+        }
+        return false
+    }
+
+    private func info(ofFirstIn paths: [String]) async -> CertificateInfo? {
         for path in paths {
             guard let bytes = try? await files.read(path, limit: Self.limit),
                 let pem = Self.certificate(in: String(decoding: bytes, as: UTF8.self)),
                 let info = try? CertificateInfo(pem: pem)
             else { continue }
-            return info.validity.notAfter
+            return info
         }
         return nil
     }

@@ -15,15 +15,18 @@ struct CertificateWatcher: Sendable {
     /// Returns the current state of the certificates; `nil` on a host that belongs to no cluster.
     ///
     /// After an interrupted renewal, `remaining` is zero whatever the expiry dates: kubelet may have lost its
-    /// certificate, and the control plane does not start without kubelet.
+    /// certificate, and the control plane does not start without kubelet. The same goes for a certificate that is not
+    /// valid yet, because it was issued before a clock that was ahead has been corrected.
     func check() async throws -> CertificateCheck? {
         guard let settings = try await record.settings(),
             let distribution = Distributions.named(settings["distribution"]?.stringValue ?? "")
         else { return nil }
         let role = settings["role"]?.stringValue.flatMap(HostPool.Role.init) ?? .worker
-        let first = await CertificateReader(files: effects.files).first(of: distribution.certificates(role))
+        let (reader, certificates) = (CertificateReader(files: effects.files), distribution.certificates(role))
+        let first = await reader.first(of: certificates)
         let now = effects.time.now
-        guard try await effects.files.exists(record.renewalMarker) else {
+        let isPremature = await reader.startsAny(of: certificates, after: now + .seconds(600))
+        guard try await effects.files.exists(record.renewalMarker) || isPremature else {
             return first.map { CertificateCheck(first: $0, now: now) }
         }
         let lost = HostCertificates(expires: now, name: distribution.nodeService)
