@@ -168,3 +168,9 @@ def fill_disk(test: Scenario, host: Host):
     test.check("neither etcd nor the agent has restarted", running() == processes, processes)
     test.check("the node is Ready", is_ready(node()))
     test.check("kubelet has removed no image that came with Kubernetes", images() >= present, present - images() or "")
+
+    test.say("etcd and the agent restart on the full disk")
+    host.run("sh", "-ec", "kill -KILL $(pidof etcd); systemctl restart corbel-agent")
+    test.expect("both run again", lambda: (not set(running()) & {*processes, "0"}, ""))
+    etcd.expect_members(test, list(test.lab.hosts.values()))
+    test.check("the agent has never lacked space", "No space left" not in host.run("journalctl", "-u", "corbel-agent"))

@@ -324,6 +324,7 @@ struct KubeadmTests {
         for (values, changesEtcd) in [([:], false), (arguments, true)] as [(JSONValue, Bool)] {
             let node = Self.node { $0.values = ["cluster": ["config": ["clusterConfiguration": values]]] }
             let commands = commands(try Kubeadm().configure(node))
+            #expect(commands.contains { $0.contains("the disk is too full") } == changesEtcd)
             #expect(commands.contains(#"wait datastoreKeepsQuorum("edge-1")"#) == changesEtcd)
             #expect(
                 commands.contains(

@@ -125,14 +125,14 @@ extension Kubeadm {
         var steps = [clearApplied] + first
         steps.append(HostStep("wait for the API server", .waitFor(.apiServerReady, timeout: Self.stepTimeout)))
         if isControlPlane { steps.append(publish) }
-        steps += [
-            // kubeadm copies etcd's data at every upgrade and keeps the copies. Now that the API server is ready, the
-            // older ones are no longer needed.
-            HostStep("remove the files of earlier upgrades", .remove(path: "/etc/kubernetes/tmp")),
+        // kubeadm copies etcd's data at every upgrade and keeps the copies. Now that the API server is ready, the
+        // older ones are no longer needed.
+        steps.append(HostStep("remove the files of earlier upgrades", .remove(path: "/etc/kubernetes/tmp")))
+        if isControlPlane, !words.contains("--etcd-upgrade=false") { steps.append(checkRoomForEtcdCopy) }
+        steps.append(
             HostStep(
                 "run kubeadm upgrade", .run(["kubeadm", "upgrade"] + words + patches, timeout: Self.imagePullTimeout),
-                clusterErrors: Self.clusterChecks),
-        ]
+                clusterErrors: Self.clusterChecks))
         steps += try removeFormerPolicies(node)
         // kubeadm only waits until the new API server's pod runs.
         if isControlPlane { steps += [waitForLocalAPIServer] + pointKubelet(at: node.localAPIServer) }
@@ -144,6 +144,16 @@ extension Kubeadm {
             step.unless.insert(isApplied, at: 0)
             return step
         } + (try recordApplied(node))
+    }
+
+    /// On a full disk, kubeadm's copy would use up the reserved blocks on which etcd still runs.
+    private var checkRoomForEtcdCopy: HostStep {
+        let script = """
+            needed=$(du -sm \(Self.etcdDataDirectory) | cut -f 1)
+            free=$(df -m --output=avail /etc/kubernetes | tail -n 1)
+            [ $free -gt $needed ] || { echo "the disk is too full: free $needed MiB" >&2; exit 1; }
+            """
+        return HostStep("check that a copy of etcd's data fits", .shell(script, timeout: HostStep.commandTimeout))
     }
 
     /// The preflight checks of `kubeadm upgrade` that depend on other nodes, on the cluster's objects or on a registry.
