@@ -145,14 +145,16 @@ def expect_prepared(test: Scenario, update: dict, hosts: list[Host]):
     test.expect("every host has written the new system to its other slot", prepared)
 
 
-def expect_rolled_back(test: Scenario, update: dict, digest: str) -> Host:
-    """Expects that an update halts because its system has failed on one host, and returns that host."""
+def expect_rolled_back(test: Scenario, update: dict, digest: str, boots: str = "ABA") -> Host:
+    """Expects that an update halts because its system has failed on one host, and returns that host.
+
+    `boots` are the slots that this host has then booted."""
     test.expect_phase(update, "Halted")
     entries = test.current(update)["status"]["hosts"]
     reverted = [entry for entry in entries if entry["phase"] == "Reverted" and entry.get("cause") == "Host"]
     test.require("one host has rolled back, by a fault of its own", len(reverted) == 1, reverted or entries)
     host = test.lab.hosts[reverted[0]["name"]]
-    test.check(f"{host.name} has booted the new system once, then the previous one", slots(host) == "ABA", slots(host))
+    test.check(f"{host.name} has booted the new system once, then the previous one", slots(host) == boots, slots(host))
     expect_rejoined(test, [host])
     marks = failed_images(test)
     test.check(f"only {host.name} has marked the system as failed", marks == {host.name: [f"sha256:{digest}"]}, marks)

@@ -23,8 +23,8 @@ SCENARIOS = {
 # These use the files, processes or values of kubeadm, or a second version of Kubernetes.
 ONLY_KUBEADM = {
     "certificate-renewal", "cis", "etcd-full", "forecasts", "kubernetes-upgrade", "kubernetes-upgrade-broken",
-    "rehearsal", "repair", "restore", "site-operations", "site-properties", "snapshots", "storage-gates",
-    "system-pod-failure", "update-kinds",
+    "reference-site", "rehearsal", "repair", "restore", "site-operations", "site-properties", "snapshots",
+    "storage-gates", "system-pod-failure", "update-kinds", "without-kube-proxy",
 }
 
 
@@ -77,6 +77,9 @@ def passes(name: str) -> bool:
 
     start = time.monotonic()
     with claim_directory(directory):
+        # Unlike `run`, this function of a scenario has the machine's network.
+        if hasattr(module, "prepare"):
+            module.prepare(directory)
         code = isolated(in_lab)
     if code == INTERRUPTED:
         raise KeyboardInterrupt
