@@ -56,6 +56,7 @@ struct KubeadmTests {
     private let file = "write /etc/kubernetes/corbel/kubeadm.json"
     private let policy = "write /etc/kubernetes/pki/corbel-audit-policy.json"
     private let patch = "write /etc/kubernetes/corbel/patches/etcd-corbel+strategic.json"
+    private let dnsPatch = "write /etc/kubernetes/corbel/patches/corednsdeployment-corbel+strategic.json"
     private let patches = " --patches=/etc/kubernetes/corbel/patches"
     private let applied = "write /etc/kubernetes/corbel/kubeadm-applied.json"
     private let portSharing: JSONValue = ["name": "permit-port-sharing", "value": "true"]
@@ -231,7 +232,7 @@ struct KubeadmTests {
         for (values, phases) in [([:], "preflight"), (skips, "preflight,addon/kube-proxy")] as [(JSONValue, String)] {
             let steps = try Kubeadm().initialize(Self.node { $0.values = ["cluster": ["config": values]] })
             let expected = [
-                file, "create a key", policy, patch, "kubeadm init phase preflight \(config)",
+                file, "create a key", policy, patch, dnsPatch, "kubeadm init phase preflight \(config)",
                 "write /etc/kubernetes/corbel/init-started",
                 "kubeadm init --skip-phases=\(phases) --skip-token-print \(config)", "sync", applied,
             ]
@@ -243,7 +244,7 @@ struct KubeadmTests {
     @Test("Other hosts join, and only a control-plane host waits until its etcd member votes")
     func joinsCluster() throws {
         let start = [file, "wait apiServerReady", "kubeadm join \(config)", "sync", applied]
-        let controlPlane: [String] = [file, policy, patch] + start.dropFirst()
+        let controlPlane: [String] = [file, policy, patch, dnsPatch] + start.dropFirst()
         #expect(commands(try Kubeadm().join(Self.node())) == controlPlane + ready)
         #expect(
             commands(try Kubeadm().join(Self.node(.worker))) == start + ["copy /var/lib/kubelet/config.yaml"]
@@ -296,6 +297,12 @@ struct KubeadmTests {
             Self.node { $0.kubernetesVersion = version }, from: "1.34.1", isFirst: true)
         let early = commands(steps).prefix { $0 != "wait apiServerReady" }
         #expect(early.count < steps.count && early.contains { $0.hasPrefix("sed -i") } == isRemoved)
+    }
+
+    @Test("CoreDNS is patched if kubeadm can do that", arguments: [("1.30.3", false), ("1.31.4", true)])
+    func patchesCoreDNS(version: String, isPatched: Bool) throws {
+        let steps = try Kubeadm().initialize(Self.node { $0.kubernetesVersion = version })
+        #expect(commands(steps).contains(dnsPatch) == isPatched)
     }
 
     @Test("The patch of etcd joins the layer's own patches")
