@@ -36,6 +36,9 @@ public enum SupportMatrix {
         Row(
             level: .tested, distribution: .kubeadm, minors: 29...34, systems: ["debian-12"], networks: ["bridge"],
             storage: [], architectures: [.amd64], includesAgentMode: false),
+        Row(
+            level: .tested, distribution: .kubeadm, minors: 33...33, systems: ["debian-12"], networks: ["cilium"],
+            storage: ["hostpath"], architectures: [.amd64], includesAgentMode: false),
         Row(level: .preview, distribution: .kubeadm, minors: 26...38),
         Row(level: .preview, distribution: .k3s, minors: 29...36),
         Row(level: .preview, distribution: .rke2, minors: 26...36),
