@@ -32,4 +32,25 @@ struct NodeNetworkTests {
         node.set(Condition(.networkUnavailable, .isTrue, reason: "CalicoIsDown"), now: world.now)
         #expect(node.reportingNetwork(in: world.site.snapshot, now: world.now).json == node.json)
     }
+
+    @Test(
+        "A node that has become Ready keeps it until the agent of its pod network is ready, and waits for no other pod",
+        arguments: [("/etc/cni/net.d", false, true), ("/etc/cni/net.d", true, false), ("/etc/pwx", false, false)])
+    func untilAgentIsReady(hostPath: String, isPodReady: Bool, isKept: Bool) throws {
+        var world = TestWorld.running()
+        let now = world.now
+        var pod = Pod(namespace: "kube-system", name: "agent")
+        pod.json["metadata", "ownerReferences"] = [
+            ["apiVersion": "apps/v1", "kind": "DaemonSet", "name": "agent", "uid": "1", "controller": true]
+        ]
+        pod.spec = ["nodeName": "b", "hostNetwork": true, "volumes": [["hostPath": ["path": .string(hostPath)]]]]
+        pod.set(Condition(.ready, Condition.Status(isPodReady), reason: "Probed"), now: now)
+        world.site.put(pod)
+        let snapshot = world.site.snapshot
+        var node = try #require(snapshot.list(Node.self).first { $0.name == "b" })
+        // An agent that restarts on a running node leaves its data path in place.
+        #expect(!node.reportingNetwork(in: snapshot, now: now).isStartingNetwork)
+        node.set(Condition(.networkUnavailable, .isTrue, reason: .podNetworkStarting), now: now)
+        #expect(node.reportingNetwork(in: snapshot, now: now).isStartingNetwork == isKept)
+    }
 }

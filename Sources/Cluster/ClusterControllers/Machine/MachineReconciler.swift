@@ -33,10 +33,12 @@ public struct MachineReconciler: Reconciler {
                 ObjectName.bootstrapSecret($0.name) == $1.name
             },
         ]
-        let deletionKinds = [EdgeControlPlane.groupKind, Pod.groupKind, PodDisruptionBudget.groupKind].map {
-            Watching.machines(of: $0)
-        }
-        return clusterKinds + own + deletionKinds + [Watching.machines(of: Node.groupKind) { $0.hostName == $1.name }]
+        let others = [
+            Watching.machines(of: EdgeControlPlane.groupKind),
+            Watching.machines(of: Pod.groupKind) { Pod($1).isNetworkAgent(of: $0.hostName) },
+            Watching.machines(of: PodDisruptionBudget.groupKind),
+        ]
+        return clusterKinds + own + others + [Watching.machines(of: Node.groupKind) { $0.hostName == $1.name }]
     }
 
     /// Returns the part of a HostMachine's status that this reconciler reads. Of a member's task, only the end matters.
@@ -58,7 +60,7 @@ public struct MachineReconciler: Reconciler {
         guard !scope.isPaused(machine) else {
             // A pause must not keep traffic from a node that has recovered.
             if let node = scope.node(ofHost: machine.hostName), node.isReady {
-                decision.updateStatus(node.reportingNetwork(in: snapshot, now: now), from: node)
+                reportNetwork(of: node, in: snapshot, now: now, &decision)
             }
             return decision.outcome
         }
@@ -75,10 +77,15 @@ public struct MachineReconciler: Reconciler {
         decision.updateStatus(status, from: machine)
         guard let node = view.node else { return decision.outcome }
         decision.update(initialized(node, view, scope), from: node)
-        decision.updateStatus(node.reportingNetwork(in: snapshot, now: now), from: node)
-        // The condition depends on other nodes, which do not wake this machine.
-        if node.awaitsNetwork { decision.requeue(after: .seconds(10)) }
+        reportNetwork(of: node, in: snapshot, now: now, &decision)
         return decision.outcome
+    }
+
+    private func reportNetwork(of node: Node, in snapshot: Snapshot, now: Timestamp, _ decision: inout Decision) {
+        let reported = node.reportingNetwork(in: snapshot, now: now)
+        decision.updateStatus(reported, from: node)
+        // The condition depends on other nodes, which do not wake this machine.
+        if node.awaitsNetwork || node.isReady && reported.isStartingNetwork { decision.requeue(after: .seconds(10)) }
     }
 
     /// Returns `node` with the settings of its pool, and without the `uninitialized` taint that it registered with.

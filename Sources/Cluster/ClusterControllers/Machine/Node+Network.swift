@@ -2,7 +2,11 @@ import ControlLoop
 import CorbelAPI
 
 extension Node {
-    /// Returns the Node with the condition `NetworkUnavailable` while it is not Ready, and so may have no pod network.
+    /// Whether Corbel has set the condition `NetworkUnavailable`. Pod networks set it too.
+    var isStartingNetwork: Bool { condition(.networkUnavailable)?.reason == .podNetworkStarting }
+
+    /// Returns the Node with the condition `NetworkUnavailable`, from when it is not Ready until the agent of its pod
+    /// network is ready. Cilium makes a node Ready some seconds before its data path works.
     ///
     /// After a power cut, kubelet restarts the pods on the host's network at once, although the node is not Ready. A
     /// load balancer such as MetalLB would take its addresses back and drop their traffic. It heeds this condition.
@@ -10,19 +14,35 @@ extension Node {
     /// The condition also taints the node, and the operator of a pod network may not tolerate that. So it is set only
     /// while another node can take both the traffic and that operator.
     func reportingNetwork(in snapshot: Snapshot, now: Timestamp) -> Node {
-        let present = condition(.networkUnavailable)
-        let isUnavailable = !isReady && snapshot.list(Node.self).contains { $0.isReady && !$0.isUnschedulable }
-        guard isUnavailable ? present?.status != .isTrue : present?.reason == .podNetworkStarting else { return self }
+        let lacksNetwork = !isReady || isStartingNetwork && hasUnreadyNetworkAgent(in: snapshot)
+        let isUnavailable =
+            lacksNetwork
+            && snapshot.list(Node.self).contains { $0.isReady && !$0.isUnschedulable && !$0.isStartingNetwork }
+        guard isUnavailable ? !isTrue(.networkUnavailable) : isStartingNetwork else { return self }
         var conditions = (json["status", "conditions"]?.arrayValue ?? []).filter { $0["type"] != "NetworkUnavailable" }
         if isUnavailable {
             conditions.append([
                 "type": "NetworkUnavailable", "status": "True", "lastTransitionTime": .string(now.rfc3339),
                 "reason": .string(ConditionReason.podNetworkStarting.rawValue),
-                "message": "the node is not Ready, so its pod network may not work",
+                "message": "the node or the agent of its pod network is not ready",
             ])
         }
         var node = self
         node.json["status", "conditions"] = .array(conditions)
         return node
+    }
+
+    private func hasUnreadyNetworkAgent(in snapshot: Snapshot) -> Bool {
+        snapshot.list(Pod.self).contains { $0.isNetworkAgent(of: name) && !$0.isReady && !$0.isFinished }
+    }
+}
+
+extension Pod {
+    /// Whether the pod configures the pod network of a node, as those of Cilium, Calico and Flannel do.
+    func isNetworkAgent(of node: String) -> Bool {
+        nodeName == node && isFromDaemonSet && spec["hostNetwork"] == true
+            && (spec["volumes"]?.arrayValue ?? []).contains {
+                $0["hostPath", "path"]?.stringValue?.contains("/etc/cni") == true
+            }
     }
 }
