@@ -121,6 +121,12 @@ class PersistentPathTests(unittest.TestCase):
         self.machine.write("data/boot/A/stages.json", "{}")
         self.assertEqual(self.boot("A", "ls /etc/cni/net.d"), ["image.conf", "stage.conf"])
 
+    def test_the_boot_after_a_reset_has_only_the_cni_plugins_of_the_image(self):
+        show = "sha256sum /opt/cni/bin/*"
+        plugins = self.boot("A", f"{show}; tee /opt/cni/bin/loopback /opt/cni/bin/cilium-cni < /dev/null")
+        self.assertNotEqual(self.boot("A", f"{show}; touch /var/lib/corbel/system/discard-cni-plugins"), plugins)
+        self.assertEqual(self.boot("A", show), plugins)
+
     def test_only_files_that_nothing_keeps_or_writes_again_count_as_discarded(self):
         self.machine.write_slot("A", profile=stage_that_writes("/etc/motd"), persistentPaths=["/etc/kept"])
         commands = f"touch /etc/pwx/a {UNITS}/a /etc/kept '/etc/kept not'; /usr/lib/corbel/persistent-paths discarded"

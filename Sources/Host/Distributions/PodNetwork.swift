@@ -35,7 +35,17 @@ enum PodNetwork {
     }
 
     /// Removes what would disturb another attempt to join. A host that leaves its cluster also reboots.
-    static func reset(_ node: NodeSpecification) -> [HostStep] { removePodRoutes(node) + resetNetwork }
+    static func reset(_ node: NodeSpecification) -> [HostStep] {
+        removePodRoutes(node) + resetNetwork + [discardPlugins]
+    }
+
+    /// Has `start-system` return `/opt/cni` to the content of the OS image, before it mounts the overlay.
+    private static var discardPlugins: HostStep {
+        HostStep(
+            "discard the pod network's plugins at the next boot",
+            .writeFile(HostFile(path: "/var/lib/corbel/system/discard-cni-plugins", text: "")),
+            onlyIf: [.fileExists("/run/corbel/slot-changes/label")], mayFail: true)
+    }
 
     /// A host may get another host's range of pod addresses when it joins again. The former route to that range would
     /// hide its own pods.
