@@ -424,6 +424,18 @@ struct HostStateMachineTests {
         #expect(status?.message.contains(field) ?? false)
     }
 
+    @Test("A host whose trial starts again says what has interrupted it")
+    func reportsRelapse() {
+        var world = CrashWorld(.good)
+        world.boot()
+        world.run { $0.status?.message.hasPrefix("healthy") == true }
+        world.behaviours[CrashWorld.newDigest] = .neverHealthy
+        world.run { $0.status?.message.hasPrefix("waiting") == true }
+        world.behaviours[CrashWorld.newDigest] = .good
+        world.run { $0.status?.message.hasPrefix("healthy") == true }
+        #expect(world.status?.message == "healthy again (before: node service: exited); verifying that it stays so")
+    }
+
     @Test("Progress messages say what the host does, and repeat neither the phase nor its name")
     func reportsActivity() {
         var world = CrashWorld(.good, task: CrashWorld.task(.bootstrap))

@@ -129,7 +129,8 @@ extension HostStateMachine {
     private var healthActivity: String {
         switch health.verdict {
         case nil: return "checking health"
-        case .healthy: return "healthy; verifying that it stays so"
+        case .healthy:
+            return "healthy" + (health.relapse.map { " again (before: \($0))" } ?? "") + "; verifying that it stays so"
         case .unknown(let subjects): return "checking " + subjects.joined(separator: ", ")
         case .hostFailing(let findings), .clusterFailing(let findings):
             let awaited = findings.map { $0.subject + ($0.detail.isEmpty ? " to be ready" : " (\($0.detail))") }

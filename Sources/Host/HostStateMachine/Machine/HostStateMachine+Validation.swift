@@ -9,6 +9,8 @@ extension HostStateMachine {
         var checked: Duration = .zero
         /// The uptime since which the health has met the requirement of the step.
         var healthySince: Duration?
+        /// The last verdict that has ended a healthy time, so that the time had to start again.
+        var relapse: HealthVerdict?
         /// How much of the validation clock is in the journal.
         var checkpointed: Duration = .zero
 
@@ -40,6 +42,7 @@ extension HostStateMachine {
         let isHealthy = progress.step == .settling ? verdict.isHostHealthy : verdict == .healthy
         health.verdict = verdict
         health.checked = moment.uptime
+        if !isHealthy, health.healthySince != nil { health.relapse = verdict }
         health.healthySince = isHealthy ? health.healthySince ?? moment.uptime : nil
     }
 
