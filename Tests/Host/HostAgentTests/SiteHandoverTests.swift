@@ -112,13 +112,17 @@ struct SiteHandoverTests {
         }
     }
 
+    private static let state = HostState(
+        revision: "r2", osVersion: "1", osImage: "", osDigest: "", kubernetesVersion: "")
+
     @Test(
-        "A host is out of the election while it leaves the control plane, and only then",
+        "A host is out of the election while it leaves the control plane or changes its part of it, and only then",
         arguments: [
             (HostAction.Operation.resetHost, true), (.removeDatastoreMember("a1", of: "host-1"), true),
             (.removeDatastoreMember("a2", of: "host-2"), false), (.confirmQuorum, false),
+            (.runSteps(.upgradeKubernetes(from: state, to: state, fromNewSlot: false)), true),
         ])
-    func withdrawsOnlyWhenLeaving(operation: HostAction.Operation, withdraws: Bool) async throws {
+    func withdrawsOnlyWhenNeeded(operation: HostAction.Operation, withdraws: Bool) async throws {
         let host = try makeHost("host-1")
         let leadership = host.leadership
         #expect(try await host.handover.perform(operation) { leadership.isWithdrawn } == withdraws)
@@ -128,8 +132,7 @@ struct SiteHandoverTests {
     @Test("New connections go to another API server while the host's own may restart")
     func prefersOtherServersDuringRestart() async throws {
         let handover = try makeHost("host-1").handover
-        let state = HostState(revision: "r2", osVersion: "1", osImage: "", osDigest: "", kubernetesVersion: "")
-        let during = try await handover.perform(.renewCertificates(state, within: nil)) {
+        let during = try await handover.perform(.renewCertificates(Self.state, within: nil)) {
             await handover.directory.backends()
         }
         #expect(during.map(\.host) == ["192.0.2.12", TestHost.address])
