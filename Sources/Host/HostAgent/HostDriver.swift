@@ -20,7 +20,7 @@ struct HostDriver: Sendable {
 
     /// Runs until it is cancelled or the machine reboots.
     func run(_ incoming: AsyncStream<HostEvent>, send: @escaping @Sendable (HostEvent) -> Void) async throws {
-        var stateMachine = HostStateMachine()
+        var stateMachine = HostStateMachine(configuration: executor.configuration.tasks)
         try await withThrowingDiscardingTaskGroup { group in
             // Cancels the batch in progress; there is at most one.
             var cancellation: Signal?

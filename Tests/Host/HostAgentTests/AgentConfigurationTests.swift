@@ -23,6 +23,7 @@ struct AgentConfigurationTests {
         "An error names the invalid field",
         arguments: [
             (["name"], "Host 1"), (["address"], "nonsense!"), (["address"], "host-1.example"), (["namespace"], "A/b"),
+            (["settleSeconds"], -1), (["trialSeconds"], "1m"),
             (["healthSeconds"], 0), (["balancerPort"], 70_000), (["hub", "url"], "http://hub"),
             (["hub", "connections"], "no"),
         ] as [([String], JSONValue)])

@@ -1,6 +1,7 @@
 import APIMachinery
 public import CorbelAPI
 import Distributions
+import HostStateMachine
 import LocalUI
 
 /// The configuration of an agent, a JSON file that is written when the agent is installed.
@@ -35,7 +36,10 @@ public struct AgentConfiguration: Sendable, Hashable {
     public var metricsPort: Int?
     /// The port of the local UI on all addresses; `nil` if it is turned off.
     public var localUIPort: Int?
+    /// The time between two health checks.
     public var healthInterval: Duration
+    /// The periods and limits of the host's tasks.
+    var tasks = HostStateMachine.Configuration()
     /// Fields that this version does not know. They do not keep the agent from starting: the file outlives updates of
     /// the system, and rollbacks to an older one.
     public var unknownFields: [FieldError]
@@ -43,7 +47,8 @@ public struct AgentConfiguration: Sendable, Hashable {
     /// The fields `logLevel` and `host` are read by the agent's executable.
     private static let fields = [
         "name", "address", "dataDirectory", "hub", "tokenFile", "namespace", "balancerPort",
-        "metricsPort", "healthSeconds", "logLevel", "host", "managementMode", "localUIPort",
+        "metricsPort", "healthSeconds", "settleSeconds", "trialSeconds", "logLevel", "host", "managementMode",
+        "localUIPort",
     ]
 
     private static let defaultMetricsPort = 7446
@@ -70,11 +75,11 @@ public struct AgentConfiguration: Sendable, Hashable {
             }
             return text
         }
-        func seconds(_ field: String, default number: Int) -> Duration {
-            guard let value = json[field] else { return .seconds(number) }
+        func seconds(_ field: String, default standard: Duration) -> Duration {
+            guard let value = json[field] else { return standard }
             guard let number = value.doubleValue, number > 0, number <= 86_400 else {
                 problems.append(.invalid(field, value, "must be a number of seconds above 0 and up to 86400"))
-                return .seconds(number)
+                return standard
             }
             return .milliseconds(Int64(number * 1000))
         }
@@ -106,7 +111,9 @@ public struct AgentConfiguration: Sendable, Hashable {
         metricsPort = metrics == 0 ? nil : metrics
         let ui = Self.port("localUIPort", in: json, from: 0, &problems) ?? LocalUIServer.defaultPort
         localUIPort = ui == 0 ? nil : ui
-        healthInterval = seconds("healthSeconds", default: 5)
+        healthInterval = seconds("healthSeconds", default: .seconds(5))
+        tasks.settlePeriod = seconds("settleSeconds", default: tasks.settlePeriod)
+        tasks.trialPeriod = seconds("trialSeconds", default: tasks.trialPeriod)
         if !hubURL.isEmpty, !hubURL.hasPrefix("https://") {
             problems.append(.invalid("hub.url", .string(hubURL), "must start with https://"))
         }
