@@ -62,6 +62,26 @@ struct ForceDetachCommandTests {
         }
     }
 
+    @Test("A restored hub detaches a site only once the user has decided on the hosts that its backup lacks")
+    func reportedHostsRequireDecision() async throws {
+        try await withSite { hub in
+            var restored = try await cluster(hub)
+            restored.annotations[Annotation.restored] = "2026-01-01T00:00:00Z"
+            restored = try await hub.client.update(restored, by: "test")
+            var site = restored
+            site.epoch += 1
+            site.pools[0].hosts.append("late")
+            restored.restoreReport = RestoreReport(cluster: site, missing: nil)
+            restored = try await hub.client.updateStatus(restored, by: "test")
+            let refused = try await hub.corbel("force-detach", "site", "--force", "--no-wait")
+            #expect(refused.code == 1 && refused.progress.contains("restored-with=edgehost/late"), "\(refused)")
+            restored.annotations[Annotation.restoredWith] = ""
+            _ = try await hub.client.update(restored, by: "test")
+            let detached = try await hub.corbel("force-detach", "site", "--force", "--no-wait")
+            #expect(detached.code == 0, "\(detached)")
+        }
+    }
+
     @Test("No site is detached while its reachability is unknown")
     func rejectsUnknownReachability() async throws {
         try await withSite { hub in

@@ -6,7 +6,7 @@ import CorbelAPI
 // host could obtain any free host, and any Secret whose name it guesses.
 extension RestoredCluster {
     /// The references that need a confirmation, as `edgehost/NAME` and `secret/NAME`.
-    var unconfirmed: [String] {
+    public var unconfirmed: [String] {
         guard let site = cluster.restoreReport?.cluster, isAhead(site) else { return [] }
         let claimed = hosts.filter { $0.consumerCluster == cluster.name }.map { "edgehost/\($0.name)" }
         let known = Set(Self.references(in: cluster) + cluster.confirmed + claimed)

@@ -19,6 +19,9 @@ extension SimulatedWorld {
         case .restore: restore()
         case .restoreCluster: restoreCluster(at: site)
         case .forceDetach:
+            // `ForceDetachRequest` has the user decide on these hosts first.
+            let restored = RestoredCluster(clusterAtHub(site), in: hub.snapshot, now: now)
+            if !restored.unconfirmed.isEmpty { confirmHosts(of: site) }
             log("a user force-detaches the site of \(sites[site].cluster)")
             hub.change(EdgeCluster.self, namespace: Self.namespace, name: sites[site].cluster, now: now) {
                 $0.annotations[Annotation.forceDetach] = String($0.epoch)
