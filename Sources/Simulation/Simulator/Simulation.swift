@@ -25,6 +25,8 @@ public struct Simulation: Sendable {
 
     /// How long faults stay active after the script's last event.
     private static let aftermath = Duration.seconds(300)
+    /// How long after the last event the script waits for the situation of another.
+    private static let situationTimeout = Duration.seconds(2 * 3600)
     /// How long the world may then take to converge.
     private static let convergenceTimeout = Duration.seconds(4 * 3600)
 
@@ -43,7 +45,7 @@ public struct Simulation: Sendable {
         var users = SimulatedUsers()
         let start = world.now
         script.write(into: &world)
-        world.run(for: script.length + Self.aftermath)
+        runScript(in: &world)
         world.heal()
         let healed = world.now
         while !world.hasConverged, world.violations.isEmpty, world.now - healed < Self.convergenceTimeout {
@@ -64,10 +66,21 @@ public struct Simulation: Sendable {
                 world.violations.append(Violation(invariant: invariant, text: text, at: world.now - start))
             }
         }
+        if world.violations.isEmpty { world.recordFailuresOfScript() }
         return SimulationResult(
             seed: script.seed, hash: world.trace.hash, trace: world.trace.lines, outcome: world.outcome,
             violations: world.violations,
             coverage: world.coverage, steps: world.steps, simulated: world.now - start)
+    }
+
+    private func runScript(in world: inout SimulatedWorld) {
+        while !world.isAbandoned {
+            let isWaiting = !world.script.pending.isEmpty
+            let remaining = world.script.lastEvent + (isWaiting ? Self.situationTimeout : Self.aftermath) - world.now
+            if remaining <= .zero { break }
+            world.run(for: min(remaining, Self.aftermath))
+        }
+        if !world.script.pending.isEmpty { world.recordFailuresOfScript() }
     }
 
     /// Provisioning is the same in every run without faults, so most runs start from a cached, running cluster.

@@ -2,11 +2,11 @@ import CorbelAPI
 
 /// The log of a run, and a hash of it for comparing two runs of one seed.
 struct Trace {
-    /// Covers every line, even if `keepsLines` is false.
+    /// Covers all lines but the details, even if `keepsLines` is false.
     private(set) var hash: UInt64 = 0
     private(set) var lines: [String] = []
     private let start: Timestamp
-    private let keepsLines: Bool
+    let keepsLines: Bool
 
     init(from start: Timestamp, keepsLines: Bool) {
         self.start = start
@@ -14,11 +14,15 @@ struct Trace {
     }
 
     mutating func append(_ line: String, at moment: Timestamp) {
-        mix(StableHash.of(line.utf8) &+ UInt64(bitPattern: (moment - start).milliseconds))
         if keepsLines { lines.append("\(Self.clock(moment - start))  \(line)") }
     }
 
-    /// Adds a value to the hash without logging a line.
+    /// Adds a line to the hash.
+    mutating func mix(_ line: String, at moment: Timestamp) {
+        mix(StableHash.of(line.utf8) &+ UInt64(bitPattern: (moment - start).milliseconds))
+    }
+
+    /// Adds a value to the hash.
     mutating func mix(_ number: UInt64) { hash = (hash ^ number) &* 0x9E37_79B9_7F4A_7C15 }
 
     /// Returns hours, minutes, seconds and milliseconds since the start.

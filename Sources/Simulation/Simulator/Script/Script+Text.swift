@@ -5,8 +5,17 @@ extension Script {
         lines += images.map { image in
             "image \(image.version) \(image.behaviour.rawValue)" + (image.host.map { " on \($0)" } ?? "")
         }
-        lines += entries.sorted { $0.at < $1.at }.map { "at \(Self.text(of: $0.at)) \(Self.text(of: $0.event))" }
+        let timed = entries.filter { $0.situation == nil }.sorted { $0.at < $1.at }
+        lines += (timed + entries.filter { $0.situation != nil }).map(Self.line)
+        if end > .zero { lines.append("until \(Self.text(of: end))") }
+        lines += expected.map { "expect \($0)" } + forbidden.map { "never \($0)" }
         return lines.map { $0 + "\n" }.joined()
+    }
+
+    private static func line(_ entry: Entry) -> String {
+        let (time, event) = (text(of: entry.at), text(of: entry.event))
+        guard let situation = entry.situation else { return "at \(time) \(event)" }
+        return "\(entry.at == .zero ? "when" : "\(time) after") \(situation): \(event)"
     }
 
     private static func text(of event: Event) -> String {
@@ -118,8 +127,29 @@ extension Script {
             }
             entries.append(Entry(at: at, event: event))
             return true
-        default: return false
+        case ("when", _): return parse(trigger: words.dropFirst(), delay: .zero)
+        case ("until", 2):
+            guard let time = Self.duration(words[1]), time > .zero else { return false }
+            end = time
+            return true
+        case ("expect", 2...), ("never", 2...):
+            guard let situation = Situation(words.dropFirst().joined(separator: " ")) else { return false }
+            if words[0] == "expect" { expected.append(situation) } else { forbidden.append(situation) }
+            return true
+        default:
+            guard words.count > 2, words[1] == "after", let delay = Self.duration(words[0]) else { return false }
+            return delay >= .zero && parse(trigger: words.dropFirst(2), delay: delay)
         }
+    }
+
+    /// Reads `b reboots: lost c`. Only the situation may contain further colons.
+    private mutating func parse(trigger words: ArraySlice<String>, delay: Duration) -> Bool {
+        guard let last = words.dropLast().lastIndex(where: { $0.hasSuffix(":") }),
+            let situation = Situation(String(words[...last].joined(separator: " ").dropLast())),
+            let event = Self.event(Array(words[(last + 1)...]))
+        else { return false }
+        entries.append(Entry(at: delay, event: event, situation: situation))
+        return true
     }
 
     private mutating func parse(seed text: String) -> Bool {

@@ -15,6 +15,14 @@
 ///     at 800s budget till by 1          # sets `maxUnavailable` of a PodDisruptionBudget
 ///     at 900s delete
 ///     at 950s create                    # recreates the cluster as soon as it is gone
+///     until 7500s                       # keeps faults active, as another event at that time would
+///
+/// An event can also wait for a ``Situation``, and the run fails if that never arises:
+///
+///     when b update* Applying: lost c
+///     5s after b reboots: power-cut a for 60s
+///     expect c is lost, then b update* WaitingForQuorum
+///     never f has joined
 ///
 /// ``ScriptError`` lists all events. The seed determines what the script leaves open, such as how long a request takes
 /// and which request is lost.
@@ -35,8 +43,12 @@ public struct Script: Sendable, Hashable {
     }
 
     struct Entry: Sendable, Hashable {
+        /// The time from the start of the run, or from the situation.
         var at: Duration
         var event: Event
+        var situation: Situation?
+
+        var isFault: Bool { if case .fault = event { true } else { false } }
     }
 
     public var seed: UInt64
@@ -44,11 +56,13 @@ public struct Script: Sendable, Hashable {
     var startsBare = false
     var images: [Image] = []
     var entries: [Entry] = []
+    /// The earliest time at which the script counts as over.
+    var end = Duration.zero
+    /// What has to happen in the run, and what must not.
+    var expected: [Situation] = []
+    var forbidden: [Situation] = []
 
     init(seed: UInt64) { self.seed = seed }
-
-    /// The time of the last entry.
-    var length: Duration { entries.map(\.at).max() ?? .zero }
 
     /// The number of lines that shrinking can remove.
     var size: Int { images.count + entries.count }
@@ -74,12 +88,7 @@ public struct Script: Sendable, Hashable {
                 world.behaviours[digest] = image.behaviour
             }
         }
-        for entry in entries {
-            switch entry.event {
-            case .fault(let fault): world.schedule(.fault(fault), in: entry.at)
-            case .action(let action, let cluster): world.schedule(.action(action, cluster: cluster), in: entry.at)
-            case .load(let workers): world.schedule(.load(workers: workers), in: entry.at)
-            }
-        }
+        world.script = ScriptProgress(of: self, at: world.now)
+        for entry in entries where entry.situation == nil { world.schedule(entry) }
     }
 }

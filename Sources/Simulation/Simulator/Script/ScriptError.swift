@@ -6,7 +6,10 @@ public struct ScriptError: Error, Sendable, Hashable, CustomStringConvertible {
     public var description: String {
         """
         line \(line): "\(text)" is not a line of a script. A line is `seed N`, `start bare|running`, \
-        `image VERSION BEHAVIOUR [on HOST]`, or `at SECONDSs` followed by one of: \(Self.events.joined(separator: ", "))
+        `image VERSION BEHAVIOUR [on HOST]`, `until TIME`, `expect SITUATION`, `never SITUATION`, `at TIME EVENT`, \
+        `when SITUATION: EVENT` or `TIME after SITUATION: EVENT`. A time is in seconds, such as 90s. A situation is \
+        the start of a line of the trace, or several with `, then ` between them. An event is one of: \
+        \(Self.events.joined(separator: ", "))
         """
     }
 

@@ -151,6 +151,7 @@ extension SimulatedWorld {
         _ mutation: Mutation, on server: APIServerID, _ author: String
     ) throws(StatusError) -> Unstructured? {
         observe(.write(mutation, server, author: author))
+        let before = tracesDetails ? mutation.target.flatMap { self[server].snapshot[$0] } : nil
         let stored: Unstructured?
         switch server {
         case .hub:
@@ -161,6 +162,7 @@ extension SimulatedWorld {
             if case .evict(let pod, _) = mutation { try throwIfDrainFails(pod, at: site) }
             stored = try sites[site].apiServer.perform(mutation, now: now)
         }
+        logChange(from: before, to: stored, on: server)
         observe(.wrote(stored, mutation, server, author: author))
         return stored
     }

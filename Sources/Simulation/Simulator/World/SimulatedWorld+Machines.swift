@@ -182,7 +182,9 @@ extension SimulatedWorld {
         if let task = report.task, task.phase != before?.phase, task.type != .snapshotDatastore {
             timeline?.record(.phase(task.phase), of: host, at: now)
         }
-        if let task = report.task, task.phase != before?.phase || task.id != before?.id {
+        if let task = report.task,
+            task.phase != before?.phase || task.id != before?.id || task.message != before?.message
+        {
             let why = [task.reason?.rawValue ?? "", task.message].filter { !$0.isEmpty }.joined(separator: ": ")
             log("\(machines[host].name) \(task.id) \(task.phase.rawValue)\(why.isEmpty ? "" : " (\(why))")")
         }

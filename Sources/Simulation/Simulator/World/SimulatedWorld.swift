@@ -17,6 +17,7 @@ struct SimulatedWorld: Sendable {
     var eventQueue = EventQueue<WorldEvent>()
     var rng: SeededGenerator
     var trace: Trace
+    var script = ScriptProgress()
     var invariants: [any Invariant] = []
     var violations: [Violation] = []
     var coverage = Coverage()
@@ -148,6 +149,9 @@ struct SimulatedWorld: Sendable {
         return true
     }
 
+    /// Whether the run has so many violations that more would tell nothing.
+    var isAbandoned: Bool { violations.count >= 20 }
+
     /// How often `run(for:until:)` evaluates `isDone`.
     private static let checkInterval = Duration.seconds(5)
 
@@ -156,7 +160,7 @@ struct SimulatedWorld: Sendable {
         let end = now + duration
         var nextCheck = now
         while let next = eventQueue.next, next <= end {
-            guard step(), violations.count < 20 else { return }
+            guard step(), !isAbandoned else { return }
             guard let isDone, now >= nextCheck else { continue }
             if isDone(self) { return }
             nextCheck = now + Self.checkInterval
@@ -191,8 +195,6 @@ struct SimulatedWorld: Sendable {
         }
     }
 
-    mutating func log(_ line: String) { trace.append(line, at: now) }
-
     // MARK: Observing
 
     /// Passes an observation to every invariant, and records the violations.
@@ -212,6 +214,8 @@ struct SimulatedWorld: Sendable {
         }
         record(found)
     }
+
+    mutating func recordFailuresOfScript() { record(script.failures.map { (ScriptProgress.invariant, $0) }) }
 
     private mutating func record(_ found: [(invariant: String, text: String)]) {
         for (invariant, text) in found {
