@@ -4,6 +4,7 @@ It prints a line for each expectation, and exits with 0 only if all of them held
 
 import argparse
 import importlib
+import json
 import shutil
 import sys
 import time
@@ -20,6 +21,8 @@ SCENARIOS = {
     path.stem.replace("_", "-"): importlib.import_module(f"scenarios.{path.stem}")
     for path in sorted(Path(__file__).with_name("scenarios").glob("*.py"))
 }
+# Fields of agent.json. Most scenarios would learn nothing from a host that stays healthy for longer.
+SHORT_PERIODS = {"healthSeconds": 3, "settleSeconds": 3, "trialSeconds": 12}
 # These use the files, processes or values of kubeadm, or a second version of Kubernetes.
 ONLY_KUBEADM = {
     "certificate-renewal", "cis", "etcd-full", "forecasts", "kubernetes-upgrade", "kubernetes-upgrade-broken",
@@ -32,7 +35,11 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("names", nargs="*", metavar="SCENARIO", help="the scenarios to run (default: all usual ones)")
     parser.add_argument("--list", action="store_true", help="list the scenarios")
+    parser.add_argument("--json", action="store_true", help="list them for `make qualify`")
     options = parser.parse_args()
+    if options.json:
+        print(json.dumps([describe(name) for name in SCENARIOS]))
+        return 0
     if options.list:
         for name, module in SCENARIOS.items():
             print(f"{name:20} {module.__doc__.splitlines()[0]}")
@@ -55,6 +62,14 @@ def main() -> int:
     return 1 if failed else 0
 
 
+def describe(name: str) -> dict:
+    module = SCENARIOS[name]
+    return {
+        "name": name, "onRequest": getattr(module, "ON_REQUEST", False), "isSmall": getattr(module, "IS_SMALL", False),
+        "blocker": module.blocker() if hasattr(module, "blocker") else "",
+    }
+
+
 def passes(name: str) -> bool:
     module, directory = SCENARIOS[name], RUNS / name
     print(f"{name}: {module.__doc__.splitlines()[0]}")
@@ -69,6 +84,8 @@ def passes(name: str) -> bool:
 
     def in_lab(groups: list[Path]) -> int:
         with Lab(directory, groups) as lab:
+            if not getattr(module, "REAL_PERIODS", False):
+                lab.agent_settings = SHORT_PERIODS
             if getattr(module, "EMPTY_HUB", False):
                 lab.hub.start()
             else:
@@ -85,7 +102,11 @@ def passes(name: str) -> bool:
         raise KeyboardInterrupt
     seconds = time.monotonic() - start
     if code != 0:
-        print(f"{name}: FAILED after {seconds:.0f} s. The logs are in {directory}\n")
+        # A second attempt must not remove the logs of the first.
+        logs = directory.with_suffix(".failed")
+        shutil.rmtree(logs, ignore_errors=True)
+        directory.rename(logs)
+        print(f"{name}: FAILED after {seconds:.0f} s. The logs are in {logs}\n")
         return False
     shutil.rmtree(directory)
     print(f"{name}: passed in {seconds:.0f} s\n")

@@ -36,6 +36,8 @@ class Lab:
         self.hosts: dict[str, Host] = {}
         #: The cluster's API at its virtual IP, after `connect`.
         self.site: API | None = None
+        #: Further fields of `agent.json`, for new hosts without user data.
+        self.agent_settings = {}
         self._groups = groups
 
     def __enter__(self) -> "Lab":
@@ -88,7 +90,7 @@ class Lab:
         configuration = {
             "name": host.name, "address": host.address, "dataDirectory": "/var/lib/corbel", "logLevel": "info",
             "tokenFile": "/var/lib/corbel/token",
-            "hub": {"url": self.hub.url, "caFile": "/var/lib/corbel/hub-ca.pem"},
+            "hub": {"url": self.hub.url, "caFile": "/var/lib/corbel/hub-ca.pem"}, **self.agent_settings,
         }
         return {
             "agent.json": json.dumps(configuration),

@@ -24,6 +24,11 @@ SNAPSHOT_CRDS = [
 ]
 
 
+def blocker() -> str:
+    """`make qualify` downloads from the projects' registries only on request."""
+    return "" if CONTENT or os.environ.get("REGISTRIES") else "needs `CONTENT=DIR` or `REGISTRIES=1`"
+
+
 def create(directory: Path, later_systems: list[dict]):
     """Writes the bundle into a lab's directory, with a version of the infra profile for each OS image."""
     print(f"         creating a bundle from {CONTENT or 'the registries'}", flush=True)

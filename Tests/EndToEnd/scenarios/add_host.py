@@ -11,6 +11,7 @@ from lab.host import Host
 from lab.lab import edge_cluster
 from scenario import Scenario
 
+IS_SMALL = True
 DOMAIN = "example.com/"
 FIRST = {
     "labels": {f"{DOMAIN}tier": "edge"},

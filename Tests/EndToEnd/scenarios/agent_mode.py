@@ -7,6 +7,7 @@ from lab.host import Host
 from lab.lab import CLUSTER, CORBEL_API, FIRST_VERSION, PROFILE, control_plane, resource
 from scenario import Scenario
 
+IS_SMALL = True
 PATH = "/srv/edge"
 NO_SYSTEM = {"options": {"system": {"uri": "NA"}}}
 STAGES = {"stages": {"boot": [{"name": "mark", "commands": ["touch /run/staged"]}]}}

@@ -17,6 +17,7 @@ from lab.shell import run as run_here
 from scenario import Scenario
 from scenarios.provision import check_cluster
 
+IS_SMALL = True
 RESTARTED = {"kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet"}
 # The hosts share the machine's clock, so kubeadm issues certificates that last for a second. As after a year without
 # power, kubelet's kubeconfig names a rotated certificate that has expired too.

@@ -11,6 +11,7 @@ from lab.host import Host
 from lab.shell import PROJECT
 from scenario import Scenario
 
+IS_SMALL = True
 # The number of controls in each section. Section 5 is about workloads.
 SECTIONS = {"1.1": 21, "1.2": 30, "1.3": 7, "1.4": 2, "2": 7, "3.1": 3, "3.2": 2, "4.1": 10, "4.2": 15, "4.3": 1}
 PKI = "/etc/kubernetes/pki"

@@ -14,6 +14,7 @@ from lab.shell import PROJECT, run as run_command
 from lab.traffic import fetch
 from scenario import Scenario
 
+IS_SMALL = True
 AGENT_PORT, PROMETHEUS_PORT = 7446, 9090
 VARIABLES = {"project": "default", "cluster": CLUSTER, "job": "corbel", "__rate_interval": "1m"}
 

@@ -11,6 +11,7 @@ from lab import systems
 from lab.api import field, name
 from scenario import NEXT_SYSTEM, ROLLOUT, Scenario
 
+REAL_PERIODS = True
 ON_REQUEST = True
 LATER_SYSTEM = {"version": "1.3.0"}
 SYSTEMS = [NEXT_SYSTEM, LATER_SYSTEM]

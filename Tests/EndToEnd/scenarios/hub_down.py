@@ -7,6 +7,7 @@ from lab.api import field, name
 from lab.lab import CORBEL_API, first_wait
 from scenario import NEXT_SYSTEM, ROLLOUT, Scenario
 
+IS_SMALL = True
 SYSTEMS = [NEXT_SYSTEM]
 
 

@@ -8,6 +8,7 @@ from lab.lab import CLUSTER
 from scenario import ROLLOUT, Scenario
 from scenarios.kubernetes_upgrade import expect_containerd
 
+IS_SMALL = True
 OLD, NEW = programs.KUBERNETES, programs.NEXT_KUBERNETES
 KUBERNETES_IMAGES = [NEW]
 STARTS_WITH_OS_RUNTIME = True

@@ -9,6 +9,8 @@ from lab.hub import Hub
 from lab.lab import CLUSTER, CORBEL_API
 from scenario import Scenario
 
+IS_SMALL = True
+
 
 def run(test: Scenario):
     first = test.lab.hub

@@ -11,6 +11,7 @@ from lab.lab import CLUSTER, control_plane
 from scenario import NEXT_SYSTEM, Scenario
 from scenarios.provision import check_cluster
 
+REAL_PERIODS = True
 SYSTEMS = [NEXT_SYSTEM]
 
 

@@ -10,6 +10,7 @@ from lab.lab import control_plane, edge_cluster
 from lab.traffic import fetch
 from scenario import PROVISIONING, Scenario
 
+IS_SMALL = True
 NETWORK = {"podCIDR": "10.244.0.0/16", "overlay": {}, "controlPlaneEndpoint": {"host": "100.64.192.1"}}
 ADDRESSES = ["100.64.192.2", "100.64.192.3"]
 

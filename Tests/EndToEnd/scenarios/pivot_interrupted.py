@@ -10,6 +10,7 @@ from lab.lab import CLUSTER, CORBEL_API, control_plane, edge_cluster
 from scenario import PROVISIONING, Scenario
 from scenarios.provision import check_cluster
 
+IS_SMALL = True
 HUB_STEPS = ["Sealed", "Imported", "Committed", "Released"]
 # The hub goes from Imported to Committed without the host, so one power cut covers both.
 HOST_STEPS = ["Sealed", "Imported", "Released"]

@@ -15,10 +15,12 @@ from reference import bundle, clients, volumes
 from reference.site import DATA, Site
 from scenario import BROKEN_SYSTEM, NEXT_SYSTEM, Scenario
 
+REAL_PERIODS = True
 ON_REQUEST = True
 EMPTY_HUB = True
 LAST_SYSTEM = {"version": "1.3.0"}
 SYSTEMS = [NEXT_SYSTEM, BROKEN_SYSTEM, LAST_SYSTEM]
+blocker = bundle.blocker
 
 
 def prepare(directory: Path):

@@ -10,6 +10,7 @@ from lab.hub import documents
 from lab.lab import CLUSTER, edge_cluster, pool
 from scenario import Scenario
 
+IS_SMALL = True
 BOOT_STAGE = "stages: {boot: [{name: floor plan, files: [{path: /etc/floor-plan, content: aisle 7}]}]}\n"
 IDLE = ["sh", "-c", "trap exit TERM QUIT; sleep 86400 & wait"]
 PODS = "/api/v1/namespaces/default/pods"

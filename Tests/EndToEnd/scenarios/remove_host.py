@@ -8,6 +8,8 @@ from lab.host import Host
 from lab.lab import CLUSTER, edge_cluster
 from scenario import Scenario
 
+IS_SMALL = True
+
 
 def run(test: Scenario):
     control, worker = test.start_hosts(2)

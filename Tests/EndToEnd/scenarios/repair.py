@@ -8,6 +8,7 @@ from lab.api import field, name
 from lab.lab import CLUSTER, first_wait, health
 from scenario import Scenario
 
+IS_SMALL = True
 # Someone copied the policy to the host by hand, into a directory that a reboot empties.
 POLICY = "/run/audit/policy.yaml"
 BAD = {"clusterConfiguration": {"apiServer": {

@@ -10,6 +10,7 @@ from lab.host import Host
 from lab.lab import CLUSTER, CORBEL_API, health
 from scenario import PROVISIONING, Scenario
 
+IS_SMALL = True
 VOLUME = "/var/lib/longhorn/replica"
 INVENTORIES = "/api/v1/namespaces/default/configmaps?labelSelector=corbel.dev/layer"
 

@@ -9,6 +9,7 @@ from lab.lab import CLUSTER, CORBEL_API, FIRST_VERSION
 from lab.traffic import fetch
 from scenario import NEXT_SYSTEM, Scenario
 
+IS_SMALL = True
 SYSTEMS = [NEXT_SYSTEM]
 GREETING = "Closed for the holidays"
 

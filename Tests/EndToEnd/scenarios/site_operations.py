@@ -12,6 +12,7 @@ from lab.lab import CLUSTER, CORBEL_API
 from lab.shell import LabError, run as shell
 from scenario import Scenario
 
+IS_SMALL = True
 WORKERS = f"machinedeployments/{CLUSTER}-workers"
 HOST_CERTIFICATE = "/var/lib/corbel/identity/host.pem"
 HOST_KEY = "/var/lib/corbel/identity/host.key"

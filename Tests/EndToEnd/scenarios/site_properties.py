@@ -14,6 +14,7 @@ from lab.network import HUB_ADDRESS
 from lab.shell import LabError, run as run_command
 from scenario import Scenario
 
+IS_SMALL = True
 PROXY_PORT = 3128
 USER, PASSWORD = "shop", "kept-from-every-log"
 # A heartbeat, a trial that fails, and the heartbeat after it.

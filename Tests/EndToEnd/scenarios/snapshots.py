@@ -14,6 +14,7 @@ from lab.network import HUB_ADDRESS
 from lab.shell import run as run_program
 from scenario import Scenario
 
+IS_SMALL = True
 ON_REQUEST = True
 SNAPSHOTS = f"{CORBEL_API}/etcdsnapshots"
 BUCKET = f"http://{HUB_ADDRESS}:8333/backups"

@@ -9,6 +9,7 @@ from lab.api import field
 from lab.host import Host
 from scenario import NEXT_SYSTEM, Scenario
 
+IS_SMALL = True
 SYSTEMS = [NEXT_SYSTEM]
 BOOT = ["rootfs", "initramfs", "fs", "network", "boot.before", "boot", "boot.after"]
 KEY = base64.b64encode(b"\0\0\0\x0bssh-ed25519\0\0\0\x20" + bytes(range(32))).decode()

@@ -12,7 +12,8 @@ from lab.hub import documents
 from lab.lab import CLUSTER, CORBEL_API, FIRST_VERSION, PROFILE, resource
 from scenario import Scenario
 
-ON_REQUEST = not storage_crds.DIRECTORY
+IS_SMALL = True
+ON_REQUEST = True
 VERSION = "1.0.1"
 POLICY = {"name": "data", "namespace": "default", "selector": "app=till", "interval": "1m", "retain": 1}
 SNAPSHOTS = "/apis/snapshot.storage.k8s.io/v1/namespaces/default/volumesnapshots"
@@ -26,6 +27,10 @@ PROBES = [
     (CEPH, {"ceph": {"health": "HEALTH_WARN"}}, '"HEALTH_WARN"', {"ceph": {"health": "HEALTH_OK"}}),
     (STORAGE_NODE, {"phase": "Degraded"}, 'the StorageNode data has "Degraded"', {"phase": "Online"}),
 ]
+
+
+def blocker() -> str:
+    return "" if storage_crds.DIRECTORY else "needs `CRDS=DIR`"
 
 
 def run(test: Scenario):

@@ -10,6 +10,7 @@ from lab.host import Host
 from lab.lab import wait_until
 from scenario import NEXT_SYSTEM, Scenario
 
+IS_SMALL = True
 SYSTEMS = [NEXT_SYSTEM]
 # How long the update has to stay blocked. It would otherwise cordon a node within a second.
 BLOCKED_SECONDS = 30

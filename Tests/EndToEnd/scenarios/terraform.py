@@ -8,6 +8,7 @@ from lab.lab import CLUSTER, CORBEL_API, FIRST_VERSION, PROFILE, control_plane, 
 from lab.tofu import Tofu
 from scenario import PROVISIONING, Scenario
 
+IS_SMALL = True
 ON_REQUEST = True
 
 

@@ -7,6 +7,7 @@ from lab.lab import CORBEL_API, resource
 from lab.traffic import PROMETHEUS_PORT, fetch
 from scenario import Scenario
 
+IS_SMALL = True
 MAX_PODS = "cluster: {config: {kubeletConfiguration: {maxPods: 150}}}\n"
 UNUSED = "clientConfig: {oidc-client-id: shop}\n"
 STAGE = "stages: {reconcile: [{name: floor plan, files: [{path: /etc/floor-plan, content: aisle 7}]}]}\n"

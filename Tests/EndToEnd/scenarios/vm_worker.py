@@ -12,6 +12,7 @@ from lab.lab import CORBEL_API, PROFILE, Lab, control_plane, edge_cluster, resou
 from lab.shell import run as run_command
 from scenario import ROLLOUT, Scenario
 
+REAL_PERIODS = True
 # It needs an idle machine.
 ON_REQUEST = True
 OLD, NEW = SYSTEMS = [{"version": version, "recipe": "debian-12"} for version in ["2.0.0", "2.1.0"]]

@@ -19,6 +19,7 @@ VALUES = {
         "kubeProxyReplacement": True, "k8sServiceHost": "127.0.0.1", "k8sServicePort": 6444,
     }}},
 }
+blocker = bundle.blocker
 
 
 def prepare(directory: Path):
