@@ -1,6 +1,6 @@
 """Receivers of notifications on the loopback address: a webhook, Debian's aiosmtpd and Debian's Alertmanager.
 
-`make packages` installs them. As a program, this file is the mail server."""
+`make tools` installs them. As a program, this file is the mail server."""
 
 import email
 import email.policy

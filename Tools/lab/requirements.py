@@ -1,7 +1,4 @@
-"""What the lab needs of the machine. It is checked first, so that nobody waits for a build that cannot be used.
-
-    python3 -m lab.requirements            reports what is missing
-    python3 -m lab.requirements packages   prints the Debian packages that the lab needs"""
+"""What the lab needs of the machine. It is checked first, so that nobody waits for a build that cannot be used."""
 
 import os
 import platform
@@ -9,15 +6,12 @@ import shutil
 import sys
 from pathlib import Path
 
-from . import cgroups, systems
+from . import cgroups
 from .shell import PROJECT, LabError
 
 GIB = 1 << 30
 MEMORY = 4 * GIB
 DISK = 15 * GIB
-DEBIAN_PACKAGES = [
-    "age", "iproute2", "procps", "e2fsprogs", "fdisk", "mtools", "grub-emu", "tinyproxy-bin", *systems.DEBIAN_PACKAGES,
-]
 # The kernel modules that hosts cannot load themselves, with a path that exists once each is loaded.
 MODULES = {"loop": "/dev/loop-control", "br_netfilter": "/proc/sys/net/bridge"}
 
@@ -72,6 +66,6 @@ def _kernel():
 
 if __name__ == "__main__":
     try:
-        print(*DEBIAN_PACKAGES) if sys.argv[1:] == ["packages"] else check()
+        check()
     except LabError as error:
         sys.exit(f"error: {error}")

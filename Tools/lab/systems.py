@@ -13,11 +13,6 @@ from . import containers, distribution, programs, roots
 from .cache import CACHE, cached, fingerprint
 from .shell import CORBEL, PROJECT, LabError, run
 
-# What this module, `roots`, `containers` and `programs` need on the machine.
-DEBIAN_PACKAGES = [
-    "binutils", "ca-certificates", "debian-archive-keyring", "gcc", "libc6-dev", "mmdebstrap", "openssl",
-    "squashfs-tools", "systemd",
-]
 BUILDER = PROJECT / "Sources/Host/ImageBuilder"
 # What decides the content of an image. The program `corbel` itself changes far more often.
 BUILDER_INPUTS = [Path(__file__), BUILDER, PROJECT / "Sources/Content/ImageFormat"]
