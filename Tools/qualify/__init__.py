@@ -1,0 +1,1 @@
+"""Runs every suite on one commit, and reports the results. See docs/development/qualification.md."""
