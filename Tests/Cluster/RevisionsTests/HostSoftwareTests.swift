@@ -21,6 +21,12 @@ struct HostSoftwareTests {
         fixture["k8s"].values = .tree("cluster.config.clusterConfiguration.etcd.local.imageTag", .string(etcdTag))
         fixture["csi"].values = .tree("pack.hostRequirements", needs)
         var revision = fixture.revision
+        // As the hub stores it: the values of a layer with objects are in a blob.
+        revision.layers = revision.layers.map { layer in
+            var layer = layer
+            layer.manifests = [Unstructured(ConfigMap(namespace: "default", name: layer.name))]
+            return layer.detachingContent.layer
+        }
         revision.kubernetesImage = "r/k8s:1"
         var kubernetes = ImageInventory(json: ["programs": ["kubectl"]])
         kubernetes.containerd = containerd.isEmpty ? nil : containerd

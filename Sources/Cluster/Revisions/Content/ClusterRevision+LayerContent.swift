@@ -37,6 +37,10 @@ extension RevisionLayer {
         guard !self.manifests.isEmpty else { return (self, nil) }
         var (stored, content): (RevisionLayer, JSONValue) = (self, [:])
         for key in contentKeys { (content[key], stored.json[key]) = (json[key], nil) }
+        // Preflight checks read the requirements from stored revisions.
+        if let required = self.values[path: HostRequirements.path] {
+            stored.values[path: HostRequirements.path] = required
+        }
         let blob = content.withWholeNumbersAsIntegers.encoded
         stored.content = BlobReference(digest: SHA256Digest.prefixed(of: blob), size: blob.count)
         return (stored, blob)
