@@ -57,6 +57,10 @@ struct PlanRefusalTests {
                 #expect(run.code == 2 && finding?["severity"]?.stringValue == severity, "\(run)")
                 #expect(plan["contentCheck", "offlineObjects"] == 1, "\(run)")
             }
+            let input = Self.input(manifest: pod, spec: "  airGapped: true\n")
+            let applied = try await hub.corbel("apply", "--no-wait", "-f", "-", input: input)
+            #expect(
+                applied.code == 0 && applied.progress.contains("is blocked: the hub's registry lacks"), "\(applied)")
         }
     }
 }

@@ -101,7 +101,7 @@ public struct PlanDraft: Sendable {
     private mutating func add(_ plan: ClusterPlan, from input: PlanInput, now: Timestamp) async throws {
         var plan = plan
         plan.images = try await images.status(of: plan.revision)
-        let content = plan.plan.hasChanges ? try await input.planning.check(plan.revision, of: input.cluster) : nil
+        let content = try await contentCheck(of: plan, from: input)
         let leaving = plan.membership.filter { !$0.joins }.map(\.host)
         if input.before?.isAtSite == true, SiteWorkloads.affects(plan.plan) || !leaving.isEmpty {
             plan.site = try await input.planning.workloads(at: input.cluster.key)
@@ -117,6 +117,15 @@ public struct PlanDraft: Sendable {
         if let failure = plan.objectFailure { report.failed.append(failure) }
         report.clusters.append(plan)
         inputs.append(input)
+    }
+
+    /// Checks a change, or the unchanged revision of a cluster that is being created and may still lack something.
+    private func contentCheck(of plan: ClusterPlan, from input: PlanInput) async throws -> ContentCheck? {
+        guard plan.plan.hasChanges || input.before?.isProvisioning == true else { return nil }
+        var check = try await input.planning.check(plan.revision, of: input.cluster)
+        // A site refuses objects while their webhooks are starting, and reports those that it goes on refusing.
+        if !plan.plan.hasChanges { check.findings.removeAll { $0.reason == .objectRefused } }
+        return check
     }
 
     /// Checks the provider of a cluster that is being created, or whose spec or credentials change.

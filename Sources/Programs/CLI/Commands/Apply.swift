@@ -66,7 +66,7 @@ struct Apply: TerminalCommand {
             if saved == nil {
                 let refusals = try await PlanDraft.refusals(
                     of: manifests, applier: applier, planning: connection.planning, images: connection.images,
-                    now: context.time.now)
+                    now: context.time.now, warn: { context.terminal.writeProgress($0) })
                 for refusal in refusals { context.terminal.writeProgress(refusal.text) }
                 guard refusals.isEmpty else { return 1 }
             }
