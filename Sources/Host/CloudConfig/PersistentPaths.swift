@@ -20,8 +20,8 @@ public struct PersistentPaths: Sendable {
         (
             [
                 "/bin", "/boot", "/etc/corbel", "/etc/systemd/system", "/lib", "/lib64", "/sbin", "/usr/bin",
-                "/usr/lib",
-                "/usr/lib64", "/usr/sbin",
+                "/usr/lib", "/usr/lib64", "/usr/libexec", "/usr/sbin", "/usr/share/dbus-1", "/etc/fstab", "/etc/group",
+                "/etc/ld.so.cache", "/etc/os-release", "/etc/passwd", "/etc/shadow", "/etc/systemd/network",
             ], "has to change with the OS image, or a rollback could not repair the host"
         ),
     ]

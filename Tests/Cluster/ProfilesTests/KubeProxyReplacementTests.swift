@@ -8,8 +8,13 @@ struct KubeProxyReplacementTests {
     private static let disabled = "clusterConfiguration: {proxy: {disabled: true}}"
 
     /// Returns a stack with the parts of Cilium's objects that matter here.
-    private func stack(_ config: String, replaces: Bool = false, apiHost: String? = nil) -> StackFixture {
-        let variable = apiHost.map { "{name: KUBERNETES_SERVICE_HOST, value: '\($0)'}" } ?? ""
+    private func stack(
+        _ config: String, replaces: Bool = false, apiHost: String? = nil, port: String = "6444"
+    ) -> StackFixture {
+        let variable =
+            apiHost.map {
+                "{name: KUBERNETES_SERVICE_HOST, value: '\($0)'}, {name: KUBERNETES_SERVICE_PORT, value: '\(port)'}"
+            } ?? ""
         return StackFixture().with {
             $0.kubernetesValues = "cluster: {config: {\(config)}}"
             $0.manifest = """
@@ -39,9 +44,14 @@ struct KubeProxyReplacementTests {
         #expect(problems.contains { $0.contains("set `k8sServiceHost: 127.0.0.1` and `k8sServicePort: 6444`") })
     }
 
-    @Test("Cilium needs a real address of the API server", arguments: [("127.0.0.1", 0), ("auto", 1)])
-    func needsAddress(host: String, problems: Int) {
-        #expect(stack(Self.disabled, replaces: true, apiHost: host).problems.count == problems)
+    @Test(
+        "Cilium needs a real address of the API server",
+        arguments: [
+            ("127.0.0.1", "6444", 0), ("auto", "6444", 1), ("127.0.0.1", "", 1), ("localhost", "7445", 1),
+            ("kubernetes.default.svc", "443", 1),
+        ])
+    func needsAddress(host: String, port: String, problems: Int) {
+        #expect(stack(Self.disabled, replaces: true, apiHost: host, port: port).problems.count == problems)
     }
 
     @Test("Cilium's defaults are accepted beside the distribution's kube-proxy, or that of a layer")

@@ -68,7 +68,7 @@ struct InstallOptionsTests {
         "A path that cannot be persistent is refused",
         arguments: [
             "/", "/etc", "/etc/systemd", "/usr", "/usr/lib/a", "/var/run/a", "etc/a", "/var/../usr", "/etc/a b",
-            "/etc/*",
+            "/etc/*", "/usr/share", "/usr/libexec", "/etc/passwd", "/etc/systemd/network/a.network",
         ])
     func invalidPaths(path: String) {
         #expect(PersistentPaths([.string(path)], field: "list").errors.map(\.field) == ["list[0]"])

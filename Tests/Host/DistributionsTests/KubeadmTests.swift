@@ -325,9 +325,16 @@ struct KubeadmTests {
         #expect(reserved == expected)
     }
 
+    @Test("etcd's quota must be a usable number of bytes", arguments: [("4Gi", 1), ("4096", 1), ("4294967296", 0)])
+    func checksQuota(quota: String, problems: Int) {
+        let etcd: JSONValue = ["local": ["extraArgs": [["name": "quota-backend-bytes", "value": .string(quota)]]]]
+        let values: JSONValue = ["cluster": ["config": ["clusterConfiguration": ["etcd": etcd]]]]
+        #expect(Kubeadm().problems(kubernetesVersion: "1.33.6", values: values).count == problems)
+    }
+
     @Test("Changed etcd arguments restart the member once the quorum allows it")
     func configuresEtcd() throws {
-        let arguments: JSONValue = ["etcd": ["local": ["extraArgs": [["name": "quota-backend-bytes", "value": "1"]]]]]
+        let arguments: JSONValue = ["etcd": ["local": ["extraArgs": [["name": "quota-backend-bytes", "value": "0"]]]]]
         for (values, changesEtcd) in [([:], false), (arguments, true)] as [(JSONValue, Bool)] {
             let node = Self.node { $0.values = ["cluster": ["config": ["clusterConfiguration": values]]] }
             let commands = commands(try Kubeadm().configure(node))
@@ -391,7 +398,9 @@ struct KubeadmTests {
     func resetKeepsIdentity() throws {
         let reset = commands(Kubeadm().reset(Self.node()))
         #expect(reset.first == "stop kubelet" && reset.contains("remove /var/lib/etcd"))
-        #expect(!reset.contains { $0.contains("corbel") || $0.contains("/etc/ssh") })
+        let others = reset.filter { !$0.contains("/discard-cni-plugins") }
+        #expect(others.count == reset.count - 1)
+        #expect(!others.contains { $0.contains("corbel") || $0.contains("/etc/ssh") })
     }
 
     @Test("A reset removes the pod network but keeps the directory that containerd watches")

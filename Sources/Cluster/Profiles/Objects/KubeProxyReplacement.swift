@@ -25,7 +25,7 @@ enum KubeProxyReplacement {
         }
         if settings.json["data", "k8s-api-server-urls"] == nil, !hasAPIAddress(agent) {
             problems.append(
-                "Cilium cannot reach the API server through a Service: set `k8sServiceHost: 127.0.0.1` and "
+                "Cilium needs a direct address of the API server: set `k8sServiceHost: 127.0.0.1` and "
                     + "`k8sServicePort: \(NodeSpecification.defaultBalancerPort)` in its chart's values, for the API "
                     + "load balancer of each host")
         }
@@ -35,9 +35,14 @@ enum KubeProxyReplacement {
     private static func hasAPIAddress(_ agent: Unstructured) -> Bool {
         let containers = agent.json[path: ["spec", "template", "spec", "containers"]]?.arrayValue ?? []
         let variables: [JSONValue] = containers.flatMap { $0["env"]?.arrayValue ?? [] }
+        guard let host = variables.last(where: { $0["name"] == "KUBERNETES_SERVICE_HOST" }),
+            let port = variables.last(where: { $0["name"] == "KUBERNETES_SERVICE_PORT" })
+        else { return false }
+        // The values may also come from a ConfigMap.
+        guard let name = host["value"]?.stringValue, let number = port["value"]?.stringValue else { return true }
         // The chart replaces `auto` only if Helm can read from the cluster, which the hub's cannot.
-        return variables.contains {
-            $0["name"]?.stringValue == "KUBERNETES_SERVICE_HOST" && $0["value"]?.stringValue != "auto"
-        }
+        if ["", "auto"].contains(name) || name.hasPrefix("kubernetes.default") || number.isEmpty { return false }
+        // Values that were written for Talos name its load balancer. Here, the port is that of the registry mirror.
+        return !(["localhost", "127.0.0.1"].contains(name) && number == "7445")
     }
 }

@@ -88,6 +88,11 @@ struct RevisionRendering {
                 ownProblems.append(source.problem(.invalidConfiguration, path: "charts", message))
             }
         }
+        if !rendered.flatMap(\.manifests).contains(where: { $0.name == "cilium-config" }) {
+            let message =
+                "kube-proxy is turned off, and no layer has Cilium: check that the pod network routes Services"
+            warnings.append(layers[kubernetes].warning("NoServiceProxy", message))
+        }
         guard let running = input.running, distribution.installsKubeProxy(values: running.kubernetesValues) else {
             return
         }

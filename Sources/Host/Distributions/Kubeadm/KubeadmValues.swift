@@ -64,16 +64,23 @@ struct KubeadmValues {
         ["joinConfiguration", "nodeRegistration", "kubeletExtraArgs"],
     ]
 
-    /// Rejects the form that arguments had before v1beta4: an object with a field for each.
+    /// Rejects the form that arguments had before v1beta4, an object with a field for each, and a wrong quota.
     private static func argumentProblem(_ config: JSONValue, _ path: String, _ place: [String]) -> FieldError? {
         guard let given = config[path: place], !given.isNull else { return nil }
         let isList = given.arrayValue?.allSatisfy { argument in
             argument["name"]?.stringValue != nil && argument["value"]?.stringValue != nil
         }
-        if isList == true { return nil }
-        return FieldError(
-            .invalid, "\(path).\(place.joined(separator: "."))",
-            #"must be a list such as [{name: profiling, value: "false"}], with strings as values"#)
+        let field = "\(path).\(place.joined(separator: "."))"
+        guard isList == true else {
+            return FieldError(
+                .invalid, field, #"must be a list such as [{name: profiling, value: "false"}], with strings as values"#)
+        }
+        // Users change the quota during an outage, which a wrong one prolongs.
+        guard let quota = given.arrayValue?.last(where: { $0["name"] == "quota-backend-bytes" })?["value"],
+            Int64(quota.stringValue ?? "").map({ (1..<16 << 20).contains($0) }) ?? true
+        else { return nil }
+        return .invalid(
+            field, quota, "quota-backend-bytes must be a number of bytes from 16 MiB, such as 4294967296 for 4 GiB")
     }
 
     /// The arguments of the API server that the layer may not set, with the reasons.
