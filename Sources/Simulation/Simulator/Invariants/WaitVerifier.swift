@@ -151,8 +151,8 @@ struct WaitVerifier {
     /// Whether the host's agent can reach `server`.
     func isReachable(_ host: Int) -> Bool {
         guard world.machines[host].agentIsUp else { return false }
-        return server == .hub
-            ? world.linkIsUp(to: site) && !world.isCutOffFromHub(host) : world.canReachSite(host)
+        guard server == .hub else { return world.canReachSite(host) }
+        return world.linkIsUp(to: site) && !world.isCutOffFromHub(host) && world.isRegistered(host)
     }
 
     /// Whether the host is healthy and can report that.

@@ -41,8 +41,15 @@ extension SimulatedWorld {
         if reachedServer { machines[host].agent.seen = nil }
     }
 
+    /// Whether the hub has the host's EdgeHost, without which `HostAuthorizer` shows it nothing. The virtual machines
+    /// of a force-detached site lose theirs while they still run.
+    func isRegistered(_ host: Int) -> Bool {
+        hub.snapshot[EdgeHost.key(namespace: Self.namespace, name: machines[host].name)] != nil
+    }
+
     private func machine(of host: Int, in server: APIServerID) -> Unstructured? {
         guard server == .hub else { return self[server].snapshot[machines[host].key] }
+        guard isRegistered(host) else { return nil }
         // After the pivot's commit, and while a restored hub waits for the site, the hub shows a host only the
         // HostMachine for its reset.
         let cluster = clusterAtHub(machines[host].site)

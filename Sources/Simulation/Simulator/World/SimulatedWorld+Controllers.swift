@@ -162,7 +162,8 @@ extension SimulatedWorld {
             if case .evict(let pod, _) = mutation { try throwIfDrainFails(pod, at: site) }
             stored = try sites[site].apiServer.perform(mutation, now: now)
         }
-        logChange(from: before, to: stored, on: server)
+        // A deletion returns nothing, even if finalizers keep the object.
+        logChange(from: before, to: stored ?? before.flatMap { self[server].snapshot[$0.key] }, on: server)
         observe(.wrote(stored, mutation, server, author: author))
         return stored
     }

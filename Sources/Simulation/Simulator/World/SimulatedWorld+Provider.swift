@@ -167,8 +167,7 @@ extension SimulatedWorld {
             (try? perform(.update(Unstructured(bound)), on: token.server, "registration")) != nil
         else { return }
         // The hub issues no certificate until it has created the EdgeHost.
-        let isKnown = hub.get(EdgeHost.self, namespace: Self.namespace, name: machines[host].name) != nil
-        if token.server != .hub || isKnown { provider.tokens[host] = nil }
+        if token.server != .hub || isRegistered(host) { provider.tokens[host] = nil }
     }
 
     /// Reports the instances from any control-plane host that the hub knows.
