@@ -20,7 +20,7 @@ TIMEOUT = 4 * 3600
 GRACE_PERIOD = 120
 PROGRESS_INTERVAL = 60
 # The caller's selection is not one of tests within a suite.
-CALLER_VARIABLES = ["ONLY", "MAKEFLAGS", "MAKEOVERRIDES", "MFLAGS"]
+CALLER_VARIABLES = ["ONLY", "MAKEFLAGS", "MAKELEVEL", "MAKEOVERRIDES", "MFLAGS"]
 
 
 class Attempt:
