@@ -116,17 +116,28 @@ struct SiteHandoverTests {
         revision: "r2", osVersion: "1", osImage: "", osDigest: "", kubernetesVersion: "")
 
     @Test(
-        "A host is out of the election while it leaves the control plane or changes its part of it, and only then",
+        "A host is out of the election while it leaves the control plane, and only then",
         arguments: [
             (HostAction.Operation.resetHost, true), (.removeDatastoreMember("a1", of: "host-1"), true),
             (.removeDatastoreMember("a2", of: "host-2"), false), (.confirmQuorum, false),
-            (.runSteps(.upgradeKubernetes(from: state, to: state, fromNewSlot: false)), true),
         ])
     func withdrawsOnlyWhenNeeded(operation: HostAction.Operation, withdraws: Bool) async throws {
         let host = try makeHost("host-1")
         let leadership = host.leadership
         #expect(try await host.handover.perform(operation) { leadership.isWithdrawn } == withdraws)
         #expect(leadership.enterElection(at: host.time.uptime) != nil)
+    }
+
+    @Test("A leader gives up the address before it upgrades Kubernetes, and takes it back if nobody else does")
+    func handsOverBeforeUpgrade() async throws {
+        let host = try makeHost("host-1")
+        let handover = host.handover
+        let upgrade = HostAction.Operation.runSteps(.upgradeKubernetes(from: Self.state, to: Self.state))
+        try await whileLeading(host) { group in
+            group.addTask { try await handover.perform(upgrade) { await Signal().wait() } }
+            try await untilWaitingForSuccessor(host)
+            try await host.passTime { host.addressChanges.starts(with: [taken, deleted, taken]) }
+        }
     }
 
     @Test("New connections go to another API server while the host's own may restart")

@@ -1,8 +1,8 @@
 import Effects
 import HostStateMachine
 
-/// Hands the site's leadership and endpoint to another host before this one goes down or changes its control plane, and
-/// redirects new connections before its API server restarts.
+/// Hands the site's leadership and endpoint to another host before this one goes down or restarts its datastore member,
+/// and redirects new connections before its API server restarts.
 struct SiteHandover: Sendable {
     /// The longest time that a handover delays anything.
     static let timeout = EndpointHolder.successorTimeout + .seconds(1)
@@ -21,13 +21,16 @@ struct SiteHandover: Sendable {
         _ operation: HostAction.Operation, _ body: @Sendable () async throws -> Value
     ) async throws -> Value {
         switch operation {
-        case .resetHost, .removeDatastoreMember(_, of: hostName): try await handOver(stayingOutFor: .zero, then: body)
-        case .runSteps(.upgradeKubernetes), .runSteps(.undoUpgrade), .applyConfiguration(_, .task), .renewCertificates:
+        case .resetHost, .removeDatastoreMember(_, of: hostName):
+            return try await handOver(stayingOutFor: .zero, then: body)
+        case .runSteps(.upgradeKubernetes), .runSteps(.undoUpgrade), .renewCertificates:
             // Requests on the leader's open connection hang while its datastore member restarts. It would lose its
-            // lease, and the endpoint would have no holder until that lease expires.
-            try await handOver(stayingOutFor: .zero) { try await directory.preferringOtherServers(body) }
-        case .runSteps, .applyConfiguration: try await directory.preferringOtherServers(body)
-        default: try await body()
+            // lease, and the endpoint would have no holder until that lease expires. The host is a candidate again at
+            // once, in case no other has taken over.
+            try await handOver(stayingOutFor: .zero) {}
+            return try await directory.preferringOtherServers(body)
+        case .runSteps, .applyConfiguration: return try await directory.preferringOtherServers(body)
+        default: return try await body()
         }
     }
 
