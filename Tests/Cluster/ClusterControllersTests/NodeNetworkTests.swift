@@ -51,6 +51,9 @@ struct NodeNetworkTests {
         // An agent that restarts on a running node leaves its data path in place.
         #expect(!node.reportingNetwork(in: snapshot, now: now).isStartingNetwork)
         node.set(Condition(.networkUnavailable, .isTrue, reason: .podNetworkStarting), now: now)
+        node.set(Self.booting, now: now)
+        node.set(Condition(.ready, .isTrue, reason: "KubeletReady"), now: now)
         #expect(node.reportingNetwork(in: snapshot, now: now).isStartingNetwork == isKept)
+        #expect(!node.reportingNetwork(in: snapshot, now: now + .seconds(301)).isStartingNetwork)
     }
 }

@@ -14,7 +14,9 @@ extension Node {
     /// The condition also taints the node, and the operator of a pod network may not tolerate that. So it is set only
     /// while another node can take both the traffic and that operator.
     func reportingNetwork(in snapshot: Snapshot, now: Timestamp) -> Node {
-        let lacksNetwork = !isReady || isStartingNetwork && hasUnreadyNetworkAgent(in: snapshot)
+        // The agent of a secondary network may keep failing on a node that works.
+        let hasJustStarted = now - (condition(.ready)?.lastTransitionTime ?? now) < .seconds(300)
+        let lacksNetwork = !isReady || isStartingNetwork && hasJustStarted && hasUnreadyNetworkAgent(in: snapshot)
         let isUnavailable =
             lacksNetwork
             && snapshot.list(Node.self).contains { $0.isReady && !$0.isUnschedulable && !$0.isStartingNetwork }
