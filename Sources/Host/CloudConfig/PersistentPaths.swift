@@ -20,7 +20,7 @@ public struct PersistentPaths: Sendable {
         (
             [
                 "/bin", "/boot", "/etc/corbel", "/etc/systemd/system", "/lib", "/lib64", "/sbin", "/usr/bin",
-                "/usr/lib", "/usr/lib64", "/usr/libexec", "/usr/sbin", "/usr/share/dbus-1", "/etc/fstab", "/etc/group",
+                "/usr/lib", "/usr/lib64", "/usr/sbin", "/etc/fstab", "/etc/group",
                 "/etc/ld.so.cache", "/etc/os-release", "/etc/passwd", "/etc/shadow", "/etc/systemd/network",
             ], "has to change with the OS image, or a rollback could not repair the host"
         ),
@@ -70,6 +70,9 @@ public struct PersistentPaths: Sendable {
     }
 
     private static func conflict(of path: String) -> String? {
+        if ["/usr/libexec", "/usr/share"].contains(path) {
+            return "has files that must change with the OS image; name only the product's directory in it"
+        }
         for (directories, reason) in reserved {
             guard let directory = directories.first(where: { path.isWithin([$0]) || $0.isWithin([path]) }) else {
                 continue
