@@ -11,6 +11,7 @@ import sys
 import time
 import traceback
 from collections.abc import Callable
+from contextlib import contextmanager
 from pathlib import Path
 
 from . import cgroups
@@ -32,22 +33,33 @@ def isolated(body: Callable[[list[Path]], int]) -> int:
     """Runs `body` in a process in new namespaces, and returns its exit code. `body` gets the lab's control groups.
 
     SIGINT and SIGTERM raise KeyboardInterrupt in `body`."""
-    _remove_abandoned_groups()
     name = f"corbel-lab-{os.getpid()}"
     groups = [parent / name for parent in cgroups.parents()]
-    with open(RECORDS / name, "w") as record:
+    with _editing_records():
+        _remove_abandoned_groups()
+        record = open(RECORDS / name, "w")
         fcntl.flock(record, fcntl.LOCK_EX)
+    with record:
         print(*groups, sep="\n", file=record, flush=True)
         try:
             for group in groups:
                 cgroups.create(group)
             return _in_child(lambda: _enter_namespaces(lambda: body(groups)))
         finally:
-            _remove_groups(RECORDS / name)
+            with _editing_records():
+                _remove_groups(RECORDS / name)
+
+
+@contextmanager
+def _editing_records():
+    """Keeps another lab from taking a new record for an abandoned one."""
+    RECORDS.mkdir(parents=True, exist_ok=True)
+    with open(RECORDS.with_suffix(".lock"), "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
 
 
 def _remove_abandoned_groups():
-    RECORDS.mkdir(parents=True, exist_ok=True)
     for path in RECORDS.iterdir():
         with open(path) as record:
             try:

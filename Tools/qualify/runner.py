@@ -19,14 +19,17 @@ from .suites import Suite
 TIMEOUT = 4 * 3600
 GRACE_PERIOD = 120
 PROGRESS_INTERVAL = 60
-# The caller's selection is not one of tests within a suite.
-CALLER_VARIABLES = ["ONLY", "MAKEFLAGS", "MAKELEVEL", "MAKEOVERRIDES", "MFLAGS"]
+# With these, a suite would pass without having run in full.
+CALLER_VARIABLES = """
+    API_GAP BINARY DISTRIBUTION IMAGE KUBERNETES MAKEFLAGS MAKELEVEL MAKEOVERRIDES MFLAGS MINORS ONLY POWER_CUT_BOOTS
+    PROVIDERS QUICK
+""".split()
 
 
 class Attempt:
     def __init__(self, suite: Suite, number: int, directory: Path):
         self.suite, self.number = suite, number
-        self.log = directory / f"{suite.name}.{number}.log"
+        self.log = directory / f"{suite.name}.{len(list(directory.glob(f'{suite.name}.*.log'))) + 1}.log"
         self.log.parent.mkdir(parents=True, exist_ok=True)
         self._start = time.monotonic()
         environment = {name: value for name, value in os.environ.items() if name not in CALLER_VARIABLES}
@@ -43,12 +46,34 @@ class Attempt:
         return run("tail", f"--lines={lines}", self.log).rstrip()
 
     def stop(self):
-        """make passes the signal on, and a lab then saves its logs."""
-        self.process.send_signal(signal.SIGTERM)
-        with suppress(subprocess.TimeoutExpired):
-            self.process.wait(GRACE_PERIOD)
-        self.process.kill()
+        """Ends the suite's processes, and gives a lab time to save its logs."""
+        # make signals only its own children, and a shell among them passes nothing on.
+        processes = _family(self.process.pid)
+        for number in [signal.SIGTERM, signal.SIGKILL]:
+            for process in processes:
+                # sudo forwards the first signal to those that run as root.
+                with suppress(OSError):
+                    os.kill(process, number)
+            deadline = time.monotonic() + GRACE_PERIOD
+            while (processes := list(filter(_is_running, processes))) and time.monotonic() < deadline:
+                time.sleep(0.2)
         self.process.wait()
+
+
+def _family(root: int) -> list[int]:
+    """Returns a process and its descendants in this PID namespace. A lab ends those in its own."""
+    rows = [line.split() for line in run("ps", "-e", "-o", "pid=,ppid=,pidns=").splitlines()]
+    own = str(os.stat("/proc/self/ns/pid").st_ino)
+    found = [root]
+    for parent in found:
+        found += [int(pid) for pid, ppid, namespace in rows if int(ppid) == parent and namespace in [own, "-"]]
+    return found
+
+
+def _is_running(process: int) -> bool:
+    with suppress(OSError):
+        return Path(f"/proc/{process}/stat").read_text().rpartition(") ")[2][0] != "Z"
+    return False
 
 
 class Runner:

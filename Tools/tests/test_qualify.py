@@ -10,7 +10,7 @@ from xml.etree import ElementTree
 from lab.shell import PROJECT, LabError, run
 from qualify import results, suites
 from qualify.results import Result
-from qualify.runner import Runner
+from qualify.runner import Attempt, Runner
 from qualify.suites import Suite
 
 
@@ -62,6 +62,15 @@ class RunnerTests(unittest.TestCase):
     def test_small_suites_run_side_by_side(self):
         run("mkfifo", self.directory / "pipe")
         self.assertEqual(self.outcomes(1, 1, a="echo > pipe", b="cat pipe"), {"a": "passed", "b": "passed"})
+
+    def test_a_stopped_suite_leaves_no_process(self):
+        pipe = self.directory / "pipe"
+        run("mkfifo", pipe)
+        attempt = Attempt(Suite("a", ("sh", "-c", f"sleep 600 > {pipe} || true")), 1, self.directory)
+        with open(pipe) as output:
+            attempt.stop()
+            # It ends only once its writer has.
+            run("cat", stdin=output, timeout=60)
 
     def test_other_suites_run_in_turn(self):
         self.assertEqual(self.outcomes(None, 1, a="true", b="test -e a.json"), {"a": "passed", "b": "passed"})
