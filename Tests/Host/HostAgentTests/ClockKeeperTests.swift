@@ -90,7 +90,7 @@ import Testing
         let expected = """
             server time.example iburst
             server 192.0.2.12 iburst minpoll 3 maxpoll 6
-            local stratum 15 orphan
+            local stratum 15 orphan distance 0
             allow 192.0.2.12
             allow 192.0.2.20
             makestep

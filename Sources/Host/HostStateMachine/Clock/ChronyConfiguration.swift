@@ -24,7 +24,9 @@ public struct ChronyConfiguration: Sendable, Hashable {
         var lines = ["# Written by corbel-agent."] + externalSources
         lines += Set(controlPlane.map { "server \($0) iburst minpoll 3 maxpoll 6" }).sorted()
         if let confidence {
-            lines.append("local stratum \(confidence.stratum) orphan")
+            // Without `distance 0`, a follower names the leader as its source for days after it has lost it. A leader
+            // that boots with a wrong clock takes that for a loop, ignores its followers, and then sets their clocks.
+            lines.append("local stratum \(confidence.stratum) orphan distance 0")
             lines += Set((controlPlane + clients).map { "allow \($0)" }).sorted()
         }
         // A source may appear long after the boot, and slewing would take twelve hours for each hour of error.

@@ -13,7 +13,7 @@ public enum ClockConfidence: String, Sendable, Hashable {
     case lost
 
     /// The stratum with which a host serves its own clock. A time server without a reference usually has 10, and is
-    /// better than all of these. The followers of an established host have 12.
+    /// better than all of these.
     public var stratum: Int {
         switch self {
         case .established: 11
