@@ -177,8 +177,10 @@ struct ActionExecutor: Sendable {
     /// Applies the settings without an API server. The stages come first, since they may provide what it lacks.
     private func repair(_ node: NodeSettings) async throws {
         try await stages.reconcile(node.stages, administratorKeys: node.administratorKeys)
+        // With an alarm, the API server is ready but refuses the writes for which the remaining steps would wait.
+        let alarm = try? await datastore.membership().alarm
         try await steps.run(node.distribution.repair(node.specification))
-        guard try await steps.conditions.holds(.localAPIServerReady) else { return }
+        guard alarm == nil, try await steps.conditions.holds(.localAPIServerReady) else { return }
         do {
             let list = try node.distribution.configure(node.specification, restartsNode: true)
             try await change(node.specification.role, by: list, with: steps)
