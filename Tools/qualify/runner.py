@@ -145,7 +145,8 @@ class Runner:
 
     def _say(self, text: str):
         left = [(suite, self._estimates[suite.name]) for suite in self._waiting]
-        left += [(each.suite, max(self._estimates[each.suite.name] - each.seconds, 30)) for each in self._running]
+        left += [(each.suite, max(self._estimates[each.suite.name] - each.seconds, each.seconds / 4))
+                 for each in self._running]
         shared = sum(seconds * self._share(suite) for suite, seconds in left) / self._cores
         estimate = f", about {_duration(max(shared, *(seconds for _, seconds in left)))} left" if left else ""
         print(f"[{self._total - len(left)}/{self._total}{estimate}] {text}", file=sys.stderr, flush=True)
