@@ -8,10 +8,8 @@ import Testing
 struct ScriptTests {
     private static let directory = URL(filePath: packageDirectory + "/Tests/Simulation/Scripts")
 
-    /// The scripts of several clusters are in this subdirectory.
-    private static let mixed = "mixed/"
-
-    private static let files = scripts(in: "") + scripts(in: mixed)
+    /// The scripts of other worlds than `one` are in subdirectories with their names.
+    private static let files = scripts(in: "") + SimulationWorld.allCases.flatMap { scripts(in: "\($0.rawValue)/") }
 
     private static func scripts(in subdirectory: String) -> [String] {
         let path = directory.path + "/" + subdirectory
@@ -65,6 +63,8 @@ struct ScriptTests {
             "at 5s standby f to masters", "at 5s scale workers",
             "at 5s scale workers to many", "at 5s delete edge",
             "at 5s window after 5s", "at 5s window after 5s for 5s",
+            "when", "when b reboots", "when b reboots:", "when *: lost a", "-5s after b reboots: lost a", "expect",
+            "until 5",
         ])
     func rejectsInvalidLine(line: String) {
         #expect(throws: ScriptError(line: 2, text: line)) { try Script(parsing: "seed 1\n\(line)\n") }
@@ -88,20 +88,60 @@ struct ScriptTests {
         #expect(script.text.split(separator: "\n").suffix(lines.count).map(String.init) == lines)
     }
 
-    @Test("Each script violates no invariant and ends with its recorded outcome", arguments: files)
+    @Test("Events wait for their situations, and survive a round trip through their text")
+    func eventsWaitForSituations() throws {
+        let text = """
+            seed 1
+            start running
+            at 10s power-cut d for 1000s
+            when d gets power: agent-killed e
+            500s after d loses*, then e's agent is killed: link-cut for 5s
+            until 20s
+            expect site: Machine edge-d is Unknown, then the link is cut
+            never e loses power
+
+            """
+        let script = try Script(parsing: text)
+        #expect(script.text == text)
+        let result = Simulation(script, keepsTrace: true).run()
+        #expect(result.violations.isEmpty, "\(result.violations)")
+        #expect(result.trace.contains("00:25:10.000  the link is cut for 5s"))
+        #expect(result.trace.contains("00:30:10.000  all faults end"))
+    }
+
+    @Test(
+        "A run that does not go as its script says fails",
+        arguments: [
+            "when e loses power: lost d", "expect d gets power, then d loses power", "expect loses power",
+            "never d * power",
+        ])
+    func failsWithoutSituation(line: String) throws {
+        let result = Simulation(try Script(parsing: "at 10s power-cut d for 5s\n\(line)")).run()
+        #expect(result.violations.map(\.invariant) == [ScriptProgress.invariant])
+    }
+
+    @Test("Each script ends with its recorded outcome, and fails without its faults", arguments: files)
     func scriptHasRecordedOutcome(file: String) throws {
         let text = try String(contentsOf: Self.directory.appending(path: file), encoding: .utf8)
         let parts = text.split(separator: "---\n", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
-        let world = file.hasPrefix(Self.mixed) ? SimulationConfiguration.mixed : .one
-        let result = Simulation(try Script(parsing: parts[0]), configuration: world).run()
+        let outcome = parts.last?.split(separator: "\n").map(String.init)
+        let world = SimulationWorld(rawValue: String(file.prefix { $0 != "/" })) ?? .one
+        var script = try Script(parsing: parts[0])
+        let result = Simulation(script, configuration: world.configuration).run()
         #expect(result.violations.isEmpty, "\(result.violations)")
+        #expect(result.outcome == outcome, "\(result.outcome.joined(separator: "\n"))")
+
+        guard script.entries.contains(where: \.isFault) else { return }
+        script.entries.removeAll(where: \.isFault)
+        let faultless = Simulation(script, configuration: world.configuration).run()
         #expect(
-            result.outcome.joined(separator: "\n") + "\n" == parts.last, "\(result.outcome.joined(separator: "\n"))")
+            faultless.violations.contains { $0.invariant == ScriptProgress.invariant },
+            "the script has to `expect` what its faults bring about")
     }
 
     @Test("The scripts are found")
     func findsScripts() {
         #expect(Self.files.count >= 4)
-        #expect(Self.files.contains { $0.hasPrefix(Self.mixed) })
+        #expect(Self.files.contains { $0.hasPrefix("mixed/") })
     }
 }
