@@ -9,6 +9,9 @@ let settings: [SwiftSetting] = [
     .enableUpcomingFeature("MemberImportVisibility"),
     .enableUpcomingFeature("InternalImportsByDefault"),
     .treatAllWarnings(as: .error),
+    // One compiler process for each module takes 40 % less time; see `docs/decisions/whole-module-builds.md`.
+    .unsafeFlags(
+        ["-whole-module-optimization", "-num-threads", "2", "-disable-batch-mode"], .when(configuration: .debug)),
 ]
 
 // Tests and the simulator run the deciding code thousands of times. Optimised in debug builds too, it takes a tenth
@@ -90,17 +93,18 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-nio-ssl", exact: "2.37.6"),
     ],
     targets: [
-        module("Core/CorbelAPI", settings: optimised),
-        module("Core/Daemon", ["CorbelAPI", "Effects", "EffectsLinux", logging, serviceLifecycle]),
-        module("Core/Digests", ["CorbelAPI", crypto]),
-        module("Core/Effects", ["CorbelAPI"]),
-        module("Core/EffectsLinux", ["CorbelAPI", "Effects", subprocess, system, unixSignals]),
+        module("Core/APICore", settings: optimised),
+        module("Core/CorbelAPI", ["APICore"], settings: optimised),
+        module("Core/Daemon", ["APICore", "Effects", "EffectsLinux", logging, serviceLifecycle]),
+        module("Core/Digests", ["APICore", crypto]),
+        module("Core/Effects", ["APICore"]),
+        module("Core/EffectsLinux", ["APICore", "Effects", subprocess, system, unixSignals]),
         module("Core/HTML"),
         module(
             "Core/Networking",
-            ["CorbelAPI", "Effects", asyncHTTPClient, nioCore, nioFoundation, nioHTTP1, nioPosix, nioSSL]),
-        module("Core/PKI", ["CorbelAPI", "Digests", "Effects", crypto, cryptoExtras, swiftASN1, x509]),
-        module("Core/YAML", ["CorbelAPI", yams]),
+            ["APICore", "Effects", asyncHTTPClient, nioCore, nioFoundation, nioHTTP1, nioPosix, nioSSL]),
+        module("Core/PKI", ["APICore", "Digests", "Effects", crypto, cryptoExtras, swiftASN1, x509]),
+        module("Core/YAML", ["APICore", yams]),
 
         module("Kubernetes/APIMachinery", ["CorbelAPI"]),
         module(
@@ -118,9 +122,9 @@ let package = Package(
             ]),
         module("Kubernetes/KubeClient", ["CorbelAPI", "Effects", "APIMachinery", "ResourceClient"]),
         module("Kubernetes/ResourceClient", ["CorbelAPI", "Effects", "APIMachinery", logging]),
-        module("Kubernetes/ResourceStore", ["CorbelAPI", dequeModule]),
-        module("Kubernetes/StoreEtcd", ["CorbelAPI", "Effects", "ResourceStore", logging]),
-        module("Kubernetes/StoreSQLite", ["CorbelAPI", "Effects", "EffectsLinux", "ResourceStore", grdb]),
+        module("Kubernetes/ResourceStore", ["APICore", dequeModule]),
+        module("Kubernetes/StoreEtcd", ["APICore", "Effects", "ResourceStore", logging]),
+        module("Kubernetes/StoreSQLite", ["APICore", "Effects", "EffectsLinux", "ResourceStore", grdb]),
         module(
             "Kubernetes/WebUI", ["CorbelAPI", "Digests", "Effects", "HTML", "APIMachinery", "APIServer"],
             resources: [
@@ -130,12 +134,12 @@ let package = Package(
             ]),
 
         module("Content/Bundles", ["CorbelAPI", "Digests", "Effects", "PKI", "ContentStore", "ImageFormat", "OCI"]),
-        module("Content/ContentStore", ["CorbelAPI", "Digests", "Effects", "OCI"]),
+        module("Content/ContentStore", ["APICore", "Digests", "Effects", "OCI"]),
         module("Content/Helm", ["CorbelAPI", "Effects", "EffectsLinux", "YAML", "OCI"]),
         module(
             "Content/ImageFormat", ["CorbelAPI", "Digests", "Effects", "PKI", "ContentStore", "OCI"],
             settings: optimised),
-        module("Content/OCI", ["CorbelAPI", "Digests"]),
+        module("Content/OCI", ["APICore", "Digests"]),
         module(
             "Content/Packs",
             [
@@ -145,7 +149,7 @@ let package = Package(
         module(
             "Content/Registry",
             ["CorbelAPI", "Digests", "Effects", "APIServer", "ResourceStore", "ContentStore", "OCI"]),
-        module("Content/RegistryClient", ["CorbelAPI", "Effects", "ContentStore", "OCI"]),
+        module("Content/RegistryClient", ["APICore", "Effects", "ContentStore", "OCI"]),
         module("Content/Snapshots", ["CorbelAPI", "Effects", "PKI", "ContentStore", "OCI", "Registry"]),
 
         module("Cluster/Alerts", ["CorbelAPI", "APIMachinery", "ControlLoop", "ClusterControllers", "Reports"]),

@@ -62,7 +62,7 @@ extension Layering {
 
     static let corbel = Layering(
         [
-            pure("CorbelAPI"), pure("Digests"), pure("HTML"), pure("YAML", bringsFoundation: true),
+            pure("APICore"), pure("CorbelAPI"), pure("Digests"), pure("HTML"), pure("YAML", bringsFoundation: true),
             shell("Daemon", and: ["Glibc"]), shell("Effects"), shell("EffectsLinux", and: ["Glibc", "Dispatch"]),
             shell("Networking", and: ["Glibc"]), shell("PKI"),
 

@@ -1,4 +1,4 @@
-import CorbelAPI
+import APICore
 public import OCI
 
 /// A signature, an attestation or an SBOM of an image: a manifest in the image's repository that is found by the

@@ -1,4 +1,4 @@
-import CorbelAPI
+import APICore
 import OCI
 
 extension ContentSource {

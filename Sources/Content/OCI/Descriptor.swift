@@ -1,4 +1,4 @@
-public import CorbelAPI
+public import APICore
 
 /// A reference from a manifest to a blob or to another manifest (OCI image specification, "Descriptors").
 public struct Descriptor: Sendable, Hashable {

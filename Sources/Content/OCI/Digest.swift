@@ -1,4 +1,4 @@
-import CorbelAPI
+import APICore
 import Digests
 
 /// The address of a blob or a manifest: `sha256:` and 64 lower-case hexadecimal digits (OCI image specification,

@@ -1,4 +1,4 @@
-public import CorbelAPI
+public import APICore
 
 /// An image manifest or an index, in OCI's or Docker's format. It keeps its bytes, which determine its digest.
 public struct ImageManifest: Sendable, Hashable {

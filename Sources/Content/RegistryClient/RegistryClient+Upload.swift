@@ -1,5 +1,5 @@
+import APICore
 public import ContentStore
-import CorbelAPI
 import Effects
 public import OCI
 

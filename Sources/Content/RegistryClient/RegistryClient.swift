@@ -1,5 +1,5 @@
+import APICore
 public import ContentStore
-import CorbelAPI
 public import Effects
 public import OCI
 

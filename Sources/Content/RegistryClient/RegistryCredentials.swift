@@ -1,4 +1,4 @@
-public import CorbelAPI
+public import APICore
 
 /// A user name and a password or an access token for a registry. Its description does not reveal the password.
 public struct RegistryCredentials: Sendable, Hashable, CustomStringConvertible {

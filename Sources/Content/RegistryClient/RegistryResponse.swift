@@ -1,4 +1,4 @@
-import CorbelAPI
+import APICore
 import Effects
 
 /// A response of a registry, whose body is not read yet.

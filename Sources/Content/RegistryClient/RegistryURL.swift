@@ -1,4 +1,4 @@
-import CorbelAPI
+import APICore
 
 /// An absolute HTTP URL.
 struct RegistryURL: Sendable, Hashable {

@@ -1,4 +1,4 @@
-import CorbelAPI
+import APICore
 import Logging
 
 /// One event in a log.

@@ -1,4 +1,4 @@
-import CorbelAPI
+import APICore
 import Crypto
 
 /// A SHA-256 digest (FIPS 180-4), computed at once or incrementally.

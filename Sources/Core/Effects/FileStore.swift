@@ -1,4 +1,4 @@
-public import CorbelAPI
+public import APICore
 
 /// An entry of a directory.
 public struct FileEntry: Sendable, Hashable {

@@ -1,4 +1,4 @@
-import CorbelAPI
+import APICore
 
 /// A request to an HTTP server.
 public struct HTTPRequest: Sendable, Hashable {

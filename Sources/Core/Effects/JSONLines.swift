@@ -1,4 +1,4 @@
-import CorbelAPI
+import APICore
 
 /// Splits a stream of JSON values, such as the body of a watch, into its lines.
 public struct JSONLines: Sendable {

@@ -1,4 +1,4 @@
-public import CorbelAPI
+public import APICore
 
 /// Percent-encoding of URLs (RFC 3986, section 2.1).
 public enum PercentEncoding {

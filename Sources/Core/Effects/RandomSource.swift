@@ -1,4 +1,4 @@
-import CorbelAPI
+import APICore
 
 /// A source of random bytes, which a simulated world can replace by a seeded one.
 ///

@@ -1,4 +1,4 @@
-public import CorbelAPI
+public import APICore
 
 /// The image that a slot contains, or will contain.
 public struct SlotImage: Sendable, Hashable {

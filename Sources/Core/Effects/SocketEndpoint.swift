@@ -1,4 +1,4 @@
-import CorbelAPI
+import APICore
 
 /// A host and a TCP port, written `host:port` or, for an IPv6 address, `[address]:port`.
 public struct SocketEndpoint: Sendable, Hashable {

@@ -1,4 +1,4 @@
-public import CorbelAPI
+public import APICore
 
 /// The clocks of a machine, and sleeping.
 ///

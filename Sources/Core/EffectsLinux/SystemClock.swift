@@ -1,4 +1,4 @@
-public import CorbelAPI
+public import APICore
 public import Effects
 import Glibc
 

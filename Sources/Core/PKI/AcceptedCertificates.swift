@@ -1,4 +1,4 @@
-public import CorbelAPI
+public import APICore
 import Synchronization
 
 /// A cache of the identities in accepted certificates, so that signatures are not checked at each request.

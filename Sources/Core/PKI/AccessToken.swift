@@ -1,4 +1,4 @@
-public import CorbelAPI
+public import APICore
 import Synchronization
 
 /// A bearer token signed by a hub: a JSON Web Token (RFC 7519) with an Ed25519 signature (RFC 8037). It names its

@@ -1,4 +1,4 @@
-import CorbelAPI
+import APICore
 
 /// Base64 for URLs without padding (RFC 4648, section 5). Works on bytes, because requests contain such texts.
 enum Base64URL {

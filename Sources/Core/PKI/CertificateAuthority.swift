@@ -1,4 +1,4 @@
-public import CorbelAPI
+public import APICore
 import Crypto
 public import Effects
 import SwiftASN1

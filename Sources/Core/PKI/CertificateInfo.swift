@@ -1,4 +1,4 @@
-public import CorbelAPI
+public import APICore
 import Digests
 import SwiftASN1
 import X509

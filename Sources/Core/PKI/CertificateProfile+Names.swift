@@ -1,4 +1,4 @@
-import CorbelAPI
+import APICore
 
 extension CertificateProfile {
     /// Returns the profile of a server that is reached under any of these names and addresses. Unspecified addresses

@@ -1,4 +1,4 @@
-public import CorbelAPI
+public import APICore
 
 /// The period in which a certificate is valid, both ends included (RFC 5280, 4.1.2.5).
 public struct CertificateValidity: Sendable, Hashable {

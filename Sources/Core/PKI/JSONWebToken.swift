@@ -1,4 +1,4 @@
-public import CorbelAPI
+public import APICore
 import Crypto
 import CryptoExtras
 

@@ -1,4 +1,4 @@
-import CorbelAPI
+import APICore
 import SwiftASN1
 
 /// Text in the format of RFC 7468: a key, a certificate or a signing request between two lines of dashes.

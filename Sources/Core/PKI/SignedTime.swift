@@ -1,4 +1,4 @@
-public import CorbelAPI
+public import APICore
 import X509
 
 /// A hub's statement of the time, which a host can verify whatever its own clock shows.

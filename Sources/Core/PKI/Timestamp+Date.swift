@@ -1,4 +1,4 @@
-import CorbelAPI
+import APICore
 import FoundationEssentials
 
 /// Conversions to and from Foundation's `Date`, which the certificate library uses, to the second.

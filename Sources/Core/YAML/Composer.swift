@@ -1,4 +1,4 @@
-import CorbelAPI
+import APICore
 
 /// Composes the documents of a stream as JSON trees: resolves types, expands aliases within one budget,
 /// and merges `<<`.

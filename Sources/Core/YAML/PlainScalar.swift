@@ -1,4 +1,4 @@
-import CorbelAPI
+import APICore
 
 /// Resolves the types of scalars without quotes: those of YAML 1.1 as in Go's yaml.v2, which `kubectl` and the API
 /// server use. For example, `yes` is true, `0644` is 420, `1_000` is 1000, and `12:30` stays a string.

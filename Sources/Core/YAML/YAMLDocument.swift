@@ -1,4 +1,4 @@
-public import CorbelAPI
+public import APICore
 
 /// One document of a YAML stream.
 public struct YAMLDocument: Sendable, Hashable {

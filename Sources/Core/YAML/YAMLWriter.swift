@@ -1,4 +1,4 @@
-public import CorbelAPI
+public import APICore
 
 extension JSONValue {
     /// The value as a YAML document in block style: two spaces a level, keys in order, and quotes only around a text

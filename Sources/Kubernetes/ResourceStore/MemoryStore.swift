@@ -1,4 +1,4 @@
-import CorbelAPI
+import APICore
 import Synchronization
 
 /// A store in memory, without persistence. For tests, and for state that can be rebuilt from elsewhere.

@@ -1,4 +1,4 @@
-public import CorbelAPI
+public import APICore
 
 /// The errors that every store reports with the same text. The texts are those of kube-apiserver, because clients and
 /// their tests match them.

@@ -1,4 +1,4 @@
-import CorbelAPI
+import APICore
 
 extension StoreRevision {
     /// Checks that this revision is neither compacted nor in the future.

@@ -1,4 +1,4 @@
-import CorbelAPI
+import APICore
 
 /// A point in the history of a store: the number of the write that led to it.
 ///

@@ -1,4 +1,4 @@
-public import CorbelAPI
+public import APICore
 import Synchronization
 
 /// The limits on the memory that a store uses for its watches.

@@ -1,4 +1,4 @@
-import CorbelAPI
+import APICore
 import ResourceStore
 
 /// A range of etcd's keys: from `start` up to `end`, if there is one.

@@ -1,4 +1,4 @@
-import CorbelAPI
+import APICore
 import Effects
 public import Logging
 public import ResourceStore

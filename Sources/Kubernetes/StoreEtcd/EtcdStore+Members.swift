@@ -1,4 +1,4 @@
-import CorbelAPI
+import APICore
 
 /// etcd refuses a change of its members that would cost it its quorum.
 extension EtcdStore {

@@ -1,4 +1,4 @@
-import CorbelAPI
+import APICore
 public import Effects
 public import ResourceStore
 import Synchronization

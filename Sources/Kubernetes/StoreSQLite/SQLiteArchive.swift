@@ -1,4 +1,4 @@
-import CorbelAPI
+import APICore
 import Foundation
 import GRDB
 public import ResourceStore

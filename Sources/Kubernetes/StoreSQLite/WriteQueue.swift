@@ -1,4 +1,4 @@
-import CorbelAPI
+import APICore
 import GRDB
 import ResourceStore
 import Synchronization

@@ -23,6 +23,10 @@ extension FieldValue where Self: RawRepresentable & CaseIterable, RawValue == St
     @inlinable public var encodedField: JSONValue? { .string(rawValue) }
 }
 
+extension Architecture: FieldValue {}
+
+extension Slot: FieldValue {}
+
 extension String: EmptyFieldValue {
     public static var fieldSchema: Schema { Schema(.string) }
     public static var emptyField: String { "" }

@@ -1,5 +1,5 @@
+import APICore
 import AsyncHTTPClient
-import CorbelAPI
 import Glibc
 import NIOCore
 import NIOSSL

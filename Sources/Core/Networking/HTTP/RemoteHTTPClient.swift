@@ -1,4 +1,4 @@
-public import CorbelAPI
+public import APICore
 public import Effects
 
 /// Sends requests only over TLS, and not to the hub's own machine or its link-local network. It is for URLs that a

@@ -1,5 +1,5 @@
+import APICore
 import AsyncHTTPClient
-import CorbelAPI
 public import Effects
 import Glibc
 import NIOCore

@@ -1,4 +1,4 @@
-import CorbelAPI
+import APICore
 
 /// Decrypts a stream in the age format. It returns only authenticated bytes, but they are complete only once `finish`
 /// has returned. Both methods throw `invalid` if the key is wrong or the file is damaged.

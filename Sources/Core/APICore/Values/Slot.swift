@@ -1,5 +1,5 @@
 /// One of a host's two A/B partitions, each of which holds an operating system and its Kubernetes binaries.
-public enum Slot: String, CaseIterable, Comparable, FieldValue {
+public enum Slot: String, CaseIterable, Comparable, Sendable {
     case a = "A"
     case b = "B"
 

@@ -79,7 +79,7 @@ extension Timestamp: CustomStringConvertible {
 
 /// A date of the proleptic Gregorian calendar. The conversion counts days in eras of 400 years, whose length is
 /// constant, with the year beginning in March so that the leap day comes last.
-struct CivilDate {
+package struct CivilDate {
     var year: Int64
     var month: Int64
     var day: Int64
@@ -111,7 +111,7 @@ struct CivilDate {
     }
 
     /// Returns the day of the week, from 0 for Sunday.
-    static func weekday(daysSinceEpoch days: Int64) -> Int64 {
+    package static func weekday(daysSinceEpoch days: Int64) -> Int64 {
         // 1970-01-01 was a Thursday.
         days + 4 - (days + 4).dividedByFlooring(7) * 7
     }
@@ -181,7 +181,7 @@ private struct DigitScanner {
 }
 
 extension Int64 {
-    func dividedByFlooring(_ divisor: Int64) -> Int64 {
+    package func dividedByFlooring(_ divisor: Int64) -> Int64 {
         let quotient = self / divisor
         return self % divisor < 0 ? quotient - 1 : quotient
     }

@@ -1,5 +1,5 @@
 /// The architecture of a host's processor, as OCI and Kubernetes name it.
-public enum Architecture: String, CaseIterable, FieldValue {
+public enum Architecture: String, CaseIterable, Sendable {
     case amd64
     case arm64
 

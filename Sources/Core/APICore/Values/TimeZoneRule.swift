@@ -5,7 +5,7 @@
 ///
 /// Source: POSIX.1-2024, 8.3, and RFC 9636, 3.3.
 public struct TimeZoneRule: Sendable, Hashable {
-    static let utc = TimeZoneRule(standard: 0)
+    package static let utc = TimeZoneRule(standard: 0)
 
     /// A yearly change of the clocks, such as `M10.5.0/3`: the last Sunday in October at 3:00.
     fileprivate struct Change: Sendable, Hashable {
@@ -32,7 +32,7 @@ public struct TimeZoneRule: Sendable, Hashable {
     private init(standard: Int64) { self.standard = standard }
 
     /// Returns the seconds by which local time is ahead of UTC at a moment, given in seconds since 1970.
-    func offset(at moment: Int64) -> Int64 {
+    package func offset(at moment: Int64) -> Int64 {
         guard let saving else { return standard }
         let year = CivilDate(daysSinceEpoch: (moment + standard).dividedByFlooring(86_400)).year
         let begins = saving.begins.localTime(in: year) - standard
@@ -43,7 +43,7 @@ public struct TimeZoneRule: Sendable, Hashable {
 
     /// Returns the moment at which clocks first show a local time; both are in seconds since 1970. A time that clocks
     /// skip counts as if they did not.
-    func moment(ofLocalTime time: Int64) -> Int64 {
+    package func moment(ofLocalTime time: Int64) -> Int64 {
         let other = saving?.offset ?? standard
         let (least, most) = (min(standard, other), max(standard, other))
         return offset(at: time - most) == most ? time - most : time - least
