@@ -518,6 +518,9 @@ import Testing
     func fencingEpochGrows() {
         let first = FencingEpoch.after(backedUp: 2, now: Self.time)
         #expect(FencingEpoch.after(backedUp: 2, now: Self.time + .seconds(600)) > first)
+        // Two restores from a backup that was made soon after the first restore.
+        let second = FencingEpoch.after(backedUp: first + 2, now: Self.time + .seconds(700))
+        #expect(FencingEpoch.after(backedUp: first + 2, now: Self.time + .seconds(1400)) > second + 2)
         #expect(FencingEpoch.after(backedUp: first, now: Timestamp(seconds: 0)) == first + 100)
     }
 }

@@ -8,12 +8,12 @@ enum FencingEpoch {
     /// More epochs than a hub uses for one cluster between a backup and its loss. A pivot or force-detach uses one.
     private static let margin = 100
 
-    /// Returns the higher of two bounds. The margin exceeds the epochs of the hub that made the backup. The minutes
-    /// since 1970 exceed those of a hub that was restored from the same backup earlier, and so added the same margin.
-    /// Minutes fit the 32 bits of an epoch for 4,000 years.
+    /// Returns the higher of two bounds. The margin exceeds the epochs of the hub that made the backup. The time
+    /// since 1970 exceeds those of a hub that was restored from the same backup earlier, and so added the same margin.
+    /// It counts in steps of five seconds, so that it soon overtakes the margin, and fits 32 bits until the year 2310.
     ///
     /// - Parameter epoch: The cluster's highest epoch in the backup.
     static func after(backedUp epoch: Int, now: Timestamp) -> Int {
-        max(epoch + margin, Int(now.microseconds / 60_000_000))
+        max(epoch + margin, Int(now.microseconds / 5_000_000))
     }
 }
