@@ -23,7 +23,8 @@ struct HubAdmissionTests {
         server = APIServer.inMemory(
             authorizer: UnionAuthorizer([MastersAuthorizer(), HostAuthorizer { try await reader.find($0) }]),
             plugins: [
-                ClusterAdmission(), HostNameAdmission(), PoolAdmission(), NetworkAdmission(), RestoredAdmission(),
+                ClusterAdmission(), HostNameAdmission(), PoolAdmission(), NetworkAdmission(),
+                RestoredAdmission(client: reader),
                 ReportAdmission(), EndpointAdmission(client: reader), ProfileAdmission(),
                 HostDeletionAdmission(client: reader, time: clock), ProjectAdmission(client: reader),
                 OpenUpdateAdmission(client: reader), FIPSAdmission(),

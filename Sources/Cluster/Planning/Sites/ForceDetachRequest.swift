@@ -1,5 +1,4 @@
 import ClusterControllers
-import ControlLoop
 public import CorbelAPI
 import HubSync
 import Reports
@@ -21,7 +20,7 @@ public struct ForceDetachRequest: Sendable {
     /// Records the request in an EdgeCluster, and returns the cluster as written.
     ///
     /// - Throws: `UserFacingError` if there is no site, if it may still be running, or if it would lose virtual
-    ///   machines, or hosts that joined after the hub's backup, without the user's consent.
+    ///   machines without the user's consent.
     public func send(to cluster: ObjectKey, with client: any ResourceClient) async throws -> EdgeCluster {
         let hosts = try await client.list(EdgeHost.self, namespace: cluster.namespace)
         return EdgeCluster(try await client.amend(cluster) { try patch(EdgeCluster($0), hosts: hosts) })
@@ -43,7 +42,6 @@ public struct ForceDetachRequest: Sendable {
                 "detaching the site of \(cluster.name) deletes its virtual machines with their disks",
                 hint: "copy the disks that you need at the provider, then pass --delete-machines")
         }
-        try requireDecisionOnReport(of: cluster, hosts: hosts)
         let claimed = hosts.filter { $0.consumerCluster == cluster.name }
         let reachable = claimed.filter { $0.isTrue(.reachable) }
         guard isForced || reachable.isEmpty else {
@@ -59,18 +57,5 @@ public struct ForceDetachRequest: Sendable {
                 hint: "try again after the heartbeat timeout, by default \(Defaults.heartbeatTimeout.goNotation)")
         }
         return EdgeCluster.mergePatch { $0.annotations = [Annotation.forceDetach: String(cluster.epoch)] }
-    }
-
-    /// A restored hub recreates the cluster without what its site has reported but no user has confirmed.
-    private func requireDecisionOnReport(of cluster: EdgeCluster, hosts: [EdgeHost]) throws {
-        guard cluster.isRestored, cluster.annotation(Annotation.restoredWith) == nil else { return }
-        let snapshot = Snapshot(hosts.map { Unstructured($0) })
-        let unconfirmed = RestoredCluster(cluster, in: snapshot, now: Timestamp(seconds: 0)).unconfirmed
-        guard !unconfirmed.isEmpty else { return }
-        let list = unconfirmed.joined(separator: ",")
-        throw UserFacingError(
-            "the site has reported objects that the backup lacks, and the new cluster would not have them: \(list)",
-            hint: "to keep them, run `kubectl annotate edgecluster \(cluster.name) -n \(cluster.namespace) "
-                + "\(Annotation.restoredWith)=\(list)`; to leave them out, run it with nothing after the =")
     }
 }

@@ -30,7 +30,7 @@ enum HubAdmission {
             HostDeletionAdmission(client: client, time: time), ProjectAdmission(client: client),
             BackupPolicyAdmission(), unlessArriving(SnapshotAdmission(client: client)),
             UnreadFieldAdmission(), EditAdmission(client: client),
-            RestoredAdmission(), MoveAdmission(authorizer: access.authorizer), ReportAdmission(),
+            RestoredAdmission(client: client), MoveAdmission(authorizer: access.authorizer), ReportAdmission(),
             RevisionAdmission(signer: signer), ClusterLabelAdmission(), NewClusterAdmission(),
             unlessArriving(ApprovalAdmission()), ClusterApprovalAdmission(authorizer: access.authorizer),
             FleetRolloutAdmission(authorizer: access.authorizer), ApproverAdmission(authorizer: access.authorizer),
