@@ -67,4 +67,10 @@ struct KubeProxyReplacementTests {
         changed.running = stack(before, replaces: true, apiHost: "127.0.0.1").revision
         #expect(try #require(changed.resolved).warnings.contains { $0.reason == "KubeProxyRemains" } == warns)
     }
+
+    @Test("Without kube-proxy and Cilium, a plan warns that Services may not work")
+    func warnsWithoutProxy() throws {
+        let other = stack(Self.disabled).with { $0.manifest = "{apiVersion: v1, kind: Namespace, metadata: {name: a}}" }
+        #expect(try #require(other.resolved).warnings.contains { $0.reason == "NoServiceProxy" })
+    }
 }

@@ -60,7 +60,9 @@ struct PlanRefusalTests {
             let input = Self.input(manifest: pod, spec: "  airGapped: true\n")
             let applied = try await hub.corbel("apply", "--no-wait", "-f", "-", input: input)
             #expect(
-                applied.code == 0 && applied.progress.contains("is blocked: the hub's registry lacks"), "\(applied)")
+                applied.code == 0 && applied.progress.contains("is fixed: the hub's registry lacks"), "\(applied)")
+            let again = try await hub.corbel("plan", "-f", "-", input: input)
+            #expect("\(again)".contains("example.com/till:1"), "\(again)")
         }
     }
 }

@@ -21,7 +21,9 @@ extension PlanDraft {
             for plan in draft.report.clusters where plan.plan.fromRevision == nil || plan.provisioning != nil {
                 for finding in plan.preflight?.content?.findings ?? []
                 where finding.severity == .blocks && finding.reason != .objectRefused {
-                    warn("warning: \(plan.plan.clusterName) is blocked: \(finding.message)\n    \(finding.remedy)\n")
+                    warn(
+                        "warning: \(plan.plan.clusterName) will be provisioned, but will not work until this is fixed: "
+                            + "\(finding.message)\n    \(finding.remedy)\n")
                 }
             }
             return draft.report.failed.filter { !$0.lacksObjects }.map(\.failure)
