@@ -20,8 +20,8 @@ struct UsageAveragerTests {
         ] as [([Int], Int?)])
     func reportsAverageInSteps(samples: [Int], reported: Int?) {
         var usage = UsageAverager()
-        for percent in samples { usage.record(ResourceUsage { $0.disk = percent }) }
-        #expect(usage.reported.disk == reported)
+        for percent in samples { usage.record(ResourceUsage { $0.memory = percent }) }
+        #expect(usage.reported.memory == reported)
     }
 
     @Test("A resource that cannot be read keeps its reported value")
@@ -30,5 +30,12 @@ struct UsageAveragerTests {
         for _ in 0..<5 { usage.record(ResourceUsage(json: ["cpu": 20, "memory": 50])) }
         for _ in 0..<5 { usage.record(ResourceUsage(json: ["cpu": 70])) }
         #expect(usage.reported.json == ["cpu": 70, "memory": 50])
+    }
+
+    @Test("A full disk is reported with the first sample that shows it")
+    func reportsDiskAtOnce() {
+        var usage = UsageAverager()
+        for percent in [20, 20, 20, 20, 100] { usage.record(ResourceUsage { $0.disk = percent }) }
+        #expect(usage.reported.disk == 100)
     }
 }

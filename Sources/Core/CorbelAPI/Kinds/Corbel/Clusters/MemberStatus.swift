@@ -10,7 +10,7 @@ public struct MemberStatus: NestedObject {
             "datastoreUsage", "The size of the member's database, in per cent of its quota and in steps of ten.",
             .range(0...100))
         public let resources = Field<ResourceUsage>(
-            "resources", "The usage of the host over the last five minutes, in steps of ten per cent.", .omitEmpty)
+            "resources", "The usage in steps of ten per cent; of CPU and memory, over five minutes.", .omitEmpty)
     }
 
     public static let fields = Fields()

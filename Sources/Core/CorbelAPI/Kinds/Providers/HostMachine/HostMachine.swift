@@ -41,7 +41,7 @@ public struct HostMachine: TypedResource, JSONView {
         public let certificates = Field<HostCertificates?>(
             "status.certificates", "The Kubernetes certificate on the host that expires first.")
         public let resources = Field<ResourceUsage>(
-            "status.resources", "The usage of the host over the last five minutes, in steps of ten per cent.",
+            "status.resources", "The usage in steps of ten per cent; of CPU and memory, over five minutes.",
             .omitEmpty)
         public let clock = Field<ClockStatus?>(
             "status.clock", "How the host's clock compares with those of the hub and the control plane.", .extensible)
