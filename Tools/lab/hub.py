@@ -13,9 +13,6 @@ from .shell import CORBEL, LabError, run
 from .systems import Image
 
 START_SECONDS = 60
-# The site's link, in Mbit/s. Without a limit, downloads of a system take all of the processor time, and with it that
-# of etcd and the API servers. For the same reason the hub, which has a machine of its own elsewhere, runs with `nice`.
-LINK_RATE = 200
 
 
 class Hub:
@@ -37,8 +34,8 @@ class Hub:
         with open(self.log, "a") as log:
             start = log.tell()
             self._process = subprocess.Popen(
-                ["nice", CORBEL, "serve", "--data-dir", self.data, "--listen", f"{self._listen}:{self.port}",
-                 "--tls-san", HUB_ADDRESS, "--image-rate-per-site", str(LINK_RATE), *self.options],
+                [CORBEL, "serve", "--data-dir", self.data, "--listen", f"{self._listen}:{self.port}",
+                 "--tls-san", HUB_ADDRESS, *self.options],
                 env=self._environment,
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
         deadline = time.monotonic() + START_SECONDS

@@ -7,7 +7,6 @@ public enum BlockingWork {
     private static let queue = DispatchQueue(label: "corbel.blocking-work", attributes: .concurrent)
     /// The nice value of background work. The kernel derives a thread's I/O priority from it; see ioprio_set(2).
     private static let backgroundNice: Int32 = 10
-    private static let longestRest = Duration.seconds(1)
 
     /// Runs `body` to its end, even if the task is cancelled meanwhile.
     public static func run<Value: Sendable>(_ body: @escaping @Sendable () throws -> Value) async throws -> Value {
@@ -17,16 +16,14 @@ public enum BlockingWork {
         }
     }
 
-    /// Runs `body` at a low priority, and then rests for as long as it took. Priorities alone would not do: they count
-    /// only within a control group, and most I/O schedulers ignore them.
+    /// Runs `body` at a low priority, and then rests; see ``BackgroundPacer``.
     ///
     /// Each call has a thread of its own. A thread of the pool could not regain its priority without a privilege, and
     /// would pass the low one on to the threads that it starts.
     private static func inBackground<Value>(_ body: @escaping () throws -> Value) -> Result<Value, any Error> {
         var result: Result<Value, any Error>?
         let job = Job { result = Result(catching: body) }
-        let duration = ContinuousClock().measure { job.runInThread() }
-        usleep(useconds_t(min(duration, longestRest) / Duration.microseconds(1)))
+        BackgroundPacer.rest(after: ContinuousClock().measure { job.runInThread() })
         // The process may be at its limit of threads.
         return result ?? Result(catching: body)
     }
