@@ -41,7 +41,8 @@ public struct Descriptor: Sendable, Hashable {
             "size": JSONValue(Int(size)),
         ]
         json["artifactType"] = artifactType.map { .string($0.description) }
-        json["annotations"] = annotations.isEmpty ? nil : annotations.encodedField
+        json["annotations"] =
+            annotations.isEmpty ? nil : .object(JSONObject(annotations.map { ($0, .string($1)) }) { _, last in last })
         json["platform"] = platform
         return json
     }

@@ -213,15 +213,3 @@ public struct OwnerReference: Sendable, Hashable {
         return json
     }
 }
-
-extension JSONValue {
-    /// The string fields of an object; fields of other types are omitted.
-    public var stringMap: [String: String]? {
-        objectValue?.reduce(into: [:]) { map, field in
-            if let text = field.value.stringValue { map[field.key] = text }
-        }
-    }
-
-    /// The strings of an array; elements of other types are omitted.
-    public var stringList: [String]? { arrayValue?.compactMap(\.stringValue) }
-}
