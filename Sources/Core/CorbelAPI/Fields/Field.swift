@@ -9,6 +9,8 @@ public final class Field<Value: FieldValue>: AnyField {
     public let declaration: FieldSchema
     /// The value that removes the field when it is written; see ``FieldOption/omitEmpty``.
     @usableFromInline let omittedValue: JSONValue?
+    /// What integers are clamped to, since not every tree has been validated: a report may hold a copy of an object.
+    @usableFromInline let range: ClosedRange<Int>?
 
     private init(_ path: String, _ description: String, absent: Value, stored: JSONValue?, options: [FieldOption]) {
         var schema = Value.fieldSchema
@@ -18,6 +20,7 @@ public final class Field<Value: FieldValue>: AnyField {
         self.declaration = declaration
         self.path = declaration.path
         absentValue = absent
+        range = declaration.schema.integerRange
         omittedValue = declaration.omitsEmpty ? absent.encodedField : nil
     }
 
@@ -42,8 +45,9 @@ public final class Field<Value: FieldValue>: AnyField {
 
     /// Returns the field's value in `json`, the tree of the view that declares the field.
     @inlinable public func value(in json: JSONValue) -> Value {
-        guard let stored = json[path: path], let value = Value.decodeField(stored) else { return absentValue }
-        return value
+        guard var stored = json[path: path] else { return absentValue }
+        if let range { stored = stored.clamped(to: range) }
+        return Value.decodeField(stored) ?? absentValue
     }
 
     /// Writes the field in `json`, the tree of the view that declares the field. `nil` removes the field.

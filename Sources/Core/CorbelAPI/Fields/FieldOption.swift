@@ -49,7 +49,7 @@ public struct FieldOption: Sendable {
     static let anyObject = format { .anyObject($0) }
     static let sha256Hex = pattern("^[0-9a-f]{64}$", "64 hexadecimal digits")
     /// A counter that can be incremented without overflow.
-    static let counter = range(0...Int(Int32.max))
+    static let counter = range(Schema.countRange)
 
     // MARK: Arrays and maps
 

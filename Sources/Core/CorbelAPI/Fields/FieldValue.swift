@@ -35,14 +35,14 @@ extension String: EmptyFieldValue {
 }
 
 extension Int: EmptyFieldValue {
-    public static var fieldSchema: Schema { Schema(.integer) }
+    public static var fieldSchema: Schema { .integer("", Schema.countRange) }
     public static var emptyField: Int { 0 }
     @inlinable public static func decodeField(_ json: JSONValue) -> Int? { json.intValue }
     @inlinable public var encodedField: JSONValue? { .integer(Int64(self)) }
 }
 
 extension Int64: EmptyFieldValue {
-    public static var fieldSchema: Schema { Schema(.integer) }
+    public static var fieldSchema: Schema { .integer("", Schema.sizeRange) }
     public static var emptyField: Int64 { 0 }
     @inlinable public static func decodeField(_ json: JSONValue) -> Int64? { json.intValue.map { Int64($0) } }
     @inlinable public var encodedField: JSONValue? { .integer(self) }
@@ -59,7 +59,9 @@ extension Bool: EmptyFieldValue {
 extension Duration: EmptyFieldValue {
     public static var fieldSchema: Schema { .duration("") }
     public static var emptyField: Duration { .zero }
-    public static func decodeField(_ json: JSONValue) -> Duration? { json.stringValue.flatMap(Self.init(goNotation:)) }
+    public static func decodeField(_ json: JSONValue) -> Duration? {
+        json.stringValue.flatMap(Self.init(goNotation:)).map { min($0, Schema.longestDuration) }
+    }
     public var encodedField: JSONValue? { .string(goNotation) }
 }
 

@@ -132,6 +132,7 @@ public struct ResourceDefinition: Sendable, Hashable {
         self.shortNames = shortNames
         self.categories = categories
         self.scope = scope
+        let schema = schema.bounded(textLimit: isBuiltIn ? Schema.documentLimit : Schema.textLimit)
         ownFields = Schema.Box(schema)
         wholeObject = Schema.Box(schema.withTypeAndMetadata)
         self.hasStatus = hasStatus

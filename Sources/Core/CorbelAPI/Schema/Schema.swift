@@ -107,12 +107,13 @@ extension Schema {
 
     public static func boolean(_ description: String) -> Schema { Schema(.boolean, description) }
 
-    /// A duration in Go's notation, such as `5m` or `1h30m`. Numbers have at most nine digits, so that they cannot
-    /// overflow.
+    /// A duration in Go's notation, such as `5m` or `1h30m`. It has at most four parts of up to 32 years each.
     public static func duration(_ description: String) -> Schema {
-        Schema(.string, description).matching(
-            #"^([0-9]{1,9}(\.[0-9]+)?(ms|s|m|h))+$"#,
-            "a duration such as 90s, 5m or 1h30m, with at most nine digits in a number")
+        let fraction = #"(\.[0-9]{1,9})?"#
+        return Schema(.string, description).matching(
+            "^([0-9]{1,5}\(fraction)h|[0-9]{1,7}\(fraction)m|[0-9]{1,9}\(fraction)m?s){1,4}$",
+            "a duration such as 90s, 5m or 1h30m, of less than 100000h"
+        ).length(0...100)
     }
 
     /// A timestamp in RFC 3339.

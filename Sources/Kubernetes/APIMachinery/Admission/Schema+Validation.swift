@@ -194,7 +194,8 @@ extension Schema {
     private func stringErrors(
         _ text: String, at path: @autoclosure () -> FieldPath, _ patterns: Patterns
     ) -> [FieldError] {
-        let length = maxLength == nil && minLength == nil ? 0 : text.unicodeScalars.count
+        // Counting takes time, and no text has more characters than bytes.
+        let length = minLength == nil && text.utf8.count <= maxLength ?? .max ? 0 : text.unicodeScalars.count
         if let maxLength, length > maxLength {
             return [
                 FieldError(

@@ -1,7 +1,8 @@
 public import CorbelAPI
 
 /// Validates or completes objects in ways that the schema of a kind cannot express. Plugins run for every write that
-/// stores an object, after defaulting and before validation.
+/// stores an object, after defaulting and, except for Kubernetes' own kinds, after validation. What a plugin
+/// returns is validated in any case.
 public protocol AdmissionPlugin: Sendable {
     /// The kinds that the plugin applies to; `nil` for all kinds.
     var kinds: Set<GroupKind>? { get }

@@ -222,12 +222,15 @@ final class ResourceService: Sendable {
         var request = AdmissionRequest(
             object: definition.applyDefaults(to: object), old: old, subresource: context.subresource,
             user: context.user, now: clock.now, definition: definition, isDryRun: context.isDryRun)
+        // Plugins compute with the values. Only those of Kubernetes' own kinds first have to make an object valid.
+        let validated = definition.isBuiltIn ? nil : request.object
+        if let validated { try definition.requireValid(validated, old: old) }
         var warnings: [String] = []
         for plugin in plugins where plugin.kinds?.contains(definition.groupKind) ?? true {
             request.object = try await plugin.admit(request)
             warnings += plugin.warnings(request)
         }
-        try definition.requireValid(request.object, old: old)
+        if request.object != validated { try definition.requireValid(request.object, old: old) }
         return (request.object, warnings)
     }
 

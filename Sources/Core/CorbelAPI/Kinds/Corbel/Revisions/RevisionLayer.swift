@@ -7,9 +7,11 @@ public struct RevisionLayer: NestedObject {
         public let pack = Field<String?>("pack", "The pack; absent if the layer has only manifests.")
         public let packVersion = Field<String?>("version", "The pack's version.")
         public let installPriority = Field<Int>(
-            "installPriority", "The priority of an add-on layer: lower values are installed first.")
+            "installPriority", "The priority of an add-on layer: lower values are installed first.",
+            .range(Int(Int32.min)...Int(Int32.max)))
         public let valuesText = Field<String>(
-            "values", "The values in the profile, as written. Empty if they may be secret.")
+            "values", "The values in the profile, as written. Empty if they may be secret.",
+            .length(0...Schema.documentLimit))
         public let values = Field<JSONValue>(
             "valuesTree", "The pack's values, overridden by those of the profile, with macros resolved.", ifAbsent: [:],
             .anyObject)
