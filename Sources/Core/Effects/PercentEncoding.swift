@@ -13,10 +13,10 @@ public enum PercentEncoding {
         }.joined()
     }
 
-    /// Returns the decoded text; `nil` if an escape is malformed or the result is not UTF-8.
+    /// Returns the decoded text; `nil` if an escape is malformed or the result is not stream-safe UTF-8.
     public static func decode(_ text: Substring, plusIsSpace: Bool) -> String? {
         guard text.utf8.contains(where: { $0 == UInt8(ascii: "%") || $0 == UInt8(ascii: "+") && plusIsSpace }) else {
-            return String(text)
+            return String(checking: text.utf8)
         }
         var bytes: [UInt8] = []
         var rest = text.utf8[...]
@@ -53,6 +53,7 @@ public enum FormEncoding {
     ///
     /// - Throws: `badRequest` for a malformed escape.
     public static func decode(_ text: some StringProtocol) throws(StatusError) -> [(name: String, value: String)] {
+        guard String(text).isStreamSafe else { throw .tooManyMarks }
         var pairs: [(name: String, value: String)] = []
         for pair in Substring(text).split(separator: "&").prefix(limit) {
             let parts = pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)

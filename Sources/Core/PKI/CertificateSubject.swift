@@ -1,3 +1,4 @@
+import APICore
 import SwiftASN1
 import X509
 
@@ -32,7 +33,7 @@ extension CertificateSubject {
         func values(_ type: ASN1ObjectIdentifier) -> [String] {
             // A text in an unsupported encoding is represented by its bytes. Other programs may be able to read it,
             // and a group that is not shown here would be granted to whoever requests it.
-            name.flatMap { $0 }.filter { $0.type == type }.map { String($0.value) ?? "\($0.value)" }
+            name.flatMap { $0 }.filter { $0.type == type }.map { (String($0.value) ?? "\($0.value)").streamSafe }
         }
         commonName = values(.RDNAttributeType.commonName).last ?? ""
         organizations = values(.RDNAttributeType.organizationName)

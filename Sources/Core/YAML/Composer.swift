@@ -78,6 +78,7 @@ struct Composer {
         _ text: String, tag: String, isPlain: Bool, at event: YAMLEvent
     ) throws(YAMLError) -> JSONValue {
         try spend(Cost(bytes: text.utf8.count), at: event)
+        guard text.isStreamSafe else { throw event.error(StatusError.tooManyMarks.message) }
         guard isPlain || !tag.isEmpty else { return .string(text) }
         switch PlainScalar.resolve(isPlain ? plainScalar?(text) ?? text : text, tag: tag) {
         case .success(let value): return value

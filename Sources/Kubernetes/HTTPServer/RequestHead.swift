@@ -21,9 +21,14 @@ extension RequestHead {
 
     /// Returns whether the handler reads the body, of any length: for the registry, and for uploads to the console.
     static func isStreamed(_ target: String, _ fields: HPACKHeaders) -> Bool {
+        guard isStreamSafe(target, fields) else { return false }
         if target.hasPrefix(APIRequest.registryPrefix) { return true }
         return fields.first(name: "content-type")?.hasPrefix("multipart/form-data") == true
             && isForConsole(target, fields)
+    }
+
+    private static func isStreamSafe(_ target: String, _ fields: HPACKHeaders) -> Bool {
+        target.isStreamSafe && fields.allSatisfy { $0.name.isStreamSafe && $0.value.isStreamSafe }
     }
 
     private static func isForConsole(_ target: String, _ fields: HPACKHeaders) -> Bool {
@@ -40,6 +45,7 @@ extension RequestHead {
 
     /// Returns the API request, still anonymous and without its body.
     func apiRequest() throws(StatusError) -> APIRequest {
+        guard Self.isStreamSafe(target, fields) else { throw .tooManyMarks }
         let parts = target.split(separator: "?", maxSplits: 1, omittingEmptySubsequences: false)
         guard let path = PercentEncoding.decode(parts.first ?? "/", plusIsSpace: false) else { throw .brokenEscape }
         var request = APIRequest(

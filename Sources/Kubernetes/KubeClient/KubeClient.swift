@@ -229,7 +229,8 @@ extension KubeClient {
             throw Self.error(status: response.status, body: response.body)
         }
         do {
-            return try JSONValue(parsing: response.body, limits: JSONLimits(bytes: responseLimit))
+            return try JSONValue(
+                parsing: response.body, limits: JSONLimits(bytes: responseLimit, values: responseLimit / 4))
         } catch {
             throw StatusError(.internalError, "the response from \(request.url) is not JSON: \(error)")
         }

@@ -17,7 +17,14 @@ public struct JSONLimits: Sendable {
     /// The maximum length of the text in bytes.
     public var bytes: Int
 
-    public init(depth: Int = 256, bytes: Int = 16 << 20) {
+    /// The maximum number of values. Each takes up to a hundred bytes of memory, however short its text is.
+    public var values: Int
+    /// Whether a string that is not stream-safe is an error. Otherwise it is repaired, so that one object in a list
+    /// cannot make the list unreadable.
+    public var requiresStreamSafeText = false
+
+    public init(depth: Int = 256, bytes: Int = 16 << 20, values: Int = 2_000_000) {
+        self.values = values
         self.depth = depth
         self.bytes = bytes
     }
@@ -73,6 +80,7 @@ private struct JSONParser {
     private let bytes: UnsafeBufferPointer<UInt8>
     private let limits: JSONLimits
     private var offset = 0
+    private var valueCount = 0
     /// The duplicate fields found so far; `nil` if a duplicate key is an error.
     private var repeats: Repeats?
 
@@ -168,6 +176,8 @@ private struct JSONParser {
 
     private mutating func value(depth: Int) throws -> JSONValue {
         skipWhitespace()
+        valueCount += 1
+        guard valueCount <= limits.values else { throw error("more than \(limits.values) values") }
         let isContainer = current == UInt8(ascii: "{") || current == UInt8(ascii: "[")
         guard !isContainer || depth < limits.depth else { throw error("nesting deeper than \(limits.depth)") }
         switch current {
@@ -347,7 +357,9 @@ private struct JSONParser {
         guard let text = String(validating: UnsafeBufferPointer(rebasing: slice), as: UTF8.self) else {
             throw JSONError(message: "invalid UTF-8", offset: invalidOffset(from: start))
         }
-        return text
+        if text.isStreamSafe { return text }
+        if limits.requiresStreamSafeText { throw JSONError(message: StatusError.tooManyMarks.message, offset: start) }
+        return text.streamSafe
     }
 
     /// Returns the offset of the first invalid UTF-8 sequence after `start`. Escapes are ASCII, so they neither

@@ -128,7 +128,7 @@ public struct TLSHTTPClient: Effects.HTTPClient {
     }
 
     private func headers(of response: HTTPClientResponse) -> [HTTPRequest.Header] {
-        response.headers.map { HTTPRequest.Header($0.name, $0.value) }
+        response.headers.map { HTTPRequest.Header($0.name, $0.value.streamSafe) }
     }
 
     private func mappingErrors<Value>(

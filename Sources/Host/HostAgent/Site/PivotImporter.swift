@@ -126,7 +126,7 @@ struct PivotImporter: Sendable {
     private func fetch(_ cluster: String) async throws -> JSONValue? {
         let response = try await hub.httpClient().send(HTTPRequest("GET", url(cluster)), limit: 64 << 20)
         if response.status == 404 || response.status == 403 { return nil }
-        let json = try JSONValue(parsing: response.body, limits: JSONLimits(bytes: 64 << 20))
+        let json = try JSONValue(parsing: response.body, limits: JSONLimits(bytes: 64 << 20, values: 16 << 20))
         guard response.status == 200 else { throw StatusError(json: json) }
         return json
     }

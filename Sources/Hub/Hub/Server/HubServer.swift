@@ -54,7 +54,8 @@ public struct HubServer: Sendable {
         let hub = try await HubComponents(opening: store, in: environment)
         let api = HubAPI(hub)
         let dispatcher = try await ConsoleDispatcher(hub, api: api.makeHandler(), fleet: api.fleet.index)
-        let handler = MetricsHandler(dispatcher, metrics: api.metrics, time: environment.time)
+        let handler = MetricsHandler(
+            AnonymousLimitHandler(next: dispatcher), metrics: api.metrics, time: environment.time)
         let listener = try await HubListener(hub, handler: handler, custom: api.administration.certificates)
         // Services stop in reverse order: the HTTP server before what handles requests, and the audit log last.
         var services: [NamedService?] = [

@@ -20,7 +20,9 @@ extension APIRequest {
         let isApply = name == PatchType.apply.rawValue
         guard name.hasSuffix("json") || isApply else { throw Self.unsupported(name) }
         do {
-            return try JSONValue(parsing: body, repeated: &duplicates)
+            var limits = JSONLimits()
+            limits.requiresStreamSafeText = true
+            return try JSONValue(parsing: body, limits: limits, repeated: &duplicates)
         } catch let error as JSONError {
             if isApply, !startsAsJSON { throw Self.unsupported(name) }
             throw StatusError(.badRequest, "the body is not a JSON document: \(error)")
@@ -80,5 +82,5 @@ extension APIResponse {
 
 extension JSONLimits {
     /// Limits for the server's own responses: a list may be longer than any object.
-    static let ownResponses = JSONLimits(depth: 512, bytes: .max)
+    static let ownResponses = JSONLimits(depth: 512, bytes: .max, values: .max)
 }
