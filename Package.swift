@@ -396,7 +396,7 @@ let package = Package(
             "Content/PacksTests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "YAML", "ContentStore", "Helm", "OCI", "Packs", "Registry",
-                "TestSupport",
+                "TestSupport", "Networking",
             ]),
         tests(
             "Content/RegistryClientTests",

@@ -26,7 +26,7 @@ def test_the_wizard_creates_a_cluster_of_virtual_machines(browser, new_hub, webh
     console.use_cookie(hub.set_password())
     # The hub creates no machine unless it knows its own name and port.
     hub.stop()
-    hub.options = ["--tls-san", "hub.example"]
+    hub.options = ["--tls-san", "hub.example", "--allow-network", f"{ADDRESS}/32"]
     hub.start()
     hub.add_project("cloud", catalogue.kiosk(f"registry.example/system:1@{catalogue.digest('1')}"))
     hub.call("POST", "/api/v1/namespaces/cloud/secrets", {

@@ -46,7 +46,7 @@ def eventually(observe, expected):
 
 def restart(hub):
     hub.stop()
-    hub.options = ["--receiver-network", "127.0.0.0/8"]
+    hub.options = ["--allow-network", "127.0.0.0/8"]
     hub.start()
 
 

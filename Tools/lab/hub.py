@@ -35,7 +35,7 @@ class Hub:
             start = log.tell()
             self._process = subprocess.Popen(
                 [CORBEL, "serve", "--data-dir", self.data, "--listen", f"{self._listen}:{self.port}",
-                 "--tls-san", HUB_ADDRESS, *self.options],
+                 "--tls-san", HUB_ADDRESS, "--allow-network", f"{HUB_ADDRESS}/24", *self.options],
                 env=self._environment,
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
         deadline = time.monotonic() + START_SECONDS

@@ -6,11 +6,11 @@ struct ProviderClient: Sendable {
     let identity: ClientIdentity
     let make: ProviderFactory.MakeClient
 
-    /// Returns the host of a URL, with its port.
-    static func authority(of url: String) -> String { String(url.split(separator: "/").dropFirst().first ?? "") }
+    /// Returns the host of a URL, with its port unless that is the default.
+    static func authority(of url: String) -> String { ServerURL(url)?.authority ?? "" }
 
     func send(_ request: HTTPRequest) async throws -> HTTPResponse {
-        let host = String(Self.authority(of: request.url).prefix { $0 != ":" })
+        let host = try request.serverURL.host
         // EC2 describes a thousand instances in about half of this.
         return try await make(identity, host).send(request, limit: 16 << 20)
     }

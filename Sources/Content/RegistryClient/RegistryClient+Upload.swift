@@ -6,7 +6,7 @@ public import OCI
 extension RegistryClient {
     /// An upload at the registry, and the number of bytes that it has.
     private struct Upload {
-        var location: RegistryURL
+        var location: ServerURL
         var offset: Int64
     }
 

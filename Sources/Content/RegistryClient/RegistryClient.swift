@@ -33,7 +33,7 @@ public struct RegistryClient: ContentStore {
     /// loopback has no TLS.
     public static func url(ofRegistry host: String) -> String {
         if host == "docker.io" { return "https://registry-1.docker.io" }
-        return RegistryURL("http://\(host)")?.isLoopback == true ? "http://\(host)" : "https://\(host)"
+        return ServerURL("http://\(host)")?.isLoopback == true ? "http://\(host)" : "https://\(host)"
     }
 
     public func size(ofBlob digest: Digest, in repository: Repository) async throws -> Int64? {

@@ -42,7 +42,7 @@ public struct RegistryCredentials: Sendable, Hashable, CustomStringConvertible {
 
     /// Docker writes some keys as URLs, such as `https://index.docker.io/v1/`, of which only the host counts.
     private static func scope(ofKey key: String) -> String {
-        let scope = RegistryURL(key)?.authority ?? key
+        let scope = ServerURL(key)?.authority ?? key
         return ["index.docker.io", "registry-1.docker.io"].contains(scope) ? "docker.io" : scope
     }
 }

@@ -4,7 +4,7 @@ import Effects
 /// A response of a registry, whose body is not read yet.
 struct RegistryResponse: Sendable {
     /// The URL of the request, after redirects.
-    let url: RegistryURL
+    let url: ServerURL
     let stream: HTTPStream
 
     var status: Int { stream.status }
@@ -14,7 +14,7 @@ struct RegistryResponse: Sendable {
         stream.headers.filter { $0.name.lowercased() == name.lowercased() }.map(\.value)
     }
 
-    func location() throws(StatusError) -> RegistryURL {
+    func location() throws(StatusError) -> ServerURL {
         guard let location = headers("Location").first.flatMap(url.resolving) else {
             throw StatusError(.internalError, "\(url.origin) responded with \(status), but without a valid Location")
         }
@@ -22,7 +22,7 @@ struct RegistryResponse: Sendable {
     }
 
     /// The URL of the next page of a list (RFC 8288); `nil` on the last page.
-    var nextPage: RegistryURL? {
+    var nextPage: ServerURL? {
         let link = headers("Link").first { $0.contains("rel=\"next\"") || $0.contains("rel=next") }
         return link.flatMap { url.resolving(String($0.drop { $0 != "<" }.dropFirst().prefix { $0 != ">" })) }
     }

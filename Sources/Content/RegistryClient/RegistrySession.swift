@@ -43,7 +43,7 @@ final class RegistrySession: Sendable {
         throw await failure(response, of: request.method, in: repository)
     }
 
-    private func isOwn(_ target: RegistryURL) -> Bool { target.origin == RegistryURL(url)?.origin }
+    private func isOwn(_ target: ServerURL) -> Bool { target.origin == ServerURL(url)?.origin }
 
     /// Only the registry itself gets `authorization`, not the storage that it redirects to.
     private func follow(_ first: HTTPRequest, authorization: String?) async throws -> RegistryResponse {
@@ -61,7 +61,7 @@ final class RegistrySession: Sendable {
         throw StatusError(.badRequest, "\(url) redirects more than \(Self.redirectLimit) times")
     }
 
-    private func send(_ request: HTTPRequest, to target: RegistryURL) async throws -> RegistryResponse {
+    private func send(_ request: HTTPRequest, to target: ServerURL) async throws -> RegistryResponse {
         do {
             return RegistryResponse(url: target, stream: try await http.open(request))
         } catch var error as StatusError {
@@ -73,7 +73,7 @@ final class RegistrySession: Sendable {
     }
 
     /// Describes the failures of a connection for which the transport has only the name of an error.
-    private static func problem(of error: StatusError, at target: RegistryURL) -> String? {
+    private static func problem(of error: StatusError, at target: ServerURL) -> String? {
         switch error.connectionFailure {
         case .unknownHost: "cannot be reached: its name cannot be resolved"
         case .untrustedServer: "has a certificate for another name, or from a CA that is not trusted"
@@ -84,12 +84,12 @@ final class RegistrySession: Sendable {
         }
     }
 
-    private func checked(_ address: String) throws(StatusError) -> RegistryURL {
-        guard let target = RegistryURL(address) else {
+    private func checked(_ address: String) throws(StatusError) -> ServerURL {
+        guard let target = ServerURL(address) else {
             throw StatusError(.badRequest, "the URL of a registry must be https://HOST[:PORT], without a user name")
         }
         // A remote registry must not be able to direct requests at the services of this machine.
-        guard target.scheme == "https" || (target.isLoopback && RegistryURL(url)?.isLoopback == true) else {
+        guard target.scheme == "https" || (target.isLoopback && ServerURL(url)?.isLoopback == true) else {
             throw StatusError(.badRequest, "\(target.origin): use https://; http:// is only for a registry on loopback")
         }
         guard reachesOtherHosts || isOwn(target) else {
@@ -102,7 +102,7 @@ final class RegistrySession: Sendable {
     private func authorize(_ response: RegistryResponse, for repository: Repository) async throws -> String? {
         let challenges = response.headers("WWW-Authenticate")
         guard let bearer = challenges.first(where: { $0.lowercased().hasPrefix("bearer ") }),
-            let realm = Self.parameter("realm", of: bearer), RegistryURL(realm) != nil
+            let realm = Self.parameter("realm", of: bearer), ServerURL(realm) != nil
         else { return credentials?.basicAuthorization }
         let scopes = Self.parameter("scope", of: bearer) ?? "repository:\(repository):pull"
         var query = scopes.split(separator: " ").map { (name: "scope", value: String($0)) }

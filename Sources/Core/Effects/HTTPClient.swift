@@ -1,4 +1,4 @@
-import APICore
+public import APICore
 
 /// A request to an HTTP server.
 public struct HTTPRequest: Sendable, Hashable {
@@ -38,6 +38,14 @@ public struct HTTPRequest: Sendable, Hashable {
         self.timeout = timeout
         self.idleTimeout = idleTimeout
         self.isBulk = isBulk
+    }
+
+    /// The parsed URL. The error, `invalid`, does not quote the URL, which may be a credential.
+    public var serverURL: ServerURL {
+        get throws(StatusError) {
+            if let parsed = ServerURL(url) { return parsed }
+            throw StatusError(.invalid, "the server's URL must have a host, a port from 1 to 65535, and no user name")
+        }
     }
 }
 

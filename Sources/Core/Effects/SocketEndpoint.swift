@@ -27,11 +27,10 @@ public struct SocketEndpoint: Sendable, Hashable {
 
     /// Reads the URL of an HTTP proxy, `http://host:port`; returns `nil` for any other, and for one with a password.
     public init?(proxy url: String) {
-        let scheme = "http://"
-        guard url.hasPrefix(scheme), !url.contains("@"),
-            let endpoint = try? SocketEndpoint(String(url.dropFirst(scheme.count))), endpoint.port > 0
+        guard let parsed = ServerURL(url), parsed.scheme == "http", parsed.target.isEmpty,
+            url.hasSuffix(":\(parsed.port)")
         else { return nil }
-        self = endpoint
+        self.init(host: parsed.host, port: parsed.port)
     }
 
     private static func port(_ text: Substring) -> Int? {

@@ -3,7 +3,6 @@ import Accounts
 import CorbelAPI
 public import Effects
 public import Logging
-import Networking
 public import PKI
 public import ResourceClient
 public import ResourceStore
@@ -24,15 +23,16 @@ public struct IdentityService: Sendable {
     /// - Parameters:
     ///   - client: A privileged client for `store` that bypasses the hub's admission plugins.
     ///   - provider: The provider of the `--oidc-*` options.
+    ///   - destinations: Where the providers of tenants may be.
     ///   - passwordCost: The cost of the hashes of new passwords.
     public init(
         store: any ResourceStore, client: any ResourceClient, authorizer: any Authorizer, provider: OIDCProvider?,
-        passwordCost: PasswordHash.Cost, time: any TimeSource, random: any RandomSource, logger: Logger
+        destinations: DestinationPolicy, passwordCost: PasswordHash.Cost, time: any TimeSource,
+        random: any RandomSource, logger: Logger
     ) {
         let identities = IdentityStore(store: store, client: client, time: time, random: random)
-        let providers = IdentityProviders(configured: provider, store: identities, logger: logger) {
-            try TLSHTTPClient($0)
-        }
+        let providers = IdentityProviders(
+            configured: provider, store: identities, destinations: destinations, logger: logger)
         credentials = Credentials(store: identities, providers: providers)
         let passwords = Passwords(
             store: identities, credentials: credentials, hasher: PasswordHasher(cost: passwordCost))

@@ -158,7 +158,7 @@ public struct KubeconfigFile: Sendable {
                 hint: "connect directly, or through an HTTP proxy that requires no password")
         }
         // For an IP address, the client would verify the one that it connects to, which is the proxy's.
-        let host = server.dropFirst("https://".count).prefix { $0 != ":" && $0 != "/" }
+        let host = ServerURL(server)?.host ?? ""
         guard !host.hasPrefix("["), IPAddress(String(host)) == nil else {
             throw UserFacingError(
                 "the kubeconfig's cluster \"\(name)\" has a proxy-url, with which corbel can verify a server only by a "

@@ -59,19 +59,6 @@ import Testing
         #expect(starts == [0, 5, 15, 35, 75, 155, 315, 615, 915])
     }
 
-    @Test(
-        "Only public addresses and the operator's networks can be reached",
-        arguments: [
-            ("93.184.215.14", true), ("2606:2800::1", true), ("10.0.5.9", true), ("10.0.6.9", false),
-            ("127.0.0.1", false), ("0.0.0.0", false), ("169.254.169.254", false), ("::1", false),
-            ("::ffff:127.0.0.1", false), ("64:ff9b::a00:1", false), ("fd00::1", false),
-        ])
-    func limitsDestinations(text: String, isAllowed: Bool) throws {
-        let policy = DestinationPolicy(allowing: [try #require(IPAddressRange("10.0.5.0/24"))])
-        let address = try #require(IPAddress(text))
-        #expect(((try? policy.choose(from: [address], of: "host")) != nil) == isAllowed)
-    }
-
     @Test("A Secret cannot add an option of curl")
     func refusesInjection() throws {
         var secret = Secret(namespace: "north", name: "hook")

@@ -2,6 +2,7 @@ import ContentStore
 import CorbelAPI
 import Effects
 import EffectsLinux
+import Networking
 import OCI
 import Registry
 import TestSupport
@@ -21,7 +22,9 @@ struct RegistryImporterTests {
     }
 
     private func importer(_ store: Registry, _ http: ScriptedHTTPClient) -> RegistryImporter {
-        RegistryImporter(store: store, commands: SubprocessRunner(), time: SystemClock()) { _ in http }
+        RegistryImporter(store: store, commands: SubprocessRunner(), time: SystemClock()) { identity in
+            RemoteHTTPClient(identity, policy: .resolvingNames(to: "93.184.215.14")) { _ in http }
+        }
     }
 
     private func registry(_ url: String) -> PackRegistry {
@@ -73,9 +76,8 @@ struct RegistryImporterTests {
         "A package is refused if it differs from the index, or if the hub must not connect to its server",
         arguments: [
             ("https://storage.example/1", "differs"), ("http://storage.example/1", "only to https"),
-            ("https://a@127.0.0.1/", "only to https"), ("//localhost:7443/", "loopback"),
-            ("https://169.254.169.254/", "link-local"), ("https://[::ffff:7f00:1]/", "loopback"),
-            ("https://[fe80::1]/", "link-local"), ("https://2130706433/", "loopback"),
+            ("https://a@127.0.0.1/", "user name"), ("//127.0.0.1:7443/", "no public address"),
+            ("https://storage.example:99999/", "not valid"),
         ])
     func refusesPackage(storage: String, message: String) async throws {
         let http = repository(of: try await SampleChart.package("web"), digest: Digest(of: []), storage: storage)

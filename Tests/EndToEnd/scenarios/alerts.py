@@ -14,7 +14,7 @@ USAGE = ["cpu", "memory", "disk"]
 def run(test: Scenario):
     hub = test.lab.hub
     hub.kill()
-    hub.options = ["--receiver-network", "127.0.0.0/8"]
+    hub.options = ["--allow-network", "127.0.0.0/8"]
     hub.start()
     with Receivers(test.lab.directory / "receivers") as receivers:
         hub.api.kubectl("apply", "-f", "-", input="\n".join(map(json.dumps, receivers.objects())))

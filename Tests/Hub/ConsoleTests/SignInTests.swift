@@ -41,7 +41,8 @@ struct SignInTests {
         let console = try await TestConsole(handlers: { api in
             let service = IdentityService(
                 store: MemoryStore(), client: api.client(as: TestConsole.admin), authorizer: MastersAuthorizer(),
-                provider: nil, passwordCost: PasswordHash.Cost(exponent: 4), time: ManualClock(),
+                provider: nil, destinations: .resolvingNames(to: "127.0.0.1"),
+                passwordCost: PasswordHash.Cost(exponent: 4), time: ManualClock(),
                 random: CountedRandom(), logger: Logger(label: "test"))
             identities = service
             let accounts = service.accounts { token in

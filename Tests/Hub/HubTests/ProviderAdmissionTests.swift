@@ -64,10 +64,4 @@ struct ProviderAdmissionTests {
         host.name = "shop-cp-2"
         _ = try await user.create(host, by: "test")
     }
-
-    @Test("The hub contacts no libvirt on loopback")
-    func checksDestination() throws {
-        #expect(throws: ProviderError.self) { try HubEnvironment.checkDestination("qemu+tls://127.0.0.1:1/system") }
-        for endpoint in ["", "qemu+tls://192.0.2.1/system"] { try HubEnvironment.checkDestination(endpoint) }
-    }
 }

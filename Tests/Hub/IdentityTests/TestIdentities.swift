@@ -33,7 +33,8 @@ struct TestIdentities {
         let services = (0..<2).map { _ in
             IdentityService(
                 store: store, client: reader, authorizer: MastersAuthorizer(), provider: nil,
-                passwordCost: PasswordHash.Cost(exponent: 4), time: time, random: random, logger: quiet)
+                destinations: .resolvingNames(to: "127.0.0.1"), passwordCost: PasswordHash.Cost(exponent: 4),
+                time: time, random: random, logger: quiet)
         }
         (service, otherHub) = (services[0], services[1])
         configuration.plugins = [services[0].admission]

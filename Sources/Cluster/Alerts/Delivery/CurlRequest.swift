@@ -44,7 +44,7 @@ public struct CurlRequest: Sendable {
         }
         self.options = options
         isMail = receiver.channel == .email
-        host = Self.host(of: receiver.url)
+        host = try Self.host(of: receiver.url)
     }
 
     /// Creates the request that evaluates a rollout's query.
@@ -57,14 +57,14 @@ public struct CurlRequest: Sendable {
         let encoded: [String] = query.query.utf8.map { ($0 < 16 ? "%0" : "%") + String($0, radix: 16) }
         options = Self.authentication(credentials) + [url]
         body = Array("query=\(encoded.joined())".utf8)
-        host = Self.host(of: query.url)
+        host = try Self.host(of: query.url)
         isMail = false
         readsResponse = true
     }
 
-    private static func host(of url: String) -> String {
-        let server = url.split(separator: "/").dropFirst().first ?? ""
-        return String(server.hasPrefix("[") ? server.dropFirst().prefix { $0 != "]" } : server.prefix { $0 != ":" })
+    private static func host(of url: String) throws -> String {
+        guard let host = ServerURL(url)?.host else { throw DeliveryError("its URL is not valid; correct the URL") }
+        return host
     }
 
     /// Returns the text for `curl --config -`, which keeps credentials out of the arguments.

@@ -35,6 +35,6 @@ public struct HubDescription: Sendable {
 
     /// Whether the hub runs on one of these hosts. Another site may have a host of the same name, but not its address.
     func runs(on hosts: [EdgeHost]) -> Bool {
-        hosts.contains { $0.name == ownHost && $0.address == ProxyURL(hub.url)?.host }
+        hosts.contains { $0.name == ownHost && $0.address == ServerURL(root: hub.url)?.host }
     }
 }

@@ -1,7 +1,6 @@
 import ContentStore
 import CorbelAPI
 import Effects
-import Networking
 import OCI
 import RegistryClient
 import YAML
@@ -22,7 +21,7 @@ struct ExternalRegistry: Sendable {
         url = registry.url.hasSuffix("/") ? String(registry.url.dropLast()) : registry.url
         names = registry.repositories
         self.credentials = credentials
-        self.http = RemoteHTTPClient(base: http)
+        self.http = http
         self.commands = commands
     }
 
@@ -63,17 +62,16 @@ struct ExternalRegistry: Sendable {
     }
 
     private func repository(at address: String) throws -> (RegistryClient, Repository) {
-        let server = RemoteHTTPClient.authority(of: address)
-        guard let repository = Repository(String(address.dropFirst("oci://\(server)/".count))) else {
+        guard let parsed = ServerURL(address), let repository = Repository(String(parsed.target.dropFirst())) else {
             throw StatusError(.invalid, "\(address) is not the name of a repository in an OCI registry")
         }
         let client = RegistryClient(
-            url: RegistryClient.url(ofRegistry: server), http: http, credentials: credentials(for: address))
+            url: RegistryClient.url(ofRegistry: parsed.authority), http: http, credentials: credentials(for: address))
         return (client, repository)
     }
 
     private func credentials(for address: String) -> RegistryCredentials? {
-        RemoteHTTPClient.authority(of: address) == RemoteHTTPClient.authority(of: url) ? credentials : nil
+        ServerURL(address)?.authority == ServerURL(url)?.authority ? credentials : nil
     }
 
     // MARK: - Helm repositories
@@ -98,7 +96,7 @@ struct ExternalRegistry: Sendable {
     }
 
     private func download(_ entry: PackCatalog.Entry) async throws -> PackDraft {
-        let address = Self.resolve(entry.url ?? "", against: "\(url)/")
+        let address = try Self.resolve(entry.url ?? "", against: "\(url)/")
         if address.hasPrefix("oci://") {
             return try await pull(entry.version, at: address.replacing(#/:[^/]*$/#, with: ""))
         }
@@ -113,7 +111,7 @@ struct ExternalRegistry: Sendable {
     private func get(_ first: String, limit: Int) async throws -> [UInt8] {
         var address = first
         for _ in 0...Self.redirectLimit {
-            let server = RemoteHTTPClient.authority(of: address)
+            let server = ServerURL(address)?.authority ?? url
             let headers = credentials(for: address).map { [HTTPRequest.Header("Authorization", $0.basicAuthorization)] }
             let response: HTTPResponse
             do {
@@ -129,16 +127,15 @@ struct ExternalRegistry: Sendable {
                 error.message = "\(server) responded with \(response.status); check \(field) of the PackRegistry"
                 throw error
             }
-            address = Self.resolve(location, against: address)
+            address = try Self.resolve(location, against: address)
         }
         throw StatusError(.invalid, "\(url) redirects more than \(Self.redirectLimit) times")
     }
 
-    private static func resolve(_ reference: String, against base: String) -> String {
-        if reference.prefixMatch(of: /[a-z]+:/) != nil { return reference }
-        if reference.hasPrefix("//") { return "https:\(reference)" }
-        if reference.hasPrefix("/") { return "https://\(RemoteHTTPClient.authority(of: base))\(reference)" }
-        let path = base.prefix { $0 != "?" }
-        return "\(path[..<(path.lastIndex(of: "/") ?? path.endIndex)])/\(reference)"
+    private static func resolve(_ reference: String, against base: String) throws -> String {
+        guard let resolved = ServerURL(base)?.resolving(reference) else {
+            throw StatusError(.invalid, "the registry refers to a URL that is not valid, or that has a user name")
+        }
+        return resolved.text
     }
 }

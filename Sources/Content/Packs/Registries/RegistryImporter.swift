@@ -17,9 +17,9 @@ public struct RegistryImporter: PackImporter {
     /// Indexes and charts are held in memory, so only a few are read at a time.
     private let transfers = AsyncSemaphore(width: 2)
 
-    public init(store: any ContentStore, time: any TimeSource) {
+    public init(store: any ContentStore, policy: DestinationPolicy, time: any TimeSource) {
         self.init(store: store, commands: SubprocessRunner(), time: time) {
-            try TLSHTTPClient($0, retriesConnections: false)
+            RemoteHTTPClient($0, policy: policy)
         }
     }
 
@@ -88,8 +88,8 @@ public struct RegistryImporter: PackImporter {
 
     private static func identity(of registry: PackRegistry) throws -> ClientIdentity {
         let proxy = registry.proxy.flatMap { SocketEndpoint(proxy: $0) }
-        if let url = registry.proxy, proxy.map({ RemoteHTTPClient.isLocal($0.host) }) ?? true {
-            throw StatusError(.invalid, "spec.proxy: \(url) must be http://HOST:PORT, and not loopback or link-local")
+        if let url = registry.proxy, proxy == nil {
+            throw StatusError(.invalid, "spec.proxy: \(url) must be http://HOST:PORT")
         }
         return ClientIdentity(caBundle: Array((registry.caBundle ?? "").utf8), proxy: proxy)
     }

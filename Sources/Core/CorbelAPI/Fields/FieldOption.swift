@@ -42,6 +42,8 @@ public struct FieldOption: Sendable {
         schema { make($0.description) }
     }
 
+    /// A ``ServerURL`` without credentials.
+    static let url = FieldOption { $0.schema.format = "uri" }
     static let dnsLabel = format { .name($0) }
     static let semanticVersion = format { .semanticVersion($0) }
     static let serverEndpoint = format { .serverEndpoint($0) }

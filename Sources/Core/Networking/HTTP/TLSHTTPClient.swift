@@ -35,7 +35,7 @@ public struct TLSHTTPClient: Effects.HTTPClient {
             return .server(
                 host: proxy.host, port: proxy.port, authorization: credentials.map { .basic(credentials: $0) })
         }
-        configuration.dnsOverride = identity.hosts
+        configuration.dnsOverride = Dictionary(identity.hosts.map { ($0.lowercased(), $1) }) { $1 }
         configuration.timeout.connect = TimeAmount(connectTimeout)
         configuration.httpVersion = usesHTTP2 ? .automatic : .http1Only
         configuration.redirectConfiguration = .disallow
@@ -119,8 +119,8 @@ public struct TLSHTTPClient: Effects.HTTPClient {
         }
     }
 
-    private func clientRequest(for request: HTTPRequest) -> HTTPClientRequest {
-        var clientRequest = HTTPClientRequest(url: request.url)
+    private func clientRequest(for request: HTTPRequest) throws -> HTTPClientRequest {
+        var clientRequest = HTTPClientRequest(url: try request.serverURL.text)
         clientRequest.method = HTTPMethod(rawValue: request.method)
         for header in request.headers { clientRequest.headers.add(name: header.name, value: header.value) }
         if !request.body.isEmpty { clientRequest.body = .bytes(ByteBuffer(bytes: request.body)) }

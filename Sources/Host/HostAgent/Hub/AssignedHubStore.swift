@@ -37,7 +37,7 @@ struct AssignedHubStore: Sendable {
 
     private static func parse(_ content: [UInt8]) throws -> HubAssignment {
         let hub = HubAssignment(json: try JSONValue(parsing: content))
-        guard ProxyURL(hub.url)?.usesTLS == true else {
+        guard ServerURL(root: hub.url)?.isHTTPS == true else {
             throw StatusError(.invalid, "the URL \"\(hub.url)\" of the assigned hub must start with https://")
         }
         for ca in [hub.ca, hub.hostCA] { _ = try CertificateInfo.roots(in: PEM(text: ca)) }
@@ -74,7 +74,7 @@ struct AssignedHubStore: Sendable {
         let own = layout.hub + "/pki/ca.pem"
         if try await files.exists(own), try await files.read(own, limit: Self.limit) == Array(hub.ca.utf8) { return }
         var placement = HubPlacement(role: .client)
-        placement.hubs = [ProxyURL(hub.url)?.host].compactMap(\.self)
+        placement.hubs = [ServerURL(root: hub.url)?.host].compactMap(\.self)
         try await layout.save(placement, to: files)
     }
 }

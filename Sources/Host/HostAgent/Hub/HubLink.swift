@@ -137,7 +137,7 @@ actor HubLink {
             "signingRequest": .string(request.pem.text),
         ]
         var identity = ClientIdentity(caBundle: Array(other.ca.utf8))
-        if !other.isLocal { identity = identity.routed(to: ProxyURL(other.url)?.host ?? "", by: site) }
+        if !other.isLocal { identity = identity.routed(to: ServerURL(root: other.url)?.host ?? "", by: site) }
         _ = try Self.record(in: try await post("hosts", body, to: other.url, through: makeHTTPClient(identity)))
     }
 
@@ -285,7 +285,7 @@ actor HubLink {
     // MARK: Site properties
 
     /// The DNS name or the IP address of the hub.
-    private var server: String { ProxyURL(configuration.hubURL)?.host ?? "" }
+    private var server: String { ServerURL(root: configuration.hubURL)?.host ?? "" }
 
     /// Makes new connections to the hub, with the proxy and the CAs of these properties.
     func use(_ properties: SiteProperties) async throws {
@@ -314,7 +314,7 @@ actor HubLink {
 
     /// What this host dials to reach the hub: the hub itself, or the site's proxy.
     var nextHop: SocketEndpoint? {
-        ownIdentity?.proxy ?? ProxyURL(url).map { SocketEndpoint(host: $0.host, port: $0.port) }
+        ownIdentity?.proxy ?? ServerURL(root: url).map { SocketEndpoint(host: $0.host, port: $0.port) }
     }
 
     private func newIdentity(for properties: SiteProperties) async throws -> ClientIdentity {
@@ -328,7 +328,7 @@ actor HubLink {
     func snapshots(in bucket: SnapshotBucket, secret: Secret) throws -> BucketSnapshots {
         try BucketSnapshots(bucket, secret: secret, time: time) { identity, url in
             let origin = url.split(separator: "/").prefix(2).joined(separator: "//")
-            return try externalClient(identity, of: ProxyURL(origin)?.host ?? "")
+            return try externalClient(identity, of: ServerURL(root: origin)?.host ?? "")
         }
     }
 

@@ -19,8 +19,8 @@ struct ConnectivityCheck: Sendable {
     let site: SiteProperties
     let effects: HostEffects
 
-    private var server: String { ProxyURL(url)?.host ?? "" }
-    private var proxy: ProxyURL? { site.proxy?.url(for: server) }
+    private var server: String { ServerURL(root: url)?.host ?? "" }
+    private var proxy: ServerURL? { site.proxy?.url(for: server) }
     private var connectionStep: String { proxy == nil ? "Connection" : "Proxy" }
 
     /// Returns the steps up to the first that fails.

@@ -52,7 +52,7 @@ struct RelayedHTTPClient: HTTPClient {
         (self.hubURL, relayURL) = (hubURL, hubURL)
         if identity.proxy != nil {
             identity.proxy = SocketEndpoint(host: neighbour, port: HubRelay.port)
-        } else if let server = ProxyURL(hubURL)?.host {
+        } else if let server = ServerURL(root: hubURL)?.host {
             // NIOSSL would compare an IP address in the certificate with that of the relay. The certificate of every
             // hub also has the name localhost, which means nothing if one of the site's CAs has issued it.
             let name = IPAddress(server) == nil ? server : "localhost"

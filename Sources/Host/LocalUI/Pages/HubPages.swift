@@ -61,7 +61,7 @@ enum HubPages {
 
     private static func hubURL(in form: FormState) throws -> String {
         let text = form["url"]
-        guard let url = ProxyURL(text), url.usesTLS, url.credentials == nil else {
+        guard let url = ServerURL(root: text), url.isHTTPS, url.credentials == nil else {
             throw FormError("Enter a URL without a path, such as `\(example)`.", field: "url")
         }
         return text.hasSuffix("/") ? String(text.dropLast()) : text

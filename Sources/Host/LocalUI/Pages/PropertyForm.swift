@@ -35,13 +35,13 @@ struct ProxyForm: PropertyForm {
     let title = "Edit the proxy and CAs"
 
     static func withoutCredentials(_ text: String?) -> String {
-        var url = text.flatMap(ProxyURL.init)
+        var url = text.flatMap(ServerURL.init(root:))
         url?.credentials = nil
-        return url?.text ?? ""
+        return url?.proxySetting ?? ""
     }
 
     private static func user(of proxy: SiteProxy) -> String {
-        let credentials = (proxy.httpProxy ?? proxy.httpsProxy).flatMap(ProxyURL.init)?.credentials ?? ""
+        let credentials = (proxy.httpProxy ?? proxy.httpsProxy).flatMap(ServerURL.init(root:))?.credentials ?? ""
         return PercentEncoding.decode(credentials.prefix { $0 != ":" }, plusIsSpace: false) ?? ""
     }
 

@@ -27,7 +27,8 @@ struct AccessControl: Sendable {
 
     init(
         store: any ResourceStore, reader: any ResourceClient, tokens: AccessTokenVerifier,
-        certificates: ClientCertificates, provider: OIDCProvider?, passwordCost: PasswordHash.Cost,
+        certificates: ClientCertificates, provider: OIDCProvider?, destinations: DestinationPolicy,
+        passwordCost: PasswordHash.Cost,
         time: any TimeSource, random: any RandomSource, logger: Logger
     ) {
         self.time = time
@@ -41,7 +42,8 @@ struct AccessControl: Sendable {
         ])
         admission = RoleAdmission(cache: cache, authorizer: authorizer)
         identities = IdentityService(
-            store: store, client: reader, authorizer: authorizer, provider: provider, passwordCost: passwordCost,
+            store: store, client: reader, authorizer: authorizer, provider: provider, destinations: destinations,
+            passwordCost: passwordCost,
             time: time, random: random, logger: logger)
         authenticator = HubAuthenticator(certificates: certificates, tokens: tokens, identities: identities, time: time)
     }

@@ -18,7 +18,7 @@ struct CurlSender: Sendable {
     @discardableResult
     func send(_ request: CurlRequest, for uid: String, trusting caBundle: String?) async throws -> [UInt8] {
         do {
-            let address = try policy.choose(from: try await addresses(of: request.host), of: request.host)
+            let address = try await policy.address(of: request.host)
             let result = try await run(request, for: uid, trusting: caBundle, at: address)
             guard result.isSuccess else { throw DeliveryError(Self.reason(for: result)) }
             guard !result.isTruncated else { throw DeliveryError("the response exceeds 4 MiB") }
@@ -26,6 +26,8 @@ struct CurlSender: Sendable {
             let status = String(decoding: result.output.suffix(3), as: UTF8.self)
             guard status.hasPrefix("2") else { throw DeliveryError("\(request.host) responded with \(status)") }
             return Array(result.output.dropLast(3))
+        } catch let error as StatusError {
+            throw DeliveryError(error.message)
         } catch let error as EffectError {
             throw DeliveryError("the hub cannot send it; check that curl is installed there: \(error.message)")
         }
@@ -35,14 +37,6 @@ struct CurlSender: Sendable {
     private static func reason(for result: CommandResult) -> String {
         let lines = String(decoding: result.errorOutput, as: UTF8.self).split(separator: "\n")
         return lines.first { $0.hasPrefix("curl: (") }.map { String($0) } ?? "curl has failed"
-    }
-
-    private func addresses(of host: String) async throws -> [IPAddress] {
-        if let address = IPAddress(host) { return [address] }
-        let result = try await commands.run(Command("getent", ["ahosts", host]))
-        return String(decoding: result.output, as: UTF8.self).split(separator: "\n").compactMap { line in
-            IPAddress(String(line.prefix { $0 != " " }))
-        }
     }
 
     private func run(

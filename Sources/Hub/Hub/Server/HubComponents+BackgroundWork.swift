@@ -43,7 +43,7 @@ extension HubComponents {
     private func makeNotifier() -> Notifier {
         let configuration = environment.configuration
         let sender = CurlSender(
-            policy: DestinationPolicy(allowing: configuration.receiverNetworks),
+            policy: configuration.destinations,
             directory: configuration.dataDirectory + "/notifications", files: environment.files,
             commands: SubprocessRunner())
         return Notifier(client: client, sender: sender, time: environment.time, logger: environment.logger)

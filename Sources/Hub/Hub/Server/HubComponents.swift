@@ -57,7 +57,7 @@ struct HubComponents: Sendable {
             client: client, time: time, random: environment.random, logger: environment.logger,
             clients: { try peerClients.client(of: $0, pool: $1) })
         messenger = SiteMessenger(sessions: sessions, peers: peers, time: time)
-        importer = RegistryImporter(store: registry, time: time)
+        importer = RegistryImporter(store: registry, policy: environment.configuration.destinations, time: time)
         // Unlike the signing keys, the CA's key lasts as long as the hub. Its backups and its peers have it too.
         resolver = HubResolver(
             client: client, registry: registry, importer: importer, helm: Helm.installed,
@@ -81,7 +81,8 @@ extension HubEnvironment {
             reader: HubServer.client(of: store, time: time, random: random, version: configuration.version),
             tokens: AccessTokenVerifier(try keys.tokenSigner.verifier),
             certificates: ClientCertificates(cas: [keys.ca.info], hostCAs: [keys.hostCA.info]), provider: provider,
-            passwordCost: configuration.passwordCost, time: time, random: random, logger: logger)
+            destinations: configuration.destinations, passwordCost: configuration.passwordCost, time: time,
+            random: random, logger: logger)
     }
 
     fileprivate func openRegistry(of replica: HubReplica?) async throws -> Registry {

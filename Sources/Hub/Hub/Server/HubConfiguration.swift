@@ -1,5 +1,6 @@
 public import CorbelAPI
 public import Effects
+import EffectsLinux
 public import Identity
 public import PKI
 
@@ -35,8 +36,8 @@ public struct HubConfiguration: Sendable {
     public var imageRate: Double?
     /// The limit for sending content to the hosts of one cluster, in megabits per second.
     public var imageRatePerSite: Double?
-    /// The networks that notifications may be sent to, in addition to all public addresses.
-    public var receiverNetworks: [IPAddressRange] = []
+    /// The networks that the hub connects to for tenants, in addition to all public addresses.
+    public var allowedNetworks: [IPAddressRange] = []
 
     public init(dataDirectory: String, host: String, port: Int, alternativeNames: [String] = [], version: String) {
         self.dataDirectory = dataDirectory
@@ -45,6 +46,8 @@ public struct HubConfiguration: Sendable {
         self.alternativeNames = alternativeNames
         self.version = version
     }
+
+    var destinations: DestinationPolicy { DestinationPolicy(allowing: allowedNetworks, commands: SubprocessRunner()) }
 
     /// Whether other hubs may serve from the same store. All serve the API, and the holder of the lease reconciles.
     var sharesStore: Bool { etcd != nil }

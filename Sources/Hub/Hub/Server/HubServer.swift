@@ -33,7 +33,8 @@ public struct HubServer: Sendable {
         environment = HubEnvironment(
             configuration: configuration, files: files, time: time, random: random, plugins: plugins,
             rehearser: rehearser, provider: provider, logger: logger,
-            providers: HubEnvironment.remoteProviders(files: files, time: time, random: random))
+            providers: HubEnvironment.remoteProviders(
+                at: configuration.destinations, files: files, time: time, random: random))
     }
 
     /// The user as which the server itself and its reconcilers act.

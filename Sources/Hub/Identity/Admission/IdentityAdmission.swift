@@ -65,11 +65,15 @@ struct IdentityAdmission: AdmissionPlugin {
                 "must be \(IdentityProvider.objectName), since a tenant has one identity provider")
         }
         let issuer = provider.issuerURL
-        guard credentials.providers.isConfigured(issuer: issuer) || (try? RemoteHTTPClient.check(issuer)) != nil else {
-            throw invalid(provider, "spec.issuerURL", issuer, "must be an https URL, and not loopback or link-local")
+        // A name is checked at each connection. An address can be refused now.
+        if !credentials.providers.isConfigured(issuer: issuer), let host = ServerURL(issuer)?.host,
+            IPAddress(host).map(credentials.providers.destinations.allows) == false
+        {
+            let detail = "must be a public address, or in a network of `corbel serve --allow-network`"
+            throw invalid(provider, "spec.issuerURL", issuer, detail)
         }
         let callback = IdentityProvider.callbackPath(of: provider.tenant)
-        guard provider.redirectURL.dropFirst("https://".count).drop(while: { $0 != "/" }) == callback else {
+        guard ServerURL(provider.redirectURL)?.target == callback else {
             throw invalid(provider, "spec.redirectURL", provider.redirectURL, "must be https://HOST:PORT\(callback)")
         }
         guard let caBundle = provider.caBundle else { return }

@@ -32,19 +32,18 @@ final class IdentityProviders: Sendable {
     /// The provider of the `--oidc-*` options, which belongs to `default`.
     let configured: OIDCProvider?
     private let store: IdentityStore
-    private let connect: @Sendable (ClientIdentity) throws -> any HTTPClient
+    let destinations: DestinationPolicy
     private let logger: Logger
     /// By the UID of the IdentityProvider.
     private let running = Mutex<[String: Running]>([:])
     private let started = AsyncStream.makeStream(of: Running.self)
 
     init(
-        configured: OIDCProvider?, store: IdentityStore, logger: Logger,
-        connect: @escaping @Sendable (ClientIdentity) throws -> any HTTPClient
+        configured: OIDCProvider?, store: IdentityStore, destinations: DestinationPolicy, logger: Logger
     ) {
         self.configured = configured
         self.store = store
-        self.connect = connect
+        self.destinations = destinations
         self.logger = logger
     }
 
@@ -165,8 +164,10 @@ final class IdentityProviders: Sendable {
         let provider = try running.withLock { running -> OIDCProvider in
             let current = running[object.uid]
             if let current, current.spec == object.spec, current.clientSecret == secret { return current.provider }
-            var http = try connect(ClientIdentity(caBundle: Array((object.caBundle ?? "").utf8)))
-            if !isConfigured(issuer: object.issuerURL) { http = RemoteHTTPClient(base: http) }
+            let identity = ClientIdentity(caBundle: Array((object.caBundle ?? "").utf8))
+            let http: any HTTPClient =
+                isConfigured(issuer: object.issuerURL)
+                ? try TLSHTTPClient(identity) : RemoteHTTPClient(identity, policy: destinations)
             let provider = OIDCProvider(
                 OIDCConfiguration(object, clientSecret: secret), httpClient: http, time: store.time, logger: logger)
             let next = Running(spec: object.spec, clientSecret: secret, provider: provider)

@@ -36,7 +36,7 @@ public struct OIDCConfiguration: Sendable {
         groupsClaim: String = "", groupsPrefix: String = "", requiredClaims: [String] = [], redirectURL: String = "",
         extraScopes: [String] = []
     ) throws(StatusError) {
-        guard issuerURL.hasPrefix("https://"), !issuerURL.contains(where: { "?#".contains($0) }) else {
+        guard ServerURL(issuerURL)?.isHTTPS == true, !issuerURL.contains(where: { "?#".contains($0) }) else {
             throw StatusError(
                 .invalid, "--oidc-issuer-url: \"\(issuerURL)\" must start with https://, and contain neither ? nor #")
         }

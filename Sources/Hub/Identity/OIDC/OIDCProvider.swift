@@ -174,7 +174,7 @@ public final class OIDCProvider: Sendable {
     }
 
     private static func address(_ name: String, in metadata: JSONValue) throws(StatusError) -> String {
-        guard let address = metadata[name]?.stringValue, address.hasPrefix("https://") else {
+        guard let address = metadata[name]?.stringValue, ServerURL(address)?.isHTTPS == true else {
             throw StatusError(.invalid, "the provider's \(name) must start with https://")
         }
         // One of them becomes the `Location` of a response, where a line break would start another header.

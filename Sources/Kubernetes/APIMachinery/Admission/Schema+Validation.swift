@@ -214,7 +214,10 @@ extension Schema {
                 .invalid(
                     path().description, .string(text), "must be an RFC 3339 time, such as 2026-01-31T12:00:00Z"))
         }
-        return errors + patternErrors(text, at: path(), patterns)
+        errors += patternErrors(text, at: path(), patterns)
+        guard errors.isEmpty, format == "uri", ServerURL(text) == nil else { return errors }
+        let form = "must be a URL with a host name or an address, a port from 1 to 65535, and no user name"
+        return [.invalid(path().description, .string(text), form)]
     }
 
     /// Whether the text is a time as in Kubernetes, without RFC 3339's lower-case letters and leap seconds. Go

@@ -60,7 +60,7 @@ extension ClusterCommand {
                 throw ValidationError("--abort: cannot be combined with --dry-run, --no-wait or --hub-url")
             }
             guard let hubURL else { return }
-            guard let url = ProxyURL(hubURL), url.usesTLS, url.credentials == nil, !hubURL.hasSuffix("/") else {
+            guard let url = ServerURL(root: hubURL), url.isHTTPS, url.credentials == nil, !hubURL.hasSuffix("/") else {
                 throw ValidationError("--hub-url: must have the form https://HOST[:PORT]")
             }
         }

@@ -98,11 +98,12 @@ struct Serve: AsyncParsableCommand, Sendable {
     var imageRatePerSite: Double?
 
     @Option(
-        name: .customLong("receiver-network"),
+        name: .customLong("allow-network"),
         help: ArgumentHelp(
-            "A private network to which the alert receivers of all tenants may send, such as 10.0.5.0/24. May be "
-                + "repeated. (default: only public addresses)", valueName: "cidr"))
-    var receiverNetworks: [String] = []
+            "A private network, such as 10.0.5.0/24, that all tenants may reach with their pack registries, identity "
+                + "providers, machine providers and alert receivers. May be repeated. "
+                + "(default: only public addresses)", valueName: "cidr"))
+    var allowedNetworks: [String] = []
 
     @Option(
         name: .customLong("log-level"), help: "The log level: trace, debug, info, notice, warning, error or critical.")
@@ -144,8 +145,8 @@ struct Serve: AsyncParsableCommand, Sendable {
             guard let rate, !Self.imageRates.contains(rate) else { continue }
             throw ValidationError("\(option): \(rate) is not between 0.1 and 100000 Mbit/s")
         }
-        if let network = receiverNetworks.first(where: { IPAddressRange($0) == nil }) {
-            throw ValidationError("--receiver-network: \"\(network)\" is not a range such as 10.0.5.0/24")
+        if let network = allowedNetworks.first(where: { IPAddressRange($0) == nil }) {
+            throw ValidationError("--allow-network: \"\(network)\" is not a range such as 10.0.5.0/24")
         }
         guard !dataDirectory.isEmpty else { throw ValidationError("--data-dir: must not be empty") }
         _ = try level
@@ -194,7 +195,7 @@ struct Serve: AsyncParsableCommand, Sendable {
             throw ValidationError("--registry-bucket: cannot be used with --on-host, which replicates the registry")
         }
         configuration.oidc = try oidc.configuration(in: context)
-        configuration.receiverNetworks = receiverNetworks.compactMap { IPAddressRange($0) }
+        configuration.allowedNetworks = allowedNetworks.compactMap { IPAddressRange($0) }
         configuration.imageRate = imageRate
         configuration.imageRatePerSite = imageRatePerSite
         return configuration

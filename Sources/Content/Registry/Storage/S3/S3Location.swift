@@ -1,3 +1,5 @@
+import CorbelAPI
+
 /// A bucket and a directory in it, as a path-style URL: `https://HOST[:PORT]/BUCKET[/PREFIX]`.
 public struct S3Location: Sendable, Hashable, LosslessStringConvertible {
     let scheme: String
@@ -10,7 +12,7 @@ public struct S3Location: Sendable, Hashable, LosslessStringConvertible {
     /// Returns `nil` unless `url` has this form, with only letters, digits and `._-` in its path.
     public init?(_ url: String) {
         let form = /(https?):\/\/([^\/@?#\s]+)\/([a-z0-9.-]+)((?:\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*)\/?/
-        guard let match = url.wholeMatch(of: form) else { return nil }
+        guard ServerURL(url) != nil, let match = url.wholeMatch(of: form) else { return nil }
         (scheme, host, bucket) = (String(match.1), String(match.2), String(match.3))
         prefix = match.4.isEmpty ? "" : "\(match.4.dropFirst())/"
     }

@@ -61,7 +61,7 @@ struct UserDataForm {
 
     /// The name in the browser's address bar may be that of a custom certificate, which hosts do not trust.
     private static func urlWarnings(_ url: String?, names: [String]) -> [String] {
-        guard let url, let host = ProxyURL(url)?.host.lowercased() else { return [] }
+        guard let url, let host = ServerURL(root: url)?.host.lowercased() else { return [] }
         let wildcard = "*" + String(host.drop { $0 != "." })
         guard !names.contains(where: { [host, wildcard].contains($0.lowercased()) }) else { return [] }
         return ["`\(host)` is not in the hub's `--tls-san`, so hosts would not trust the hub under that name."]

@@ -7,6 +7,7 @@ public struct AlertReceiver: TypedResource, JSONView {
             "spec.url",
             "`https://` or `http://` for a webhook, and for Alertmanager without `/api/v2/alerts`. For a mail server, "
                 + "`smtp://`, which requires STARTTLS, or `smtps://`.", .required, .length(1...2048),
+            .url,
             .pattern(
                 #"^(https?|smtps?)://([0-9A-Za-z][-.0-9A-Za-z]*|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?(/[^\s#]*)?$"#,
                 "an https, http, smtp or smtps URL without credentials"))

@@ -35,7 +35,7 @@ public struct BackupPolicy: NestedObject {
 public struct SnapshotBucket: NestedObject {
     public final class Fields: Sendable {
         public let url = Field<String>(
-            "url", "The bucket, as `https://HOST[:PORT]/BUCKET[/PREFIX]`.", .required, .length(1...512))
+            "url", "The bucket, as `https://HOST[:PORT]/BUCKET[/PREFIX]`.", .required, .url, .length(1...512))
         public let credentialsFrom = Field<SecretName?>(
             "credentialsFrom",
             "A Secret with `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY`, and optionally `AWS_REGION` and a CA bundle "

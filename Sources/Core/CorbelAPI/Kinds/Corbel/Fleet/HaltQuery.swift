@@ -3,6 +3,7 @@ public struct HaltQuery: NestedObject {
     public final class Fields: Sendable {
         public let url = Field<String>(
             "url", "The URL of Prometheus, without `/api/v1/query`.", .required, .length(1...2048),
+            .url,
             .pattern(
                 #"^https?://([0-9A-Za-z][-.0-9A-Za-z]*|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?(/[^\s#?]*)?$"#,
                 "an https or http URL without credentials or parameters"))

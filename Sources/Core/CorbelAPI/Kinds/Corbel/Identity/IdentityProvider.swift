@@ -4,7 +4,7 @@ public struct IdentityProvider: TypedResource, JSONView {
         private let spec = FieldSchema("spec", "The provider, and the hub's client at it.", .required)
         public let issuerURL = Field<String>(
             "spec.issuerURL", "The provider's issuer, exactly as in its ID tokens.", .required, .length(1...2048),
-            .pattern("^https://[^\\s/@?#]+(/[^\\s?#]*)?$", "an https URL without credentials or a query"))
+            .url, .pattern("^https://[^\\s/@?#]+(/[^\\s?#]*)?$", "an https URL without credentials or a query"))
         public let clientID = Field<String>(
             "spec.clientID", "The ID of the client. Each tenant needs a client of its own.", .required,
             .length(1...512))
@@ -15,7 +15,7 @@ public struct IdentityProvider: TypedResource, JSONView {
             "spec.redirectURL",
             "The console's redirect URI, as registered with the provider: `https://HOST:PORT/session/oidc/callback`, "
                 + "followed by `/TENANT` for every tenant but `default`.", .required, .length(1...2048),
-            .pattern("^https://[^\\s/@?#]+/[^\\s?#]*$", "an https URL without credentials or a query"))
+            .url, .pattern("^https://[^\\s/@?#]+/[^\\s?#]*$", "an https URL without credentials or a query"))
         public let extraScopes = Field<[String]>(
             "spec.extraScopes", "The scopes that the console requests in addition to `openid`.", .set, .count(0...32),
             .each(.length(1...256)), .omitEmpty)

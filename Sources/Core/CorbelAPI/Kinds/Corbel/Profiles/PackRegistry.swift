@@ -6,6 +6,7 @@ public struct PackRegistry: TypedResource, JSONView {
             "spec.url",
             "`https://` for a Helm repository, without `/index.yaml`. `oci://` for the path in an OCI registry below "
                 + "which each chart or pack has a repository.", .required, .length(1...2048),
+            .url,
             .pattern("^(https|oci)://[^\\s/@?#]+(/[^\\s?#]*)?$", "an https or oci URL without credentials or a query"))
         public let repositories = Field<[String]>(
             "spec.repositories",
@@ -18,7 +19,7 @@ public struct PackRegistry: TypedResource, JSONView {
             "spec.caBundle", "The CAs to trust in place of the system's, as PEM.", .length(1...262_144))
         public let proxy = Field<String?>(
             "spec.proxy", "An HTTP proxy through which the hub connects.", .length(1...2048),
-            .pattern("^http://[^\\s/@]+:[0-9]{1,5}$", "a URL such as http://proxy.example.com:3128"))
+            .url, .pattern("^http://[^\\s/@]+:[0-9]{1,5}$", "a URL such as http://proxy.example.com:3128"))
 
         private let status = FieldSchema("status", "The result of the last sync of the catalogue.")
         private let conditions = FieldSchema.conditions

@@ -102,10 +102,10 @@ extension SiteProxy {
         if text.contains("@"), !allowsCredentials {
             return "must not contain credentials; put them into a Secret, and name it in credentialsFrom"
         }
-        guard let url = ProxyURL(text) else {
+        guard let url = ServerURL(root: text) else {
             return "must be a URL such as http://proxy.example.com:3128, with any credentials percent-encoded"
         }
-        guard url.usesTLS, self.httpProxy?.hasPrefix("http://") != true else { return nil }
+        guard url.isHTTPS, self.httpProxy?.hasPrefix("http://") != true else { return nil }
         return "must start with http://, which the agent needs; only httpsProxy beside such an httpProxy may use TLS"
     }
 }

@@ -25,9 +25,9 @@ public struct SiteProxy: NestedObject {
     /// speaks plain HTTP with a proxy.
     ///
     /// - Parameter server: A DNS name or an IP address.
-    public func url(for server: String) -> ProxyURL? {
+    public func url(for server: String) -> ServerURL? {
         guard !self.noProxy.contains(where: { Self.exception($0, covers: server) }) else { return nil }
-        return [self.httpsProxy, self.httpProxy].compactMap { $0.flatMap(ProxyURL.init) }.first { !$0.usesTLS }
+        return [self.httpsProxy, self.httpProxy].compactMap { $0.flatMap(ServerURL.init(root:)) }.first { !$0.isHTTPS }
     }
 
     /// Matches as Go's `httpproxy` does: `example.com` covers that name and its subdomains, `.example.com` only those.
@@ -44,48 +44,14 @@ public struct SiteProxy: NestedObject {
     /// - Parameter credentials: `user:password`, percent-encoded.
     public func with(credentials: String) -> SiteProxy {
         func adding(to text: String?) -> String? {
-            guard var url = text.flatMap(ProxyURL.init) else { return text }
+            guard var url = text.flatMap(ServerURL.init(root:)) else { return text }
             url.credentials = credentials
-            return url.text
+            return url.proxySetting
         }
         var proxy = self
         proxy.credentialsFrom = nil
         proxy.httpProxy = adding(to: self.httpProxy)
         proxy.httpsProxy = adding(to: self.httpsProxy)
         return proxy
-    }
-}
-
-/// The URL of a proxy: `http://[user:password@]host[:port]`, or the same with `https`.
-public struct ProxyURL: Sendable, Hashable {
-    public let usesTLS: Bool
-    /// `user:password`, percent-encoded.
-    public var credentials: String?
-    /// A name, or an IP address without brackets.
-    public let host: String
-    public let port: Int
-
-    public init?(_ text: String) {
-        let parts = text.split(separator: "://", maxSplits: 1)
-        guard parts.count == 2, parts[0] == "http" || parts[0] == "https" else { return nil }
-        usesTLS = parts[0] == "https"
-        var rest = parts[1].hasSuffix("/") ? parts[1].dropLast() : parts[1]
-        if let at = rest.lastIndex(of: "@") {
-            guard rest[..<at].wholeMatch(of: /([-A-Za-z0-9._~!$&*+,;=:]|%[0-9A-Fa-f]{2})+/) != nil else { return nil }
-            credentials = String(rest[..<at])
-            rest = rest[at...].dropFirst()
-        }
-        guard let match = rest.wholeMatch(of: /(?:([-A-Za-z0-9.]+)|\[([0-9A-Fa-f:]+)\])(?::([0-9]{1,5}))?/),
-            let host = match.1 ?? match.2
-        else { return nil }
-        self.host = String(host)
-        port = match.3.flatMap { Int($0) } ?? (parts[0] == "https" ? 443 : 80)
-        guard (1...65535).contains(port) else { return nil }
-    }
-
-    /// The URL as text, with its credentials.
-    public var text: String {
-        let user = credentials.map { "\($0)@" } ?? ""
-        return "\(usesTLS ? "https" : "http")://\(user)\(host.contains(":") ? "[\(host)]" : host):\(port)"
     }
 }

@@ -51,6 +51,7 @@ public struct InfrastructureSpec: NestedObject {
         // A libvirt URI with parameters could run any program.
         public let endpoint = Field<String>(
             "endpoint", "The URL of the provider's API. AWS and GCP have a default.",
+            .url,
             .pattern(
                 #"^(https|qemu\+tls)://[0-9A-Za-z][-.0-9A-Za-z]*(:[0-9]{1,5})?(/[-._0-9A-Za-z]+)*$"#,
                 "a URL without a query or a final slash, such as https://vcenter.example.com or "
