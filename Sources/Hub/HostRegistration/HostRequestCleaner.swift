@@ -28,15 +28,7 @@ public struct HostRequestCleaner: Sendable {
         try await client.forEachObject(of: EdgeHost.groupKind) { object in
             let host = EdgeHost(object)
             for request in HostRequest.Kind.allCases.compactMap(host.request) where request.hasExpired(at: time.now) {
-                do {
-                    try await remove(request, from: host)
-                } catch let error as StatusError {
-                    logger.warning(
-                        "cannot remove an expired host request",
-                        metadata: [
-                            "namespace": "\(host.namespace)", "host": "\(host.name)", "error": "\(error.message)",
-                        ])
-                }
+                try await isolatingErrors(of: host.key, logger: logger) { try await remove(request, from: host) }
             }
         }
     }

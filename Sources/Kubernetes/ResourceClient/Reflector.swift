@@ -14,7 +14,7 @@ public struct Reflector: Sendable {
         self.logger = logger
     }
 
-    /// Runs until it is cancelled. After a `StatusError`, or when the watch ends, it lists all objects again: at once
+    /// Runs until it is cancelled. After an error, or when the watch ends, it lists all objects again: at once
     /// if the revision has expired, otherwise a second later.
     ///
     /// - Parameters:
@@ -69,8 +69,9 @@ public struct Reflector: Sendable {
                 }
             } catch let error as StatusError where error.reason == .expired {
                 continue
-            } catch let error as StatusError {
-                logger.warning("watch failed; retrying", metadata: ["kind": "\(kind)", "error": "\(error.message)"])
+            } catch {
+                try Task.checkCancellation()
+                logger.warning("watch failed; retrying", metadata: ["kind": "\(kind)", "error": "\(error)"])
             }
             try await time.sleep(for: .seconds(1))
         }

@@ -1,8 +1,7 @@
 import Effects
+import ResourceClient
 import TestSupport
 import Testing
-
-@testable import HostAgent
 
 @Suite("Components of the agent", .timeLimit(.minutes(1)))
 struct KeepRunningTests {

@@ -28,10 +28,12 @@ struct CatalogSyncTests {
             let store = Registry(directory: directory, files: LinuxFiles(), time: clock, random: SystemRandom())
             let importer = RegistryImporter(store: store, commands: SubprocessRunner(), time: clock) { _ in http }
             let sync = CatalogSync(client: client, importer: importer, time: clock, logger: quiet)
-            var due: [String: Duration] = [:]
+            func pass() async throws {
+                try await withThrowingDiscardingTaskGroup { try await sync.startSyncs(in: &$0) }
+            }
             for (seconds, requests) in [(0, 1), (3000, 1), (600, 2)] {
                 clock.pass(.seconds(seconds))
-                try await sync.pass(&due)
+                try await pass()
                 #expect(http.calls.count == requests)
             }
             var synced = PackRegistry(try await client.get(key))
@@ -39,15 +41,44 @@ struct CatalogSyncTests {
 
             synced.annotations["corbel.dev/sync-requested"] = "now"
             _ = try await client.update(synced, by: "test")
-            for _ in 1...2 { try await sync.pass(&due) }
+            for _ in 1...2 { try await pass() }
             #expect(http.calls.count == 3)
 
             synced = PackRegistry(try await client.get(key))
             synced.url = "https://charts.example/private"
             _ = try await client.update(synced, by: "test")
-            try await sync.pass(&due)
+            try await pass()
             let failed = PackRegistry(try await client.get(key))
             #expect(failed.catalog == nil && failed.condition(.ready)?.message.contains("spec.secretName") == true)
         }
+    }
+
+    @Test("A registry whose status cannot be stored keeps no other from being synced")
+    func isolatesErrors() async throws {
+        struct NoRoom: AdmissionPlugin {
+            let kinds: Set<GroupKind>? = [PackRegistry.groupKind]
+
+            func admit(_ request: AdmissionRequest) throws -> Unstructured {
+                if request.old?.name == "a" { throw StatusError(.requestEntityTooLarge, "too large") }
+                return request.object
+            }
+        }
+        let clock = ManualClock()
+        let server = APIServer.inMemory(plugins: [NoRoom()], clock: clock, random: CountedRandom())
+        let client = server.client(as: HubServer.systemUser)
+        _ = try await client.create(Namespace(name: "default"), by: "test")
+        for name in ["a", "b"] {
+            var registry = PackRegistry(namespace: "default", name: name)
+            registry.url = "https://charts.example"
+            _ = try await client.create(registry, by: "test")
+        }
+        let store = Registry(directory: "/nonexistent", files: LinuxFiles(), time: clock, random: SystemRandom())
+        let importer = RegistryImporter(store: store, commands: SubprocessRunner(), time: clock) { _ in
+            throw EffectError(.ioError, "unexpected")
+        }
+        let sync = CatalogSync(client: client, importer: importer, time: clock, logger: quiet)
+        try await withThrowingDiscardingTaskGroup { try await sync.startSyncs(in: &$0) }
+        let other = try await client.find(PackRegistry.self, namespace: "default", name: "b")
+        #expect(other?.condition(.ready)?.message.contains("unexpected") == true)
     }
 }

@@ -25,7 +25,7 @@ struct HubAdmissionTests {
             plugins: [
                 ClusterAdmission(), HostNameAdmission(), PoolAdmission(), NetworkAdmission(),
                 RestoredAdmission(client: reader),
-                ReportAdmission(), EndpointAdmission(client: reader), ProfileAdmission(),
+                ReportAdmission(client: reader), EndpointAdmission(client: reader), ProfileAdmission(),
                 HostDeletionAdmission(client: reader, time: clock), ProjectAdmission(client: reader),
                 OpenUpdateAdmission(client: reader), FIPSAdmission(),
             ], store: store, clock: clock, random: random)

@@ -15,7 +15,7 @@ public struct RegistryImporter: PackImporter {
     private let time: any TimeSource
     private let httpClient: @Sendable (ClientIdentity) throws -> any HTTPClient
     /// Indexes and charts are held in memory, so only a few are read at a time.
-    private let transfers = AsyncSemaphore(width: 2)
+    private let transfers = FairSemaphore(width: 6, clientWidth: 2, capacity: .max)
 
     public init(store: any ContentStore, policy: DestinationPolicy, time: any TimeSource) {
         self.init(store: store, commands: SubprocessRunner(), time: time) {
@@ -73,8 +73,9 @@ public struct RegistryImporter: PackImporter {
         let external = ExternalRegistry(
             registry, credentials: try Self.credentials(of: registry, in: secret),
             http: try httpClient(try Self.identity(of: registry)), commands: commands)
-        await transfers.enter()
-        defer { transfers.leave() }
+        let tenant = TenantName(ofProject: registry.namespace).rawValue
+        _ = await transfers.enter(tenant)
+        defer { transfers.leave(tenant) }
         let deadline: @Sendable () async throws -> Value = {
             try await time.sleep(for: Self.timeout)
             throw StatusError(.timeout, "reading \(registry.url) took more than \(Self.timeout.goNotation)")

@@ -3,6 +3,7 @@ import Effects
 import HostStateMachine
 import LocalUI
 import Logging
+import ResourceClient
 
 /// The parts of the agent that need no registration: the local UI, the screen, the clock and the site properties.
 struct AgentHost: LocalHost {

@@ -2,6 +2,7 @@ import CorbelAPI
 import Effects
 import HostStateMachine
 import Logging
+import ResourceClient
 
 /// Gets the host's site properties from the hub and the local UI, performs the actions of ``SiteTrial``, and reports
 /// the outcome.

@@ -20,6 +20,8 @@ import YAML
 /// Runs the hub's reconcilers and ``ForecastService`` under leader election. The reconcilers turn specs into revisions,
 /// and manage each cluster until its pivot.
 struct HubControllers: Sendable {
+    private typealias Component = @Sendable () async throws -> Void
+
     private static let lease = Lease.key(namespace: "kube-system", name: "corbel-controllers")
 
     let client: any ResourceClient
@@ -44,11 +46,6 @@ struct HubControllers: Sendable {
             time: time,
             random: random, logger: logger)
         try await election.run(until: shutdown) { transitions in
-            let background = BackgroundResolver(resolver, time: time)
-            let runner = ControllerRunner(
-                client: client, reconcilers: reconcilers(LeadershipTerm(transitions: transitions), background),
-                time: time, random: random, name: "corbel", logger: logger, wakes: background.wakes,
-                keepsManagedFields: false)
             let forecasts = rehearser.map {
                 ForecastService(
                     client: client, rehearser: $0, imageBytes: registry.size(ofImage:in:),
@@ -58,10 +55,28 @@ struct HubControllers: Sendable {
             let outdated = OutdatedForecasts(client: client, checker: resolver.checker, time: time, logger: logger)
             let queries = HaltQueryService(client: client, sender: notifier.sender, time: time, logger: logger)
             try await runTogether([
-                runner.run, catalogs.run, background.run, housekeeping?.run, forecasts?.run, outdated.run, notifier.run,
-                queries.run, provision,
+                supervised("reconcilers") { try await reconcile(in: LeadershipTerm(transitions: transitions)) },
+                supervised("catalogues", catalogs.run), supervised("housekeeping", housekeeping?.run),
+                supervised("forecasts", forecasts?.run), supervised("outdated forecasts", outdated.run),
+                supervised("notifications", notifier.run), supervised("halt queries", queries.run),
+                supervised("provisioning", provision),
             ])
         }
+    }
+
+    /// Returns a component that starts again after an error, which therefore ends neither the others nor the hub.
+    private func supervised(_ name: String, _ component: Component?) -> Component? {
+        guard let component else { return nil }
+        return { try await keepRunning(name, time: time, logger: logger, component) }
+    }
+
+    private func reconcile(in term: LeadershipTerm) async throws {
+        let background = BackgroundResolver(resolver, time: time)
+        let runner = ControllerRunner(
+            client: client, reconcilers: reconcilers(term, background),
+            time: time, random: random, name: "corbel", logger: logger, wakes: background.wakes,
+            keepsManagedFields: false)
+        try await runTogether([runner.run, background.run])
     }
 
     private func reconcilers(_ term: LeadershipTerm, _ resolver: BackgroundResolver) -> [any Reconciler] {

@@ -31,12 +31,7 @@ struct SigningRequestCleaner: Sendable {
     private func delete(_ request: CertificateSigningRequest) async throws {
         var options = DeleteOptions()
         options.preconditions = Preconditions(uid: request.uid, resourceVersion: request.resourceVersion)
-        do {
-            try await client.delete(request.key, options)
-        } catch let error as StatusError {
-            logger.warning(
-                "cannot delete a signing request", metadata: ["request": "\(request.name)", "error": "\(error)"])
-        }
+        try await isolatingErrors(of: request.key, logger: logger) { try await client.delete(request.key, options) }
     }
 
     /// Whether a request has expired: an hour after it was last approved, denied, failed or issued, a day after its

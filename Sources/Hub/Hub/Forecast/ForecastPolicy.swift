@@ -14,16 +14,26 @@ enum ForecastPolicy {
         var history: [String]
     }
 
-    /// Returns the updates that need a forecast, oldest first.
+    /// Returns the updates that need a forecast, oldest first. The tenants take turns.
     ///
     /// - Parameters:
     ///   - updates: All updates.
     ///   - skipped: The UIDs of updates to leave out.
     static func queue(of updates: [ClusterUpdate], except skipped: Set<String>) -> [QueuedUpdate] {
         let histories = Dictionary(grouping: updates, by: \.clusterKey).mapValues { $0.map(\.name) }
-        return updates.filter { $0.needsForecast && !skipped.contains($0.uid) }.sorted {
+        let oldestFirst = updates.filter { $0.needsForecast && !skipped.contains($0.uid) }.sorted {
             ($0.creationTimestamp?.rfc3339 ?? "", $0.key) < ($1.creationTimestamp?.rfc3339 ?? "", $1.key)
-        }.map { QueuedUpdate(key: $0.key, history: histories[$0.clusterKey] ?? []) }
+        }
+        var turns: [TenantName: Int] = [:]
+        var rounds: [[QueuedUpdate]] = []
+        for update in oldestFirst {
+            let tenant = TenantName(ofProject: update.namespace)
+            let turn = turns[tenant, default: 0]
+            turns[tenant] = turn + 1
+            if turn == rounds.count { rounds.append([]) }
+            rounds[turn].append(QueuedUpdate(key: update.key, history: histories[update.clusterKey] ?? []))
+        }
+        return Array(rounds.joined())
     }
 
     /// Returns what to rehearse, or why that is not possible.

@@ -35,12 +35,27 @@ struct ForecastService: Sendable {
                 let (queue, resourceVersion) = try await queue(&rejected)
                 if queue.isEmpty { try await waitForWork(after: resourceVersion, except: rejected) }
                 if queue.count >= Self.burstSize { try await waitForEndOfBurst(except: rejected) }
-                for queued in queue { try await forecast(queued, &rejected) }
+                try await work(through: queue, &rejected)
             } catch let error as StatusError {
-                logger.warning("forecasts are suspended; retrying", metadata: ["error": "\(error)"])
+                logger.warning("a forecast is postponed; retrying", metadata: ["error": "\(error)"])
                 try await time.sleep(for: .seconds(5))
             }
         }
+    }
+
+    /// Works for about a minute. The queue is then made anew, so that another tenant's update does not wait for hours.
+    private func work(through queue: [ForecastPolicy.QueuedUpdate], _ rejected: inout Set<String>) async throws {
+        let end = time.uptime + .seconds(60)
+        var failure: StatusError?
+        for queued in queue {
+            do {
+                try await forecast(queued, &rejected)
+                if time.uptime > end { return }
+            } catch let error as StatusError {
+                failure = error
+            }
+        }
+        if let failure { throw failure }
     }
 
     /// Waits while more updates keep arriving, for one to two minutes at most, so that forecasts do not delay them.
@@ -79,8 +94,16 @@ struct ForecastService: Sendable {
     private func forecast(_ queued: ForecastPolicy.QueuedUpdate, _ rejected: inout Set<String>) async throws {
         let history = try await client.find(ClusterUpdate.self, namespace: queued.key.namespace, names: queued.history)
         guard let update = history.first(where: { $0.key == queued.key }), update.needsForecast else { return }
-        let content = try await contentCheck(of: update)
-        guard let outcome = try await outcome(for: update, history, content) else { return }
+        var content: ContentCheck?
+        var outcome: RehearsalOutcome?
+        do {
+            content = try await contentCheck(of: update)
+            outcome = try await self.outcome(for: update, history, content)
+        } catch let error where (error as? StatusError)?.isTransient != true {
+            try Task.checkCancellation()
+            outcome = .refused(ForecastFailure("ForecastFailed", "\(error)"))
+        }
+        guard let outcome else { return }
         if try await !write(outcome, content, to: update) { rejected.insert(update.uid) }
     }
 

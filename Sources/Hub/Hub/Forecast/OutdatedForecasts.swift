@@ -23,9 +23,12 @@ struct OutdatedForecasts: Sendable {
             let cluster = EdgeCluster(object)
             let names = cluster.openUpdates
             for update in try await client.find(ClusterUpdate.self, namespace: cluster.namespace, names: names) {
-                guard update.awaitsApproval, try await isOutdated(update, of: cluster) else { continue }
-                let options = WriteOptions(fieldManager: "corbel-forecast")
-                _ = try await client.patch(update.key, .merge, ["spec": ["forecast": .null]], subresource: nil, options)
+                try await isolatingErrors(of: update.key, logger: logger) {
+                    guard update.awaitsApproval, try await isOutdated(update, of: cluster) else { return }
+                    let options = WriteOptions(fieldManager: "corbel-forecast")
+                    _ = try await client.patch(
+                        update.key, .merge, ["spec": ["forecast": .null]], subresource: nil, options)
+                }
             }
         }
     }

@@ -312,7 +312,9 @@ final class ResourceService: Sendable {
         _ context: WriteContext
     ) async throws -> PutResult {
         let key = StoreKeys.key(of: Target(definition: definition, namespace: object.namespace, name: object.name))
-        let bytes = try StoredObject.encode(object, definition)
+        let leavesRoom =
+            definition.hasStatus && !definition.isBuiltIn && !context.user.isMaster && context.subresource.isEmpty
+        let bytes = try StoredObject.encode(object, definition, leavesRoom: leavesRoom)
         if context.isDryRun {
             let exists = try await store.get(key) != nil
             let isUpdate = if case .revision = expectation { true } else { false }

@@ -15,6 +15,8 @@ enum StoredObject {
     /// MiB, keys included, and objects of the hub may have to move to a site.
     static let byteLimit = 1_500_000
 
+    /// The limit for a write that has to leave room for the status, and for whatever else the hub adds later.
+    static let byteLimitOfUsers = 1_200_000
     /// The limit for objects that are being deleted. It is a little higher, so that there is always room for the
     /// deletion timestamp and for removing a finalizer.
     static let byteLimitOfDeleted = 1_560_000
@@ -28,7 +30,9 @@ enum StoredObject {
     /// Returns the bytes to store.
     ///
     /// - Throws: `requestEntityTooLarge` or `invalid` if the object exceeds the limits.
-    static func encode(_ object: Unstructured, _ definition: ResourceDefinition) throws -> [UInt8] {
+    static func encode(
+        _ object: Unstructured, _ definition: ResourceDefinition, leavesRoom: Bool = false
+    ) throws -> [UInt8] {
         guard !object.json.isDeeper(than: depthLimit) else {
             throw StatusError(
                 .invalid,
@@ -37,7 +41,7 @@ enum StoredObject {
                 group: definition.group, kind: definition.kind, name: object.name)
         }
         let bytes = encode(object)
-        let limit = object.isDeleting ? byteLimitOfDeleted : byteLimit
+        let limit = object.isDeleting ? byteLimitOfDeleted : leavesRoom ? byteLimitOfUsers : byteLimit
         guard bytes.count <= limit else {
             throw StatusError(
                 .requestEntityTooLarge,

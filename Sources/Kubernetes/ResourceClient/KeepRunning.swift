@@ -1,10 +1,10 @@
-import Effects
-import Logging
+public import Effects
+public import Logging
 
-/// Keeps a component of the agent running until it is cancelled. After it ends or fails, it restarts 5 seconds later.
+/// Keeps a component running until it is cancelled. After it ends or fails, it restarts 5 seconds later.
 ///
 /// A component may fail in the same way for months, so a repeated error is logged as a warning only once.
-func keepRunning(
+public func keepRunning(
     _ component: String, time: any TimeSource, logger: Logger, _ body: () async throws -> Void
 ) async throws {
     var lastError = ""
