@@ -14,6 +14,8 @@ enum StorageKey {
     static let blobs = "blobs"
     static let repositories = "repositories"
 
+    static func project(of key: String) -> String { String(key.split(separator: "/").dropFirst().first ?? "") }
+
     static func blob(_ digest: Digest, in repository: Repository) -> String {
         "\(blobs)/\(repository.project)/\(digest.hexadecimal)"
     }
@@ -47,7 +49,7 @@ enum StorageKey {
 }
 
 extension StoredFile {
-    var project: String { String(key.split(separator: "/").dropFirst().first ?? "") }
+    var project: String { StorageKey.project(of: key) }
 
     var isTemporary: Bool { key.contains("/.") }
 

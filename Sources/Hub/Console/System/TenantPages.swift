@@ -58,7 +58,8 @@ enum TenantPages {
         let limits = Tenant.Limit.allCases.map { limit in
             form.text(
                 limit.rawValue, limit.title, value: tenant[limit: limit].map { String($0) } ?? "", kind: .number,
-                hint: tenant.uid.isEmpty ? "" : "\(tenant[usage: limit]) in use", placeholder: "No limit",
+                hint: tenant.uid.isEmpty ? "" : "\(tenant[usage: limit]) in use",
+                placeholder: limit == .uploads ? "\(Tenant.defaultUploadLimit)" : "No limit",
                 path: "spec.limits.\(limit.rawValue)")
         }
         return HTML.card("Limits", subtitle: "Lowering a limit deletes nothing.") { HTML.fieldRow { HTML(limits) } }
@@ -185,5 +186,7 @@ enum TenantPages {
 }
 
 extension Tenant.Limit {
-    fileprivate var title: String { rawValue.prefix(1).uppercased() + rawValue.dropFirst() }
+    fileprivate var title: String {
+        self == .storageGiB ? "Storage (GiB)" : rawValue.prefix(1).uppercased() + rawValue.dropFirst()
+    }
 }

@@ -29,7 +29,9 @@ struct HubInspector: Sendable {
         guard status.isReady else { return status }
         let tenants = try await client.list(Tenant.self)
         var counts = ["tenants": tenants.count]
-        for limit in Tenant.Limit.allCases { counts[limit.rawValue] = tenants.reduce(0) { $0 + $1[usage: limit] } }
+        for limit in Tenant.Limit.allCases where limit.definition != nil {
+            counts[limit.rawValue] = tenants.reduce(0) { $0 + $1[usage: limit] }
+        }
         status.counts = counts
         return status
     }

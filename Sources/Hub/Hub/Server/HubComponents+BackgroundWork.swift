@@ -62,7 +62,8 @@ extension HubComponents {
             revisions: RevisionSigner(
                 client: client, key: try keys.revisionSigner.verifier, time: time, logger: logger),
             tenants: TenantController(
-                client: client, usage: TenantUsage(store: store, client: client), time: time, logger: logger),
+                client: client, usage: TenantUsage(store: store, client: client, storage: quotas), time: time,
+                logger: logger),
             blobs: { try await BlobCollector(registry: registry, client: client).run(time: time, logger: logger) })
     }
 }

@@ -20,6 +20,7 @@ struct HubComponents: Sendable {
     let access: AccessControl
     let handshakes: HandshakeQueue
     let replica: HubReplica?
+    let quotas: QuotaStorage
     let registry: Registry
     let hostBudget: HostWriteBudget
     let server: APIServer
@@ -43,7 +44,11 @@ struct HubComponents: Sendable {
         handshakes = HandshakeQueue(time: time, logger: environment.logger)
         let peerClients = PeerClients(ca: keys.ca, time: time, random: environment.random)
         replica = HubReplica(store, clients: peerClients, in: environment)
-        registry = try await environment.openRegistry(of: replica)
+        quotas = QuotaStorage(
+            of: try await environment.openRegistry(of: replica), time: time,
+            tenant: { [access] in try await access.reader.find(Tenant.self, name: $0.rawValue) },
+            projects: { [access] in try await access.reader.list(Namespace.self).map(\.name) })
+        registry = Registry(storage: quotas, time: time, random: environment.random)
         hostBudget = HostWriteBudget(time: time)
         let plugins = HubAdmission.plugins(access, store, registry, keys.revisionSigner, hostBudget, in: environment)
         server = environment.apiServer(for: store, access, plugins)

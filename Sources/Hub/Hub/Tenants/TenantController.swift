@@ -22,8 +22,12 @@ struct TenantController: Sendable {
     func run() async throws { try await runTogether([reconcilePeriodically, followTenants, followNamespaces]) }
 
     private func reconcilePeriodically() async throws {
+        var passes = 0
         try await runPeriodically(to: "reconcile tenants", every: Self.interval, time: time, logger: logger) {
-            for tenant in try await client.list(Tenant.self) { try await attempt(tenant) }
+            defer { passes += 1 }
+            for tenant in try await client.list(Tenant.self) {
+                try await attempt(tenant, measuresAll: passes.isMultiple(of: 30))
+            }
         }
     }
 
@@ -48,9 +52,11 @@ struct TenantController: Sendable {
     }
 
     /// Reconciles a tenant. A failure does not hold up the others, and the next pass tries again.
-    private func attempt(_ tenant: Tenant) async throws {
+    ///
+    /// - Parameter measuresAll: Whether to measure objects and storage too, which takes long.
+    private func attempt(_ tenant: Tenant, measuresAll: Bool = false) async throws {
         do {
-            if tenant.isDeleting { try await remove(tenant) } else { try await maintain(tenant) }
+            if tenant.isDeleting { try await remove(tenant) } else { try await maintain(tenant, measuresAll) }
         } catch let error as StatusError {
             // These are the errors of two attempts at the same time.
             let level: Logger.Level = [.conflict, .notFound].contains(error.reason) ? .debug : .warning
@@ -60,7 +66,7 @@ struct TenantController: Sendable {
         }
     }
 
-    private func maintain(_ tenant: Tenant) async throws {
+    private func maintain(_ tenant: Tenant, _ measuresAll: Bool) async throws {
         let name = tenant.tenantName
         var updated = tenant
         // Only once, because the tenant may delete its first project.
@@ -72,7 +78,9 @@ struct TenantController: Sendable {
             }
             updated.set(Condition(.ready, .isTrue, reason: .ready), now: time.now)
         }
-        for limit in Tenant.Limit.allCases { updated[usage: limit] = try await usage.count(limit, of: name) }
+        for limit in Tenant.Limit.allCases where measuresAll || ![.objects, .storageGiB].contains(limit) {
+            updated[usage: limit] = try await usage.count(limit, of: name)
+        }
         if updated != tenant { _ = try await client.updateStatus(updated, by: Self.manager) }
     }
 

@@ -4,7 +4,7 @@ import Effects
 import ResourceClient
 import Synchronization
 
-/// Rejects a new project, cluster, host or user if its tenant has reached its limit or is being deleted.
+/// Rejects a new object if its tenant has reached a limit or is being deleted.
 ///
 /// An admitted object is not stored at once. Until it is, it has a reservation, so that requests at the same moment
 /// cannot exceed a limit together. Hubs that share a store do not know each other's reservations.
@@ -17,7 +17,7 @@ final class TenantLimitAdmission: AdmissionPlugin {
 
     private static let reservationTime = Duration.seconds(5)
 
-    let kinds: Set<GroupKind>? = Set(Tenant.Limit.allCases.map(\.definition.groupKind))
+    let kinds: Set<GroupKind>? = nil
     private let usage: TenantUsage
     private let time: any TimeSource
     private let decisions = AsyncSemaphore(width: 1)
@@ -31,15 +31,21 @@ final class TenantLimitAdmission: AdmissionPlugin {
     func admit(_ request: AdmissionRequest) async throws -> Unstructured {
         let object = request.object
         let namespace = request.definition.isNamespaced ? object.namespace : object.name
-        guard request.old == nil,
-            let limit = Tenant.Limit.allCases.first(where: { object.hasKind($0.definition.groupKind) }),
-            limit != .projects || TenantName.isProject(namespace),
+        guard request.old == nil else { return object }
+        // The hub's own objects keep running clusters working, and the other limits bound their number.
+        let limits = Tenant.Limit.allCases.filter {
+            $0.counts(request.definition) && ($0 != .objects || !request.isFromHub)
+        }
+        guard !limits.isEmpty, limits != [.projects] || TenantName.isProject(namespace),
             let tenant = try await usage.client.find(Tenant.self, name: TenantName(ofProject: namespace).rawValue)
         else { return object }
         if tenant.isDeleting { throw Self.refusal(request, "the tenant \(tenant.name) is being deleted") }
-        // The server has a better error for a name that is in use.
-        guard let maximum = tenant[limit: limit], try await !usage.client.exists(object.key) else { return object }
-        guard try await reserve(request, limit, of: tenant.tenantName, within: maximum) else {
+        for limit in limits {
+            // The server has a better error for a name that is in use.
+            guard let maximum = tenant[limit: limit], try await !usage.client.exists(object.key),
+                try await !reserve(request, limit, of: tenant.tenantName, within: maximum)
+            else { continue }
+            reservations.withLock { $0[object.key] = nil }
             throw Self.refusal(
                 request,
                 "the tenant \(tenant.name) has reached its limit of \(limit.rawValue) (\(maximum)); delete one, or ask "
@@ -60,19 +66,21 @@ final class TenantLimitAdmission: AdmissionPlugin {
         defer { decisions.leave() }
         let key = request.object.key
         // In this order, an object that is stored meanwhile is counted twice rather than not at all.
-        let pending = try await pendingCount(like: key, of: tenant)
+        let pending = try await pendingCount(like: key, limit, of: tenant)
         guard try await pending + usage.count(limit, of: tenant) < maximum else { return false }
         let reservation = Reservation(tenant: tenant, expiry: time.uptime + Self.reservationTime)
         if !request.isDryRun { reservations.withLock { $0[key] = reservation } }
         return true
     }
 
-    /// Returns how many other objects of the same kind and tenant were admitted, but are not stored yet.
-    private func pendingCount(like key: ObjectKey, of tenant: TenantName) async throws -> Int {
+    /// Returns how many other objects of the same limit and tenant were admitted, but are not stored yet.
+    private func pendingCount(like key: ObjectKey, _ limit: Tenant.Limit, of tenant: TenantName) async throws -> Int {
         let now = time.uptime
         let others = reservations.withLock { all -> [ObjectKey] in
             all = all.filter { now < $0.value.expiry }
-            return all.filter { $0.value.tenant == tenant && $0.key.kind == key.kind && $0.key != key }.map(\.key)
+            return all.filter {
+                $0.value.tenant == tenant && (limit == .objects || $0.key.kind == key.kind) && $0.key != key
+            }.map(\.key)
         }
         var count = 0
         for other in others {

@@ -27,6 +27,18 @@ struct TenantLimitOptions: ParsableArguments, Sendable {
     @Option(help: Self.help("local users"), transform: { try Maximum($0) })
     var users: Maximum?
 
+    @Option(help: Self.help("objects of all kinds"), transform: { try Maximum($0) })
+    var objects: Maximum?
+
+    @Option(name: .customLong("storage-gib"), help: Self.help("GiB in the registry"), transform: { try Maximum($0) })
+    var storage: Maximum?
+
+    @Option(
+        help: ArgumentHelp(
+            "The maximum number of uploads at once, or `none` for \(Tenant.defaultUploadLimit).", valueName: "number"),
+        transform: { try Maximum($0) })
+    var uploads: Maximum?
+
     private static func help(_ things: String) -> ArgumentHelp {
         ArgumentHelp("The maximum number of \(things), or `none` for no limit.", valueName: "number")
     }
@@ -34,7 +46,8 @@ struct TenantLimitOptions: ParsableArguments, Sendable {
     /// The limits that the command line sets or removes.
     var given: [(limit: Tenant.Limit, maximum: Int?)] {
         let all: [(Tenant.Limit, Maximum?)] = [
-            (.projects, projects), (.clusters, clusters), (.hosts, hosts), (.users, users),
+            (.projects, projects), (.clusters, clusters), (.hosts, hosts), (.users, users), (.objects, objects),
+            (.storageGiB, storage), (.uploads, uploads),
         ]
         return all.compactMap { limit, maximum in maximum.map { (limit: limit, maximum: $0.value) } }
     }

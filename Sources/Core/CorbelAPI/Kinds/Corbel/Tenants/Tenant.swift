@@ -11,6 +11,12 @@ public struct Tenant: TypedResource, JSONView {
         public let hostLimit = Field<Int?>(
             "spec.limits.hosts", "The maximum number of hosts, including those that wait for approval.", .counter)
         public let userLimit = Field<Int?>("spec.limits.users", "The maximum number of User objects.", .counter)
+        public let objectLimit = Field<Int?>(
+            "spec.limits.objects", "The number of objects, except Events, from which users can create no more.")
+        public let storageLimit = Field<Int?>(
+            "spec.limits.storageGiB", "The maximum size of all content and snapshots in the registry, in GiB.")
+        public let uploadLimit = Field<Int?>(
+            "spec.limits.uploads", "The maximum number of uploads that a hub receives at once. If unset, 32.")
 
         private let status = FieldSchema("status", "What the tenant has.")
         private let conditions = FieldSchema.conditions
@@ -19,19 +25,24 @@ public struct Tenant: TypedResource, JSONView {
         public let clusterCount = Field<Int>("status.usage.clusters", "The number of clusters.")
         public let hostCount = Field<Int>("status.usage.hosts", "The number of hosts.")
         public let userCount = Field<Int>("status.usage.users", "The number of User objects.")
+        public let objectCount = Field<Int>("status.usage.objects", "The number of objects, within five minutes.")
+        public let storageSize = Field<Int>(
+            "status.usage.storageGiB", "The size in the registry in GiB, rounded up, within five minutes.")
+        public let uploadCount = Field<Int>("status.usage.uploads", "The number of uploads at the leading hub.")
     }
 
     /// Something of which a tenant can have a limited number.
     public enum Limit: String, Sendable, CaseIterable {
-        case projects, clusters, hosts, users
+        case projects, clusters, hosts, users, objects, storageGiB, uploads
 
-        /// The kind whose objects are counted.
-        public var definition: ResourceDefinition {
+        /// The kind whose objects are counted; `nil` if the limit is not about one kind.
+        public var definition: ResourceDefinition? {
             switch self {
             case .projects: Namespace.definition
             case .clusters: EdgeCluster.definition
             case .hosts: EdgeHost.definition
             case .users: User.definition
+            case .objects, .storageGiB, .uploads: nil
             }
         }
 
@@ -42,6 +53,9 @@ public struct Tenant: TypedResource, JSONView {
             case .clusters: Tenant.fields.clusterLimit
             case .hosts: Tenant.fields.hostLimit
             case .users: Tenant.fields.userLimit
+            case .objects: Tenant.fields.objectLimit
+            case .storageGiB: Tenant.fields.storageLimit
+            case .uploads: Tenant.fields.uploadLimit
             }
         }
 
@@ -51,9 +65,15 @@ public struct Tenant: TypedResource, JSONView {
             case .clusters: Tenant.fields.clusterCount
             case .hosts: Tenant.fields.hostCount
             case .users: Tenant.fields.userCount
+            case .objects: Tenant.fields.objectCount
+            case .storageGiB: Tenant.fields.storageSize
+            case .uploads: Tenant.fields.uploadCount
             }
         }
     }
+
+    /// Half of the uploads that a hub receives at once, so that one tenant never occupies all of them.
+    public static let defaultUploadLimit = 32
 
     /// The short name of the project with which a tenant starts.
     public static let firstProject = "default"
