@@ -90,6 +90,7 @@ struct AgentProcess {
 
     /// Runs until the process receives SIGTERM or SIGINT. Only one process at a time can use the data directory.
     func run() async throws {
+        async let _: Void = Watchdog.run(check: EventLoops.ping)
         try await LinuxFiles().makeDirectory(agent.dataDirectory, mode: 0o700)
         try await FileLock(directory: agent.dataDirectory).hold {
             let configuration = try await self.agent.withCurrentAddress(files: LinuxFiles(), logger: logger)

@@ -38,6 +38,8 @@ public struct HubConfiguration: Sendable {
     public var imageRatePerSite: Double?
     /// The networks that the hub connects to for tenants, in addition to all public addresses.
     public var allowedNetworks: [IPAddressRange] = []
+    /// Whether the hub acts on its objects. Otherwise it only serves them, so that an administrator can repair one.
+    public var runsControllers = true
 
     public init(dataDirectory: String, host: String, port: Int, alternativeNames: [String] = [], version: String) {
         self.dataDirectory = dataDirectory

@@ -4,6 +4,7 @@ import Effects
 import EffectsLinux
 import Identity
 public import Logging
+import Networking
 import StoreEtcd
 import StoreSQLite
 
@@ -31,6 +32,7 @@ public struct HubProcess: Sendable {
     /// The running executable must be `corbel`, whose command `rehearse` makes the forecasts.
     public func run() async throws {
         OpenFileLimit.raise()
+        async let _: Void = Watchdog.run(check: EventLoops.ping)
         async let _: Void = HeapPages.trim(every: .seconds(20))
         try await files.makeDirectory(configuration.dataDirectory, mode: 0o700)
         let provider = try await configuration.oidc?.provider(files: files, time: time, logger: logger)

@@ -54,19 +54,27 @@ public struct HubServer: Sendable {
         try await HubRecord.requireServing(from: store, named: "sqlite:\(environment.configuration.dataDirectory)")
         let hub = try await HubComponents(opening: store, in: environment)
         let api = HubAPI(hub)
-        let dispatcher = try await ConsoleDispatcher(hub, api: api.makeHandler(), fleet: api.fleet.index)
+        let runsControllers = environment.configuration.runsControllers
+        let reserve = DiskReserve(directory: environment.directory, logger: environment.logger)
+        var dispatcher = try api.makeHandler()
+        if runsControllers { dispatcher = try await ConsoleDispatcher(hub, api: dispatcher, fleet: api.fleet.index) }
         let handler = MetricsHandler(
-            AnonymousLimitHandler(next: dispatcher), metrics: api.metrics, time: environment.time)
+            AnonymousLimitHandler(next: DiskReserve.Handler(reserve: reserve, next: dispatcher)), metrics: api.metrics,
+            time: environment.time)
         let listener = try await HubListener(hub, handler: handler, custom: api.administration.certificates)
         // Services stop in reverse order: the HTTP server before what handles requests, and the audit log last.
         var services: [NamedService?] = [
             .cancelling("audit log", hub.audit.run),
             .cancelling("access control") { try await hub.access.run(hub.client) },
             .cancelling("watch timers", hub.server.run),
-            .cancelling("fleet metrics", api.fleet.run),
+            .cancelling("disk reserve", reserve.run),
             .cancelling("administration", api.administration.run),
         ]
-        services += try hub.backgroundServices()
+        if runsControllers {
+            services += [.cancelling("fleet metrics", api.fleet.run)] + (try hub.backgroundServices())
+        } else {
+            environment.logger.warning("the controllers and the console are off; restart without --no-controllers")
+        }
         services.append(.cancelling("HTTP server", listener.server.run))
         services.append(.cancelling("serving certificate") { try await listener.announceAndRenew(onReady) })
         try await run(services)

@@ -113,6 +113,11 @@ struct Serve: AsyncParsableCommand, Sendable {
     var logFormat = LogFormat.text
 
     @Flag(
+        name: .customLong("no-controllers"),
+        help: "Serve the API without controllers and console, to remove an object that stops the hub.")
+    var omitsControllers = false
+
+    @Flag(
         name: .customLong("end-with-input"),
         help: "Exit when standard input is closed, so that the hub never outlives its parent process.")
     var endsWithInput = false
@@ -196,6 +201,7 @@ struct Serve: AsyncParsableCommand, Sendable {
         }
         configuration.oidc = try oidc.configuration(in: context)
         configuration.allowedNetworks = allowedNetworks.compactMap { IPAddressRange($0) }
+        configuration.runsControllers = !omitsControllers
         configuration.imageRate = imageRate
         configuration.imageRatePerSite = imageRatePerSite
         return configuration
