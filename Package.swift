@@ -346,7 +346,7 @@ let package = Package(
         tests("Core/EffectsLinuxTests", ["CorbelAPI", "Effects", "EffectsLinux", "TestSupport", system]),
         tests("Core/EffectsTests", ["CorbelAPI", "Effects", "TestSupport"]),
         tests("Core/HTMLTests", ["HTML"]),
-        tests("Core/NetworkingTests", ["Effects", "Networking", "TestSupport", nioCore, nioEmbedded, nioPosix]),
+        tests("Core/NetworkingTests", ["Effects", "Networking", "TestSupport", "CorbelAPI", "EffectsLinux", nioCore, nioEmbedded, nioPosix]),
         tests(
             "Core/PKITests",
             ["CorbelAPI", "Digests", "Effects", "EffectsLinux", "PKI", "TestSupport", crypto, cryptoExtras]),
