@@ -59,6 +59,8 @@ test: debug-tests ## everything that needs no cluster, no virtual machine and no
 	swift test --skip-build --filter '$(SERVER_TESTS)'
 	swift test --skip-build --skip '$(PURE_TESTS)|$(SERVER_TESTS)|$(WORLD_TESTS)'
 	$(MAKE) seeds
+	$(FUZZ_PYTHON) -m unittest test_survival
+	$(MAKE) fuzz-hub REQUESTS=1000 SEED=1
 
 check: install-test ## formatting, layering and style rules
 	swift format lint --strict --recursive --parallel $(SWIFT_FILES)
@@ -128,6 +130,22 @@ scan: install-scan $(if $(IMAGE),,install-scenarios debug-programs) ## scans an 
 	@mkdir -p .build/scan
 	image=$(or $(IMAGE),$$($(BUILD_IMAGE))); \
 	$(AS_ROOT) LYNIS=$(PROGRAMS)/lynis/lynis.deb Tests/Hardening/scan "$$image" .build/scan
+
+##@ Fuzzing
+
+# A mutated object may name any address, so the hub gets a network of its own.
+FUZZ_PYTHON := unshare --map-root-user --net --mount sh -ec 'ip link set lo up; exec "$$@"' sh \
+    env PYTHONPATH=Tests/Fuzz:Tests/Browser python3 -B
+
+fuzz: fuzz-parsers fuzz-hub ## the parsers, a running hub, and the ports of a running agent
+	$(MAKE) e2e SCENARIO=fuzz-agent
+
+fuzz-parsers: install-test ## each parser under libFuzzer, FOR=300 seconds; ONLY=NAMES selects parsers
+	CORBEL_FUZZ=1 swift build --scratch-path .build/fuzz --product ParserFuzzer
+	Tests/Fuzz/run-parsers .build/fuzz $(or $(FOR),300) $(ONLY)
+
+fuzz-hub: install-test debug-corbel ## REQUESTS=100000 mutated requests to a hub; SEED=N repeats a run
+	$(FUZZ_PYTHON) Tests/Fuzz/hub_api.py --requests $(or $(REQUESTS),100000) $(if $(SEED),--seed $(SEED))
 
 ##@ Other projects' files
 

@@ -339,6 +339,10 @@ let package = Package(
             ["CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "KubeClient", "TestSupport"]),
         support("Support/TestSupport", ["CorbelAPI", "Effects", "EffectsLinux"]),
 
+        support(
+            "Fuzz/FuzzTargets",
+            ["CorbelAPI", "Effects", "PKI", "YAML", "APIMachinery", "OCI", "Profiles", "CloudConfig"]),
+        tests("Fuzz/FuzzTests", ["CorbelAPI", "FuzzTargets"]),
         tests("ArchitectureTests", ["CorbelAPI"]),
         tests("Core/CorbelAPITests", ["CorbelAPI", "TestSupport"]),
         tests("Core/DaemonTests", ["CorbelAPI", "Daemon", "Effects", "TestSupport", logging]),
@@ -346,7 +350,9 @@ let package = Package(
         tests("Core/EffectsLinuxTests", ["CorbelAPI", "Effects", "EffectsLinux", "TestSupport", system]),
         tests("Core/EffectsTests", ["CorbelAPI", "Effects", "TestSupport"]),
         tests("Core/HTMLTests", ["HTML"]),
-        tests("Core/NetworkingTests", ["Effects", "Networking", "TestSupport", "CorbelAPI", "EffectsLinux", nioCore, nioEmbedded, nioPosix]),
+        tests(
+            "Core/NetworkingTests",
+            ["Effects", "Networking", "TestSupport", "CorbelAPI", "EffectsLinux", nioCore, nioEmbedded, nioPosix]),
         tests(
             "Core/PKITests",
             ["CorbelAPI", "Digests", "Effects", "EffectsLinux", "PKI", "TestSupport", crypto, cryptoExtras]),
@@ -533,3 +539,12 @@ let package = Package(
             ]),
     ]
 )
+
+// `make fuzz-parsers` builds Corbel's modules with libFuzzer's coverage counters, in a directory of its own.
+if Context.environment["CORBEL_FUZZ"] != nil {
+    for target in package.targets { target.swiftSettings = settings + [.unsafeFlags(["-sanitize=fuzzer"])] }
+    package.targets.append(
+        .executableTarget(
+            name: "ParserFuzzer", dependencies: ["FuzzTargets"], path: "Tests/Fuzz/ParserFuzzer",
+            linkerSettings: [.unsafeFlags(["-sanitize=fuzzer"])]))
+}

@@ -31,7 +31,7 @@ def all_suites() -> list[Suite]:
         *map(_target, ["check", "test"]),
         *(Suite(f"simulator/{world}", ("make", "fresh-seeds", f"WORLD={world}", f"SEEDS={seeds}"))
           for world, seeds in WORLDS.items()),
-        *map(_target, ["lab-test", "conformance", "store-test-long", "provider-test"]),
+        *map(_target, ["lab-test", "conformance", "store-test-long", "provider-test", "fuzz-parsers", "fuzz-hub"]),
         *_scenarios(),
         *map(_target, ["browser-test", "e2e-minors", "scan"]),
         *_machines(),
