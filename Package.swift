@@ -175,7 +175,7 @@ let package = Package(
             [
                 "CorbelAPI", "Digests", "Effects", "PKI", "YAML", "APIMachinery", "ControlLoop", "ControllerRuntime",
                 "KubeClient", "ResourceClient", "Bundles", "ContentStore", "OCI", "Packs", "ClusterControllers",
-                "Disruption", "EdgeClusterController", "HubSync", "Profiles", "Reports", "Revisions",
+                "Disruption", "EdgeClusterController", "HubSync", "Profiles", "Reports", "Revisions", "Snapshots",
             ]),
         module(
             "Cluster/Profiles",
@@ -413,7 +413,9 @@ let package = Package(
                 "CorbelAPI", "Effects", "EffectsLinux", "APIServer", "ResourceStore", "ContentStore", "OCI", "Registry",
                 "TestSupport",
             ]),
-        tests("Content/SnapshotsTests", ["CorbelAPI", "Effects", "EffectsLinux", "PKI", "Snapshots", "TestSupport"]),
+        tests(
+            "Content/SnapshotsTests",
+            ["CorbelAPI", "Effects", "EffectsLinux", "PKI", "Snapshots", "TestSupport", "ContentStore"]),
         tests("Cluster/AlertsTests", ["CorbelAPI", "ControlLoop", "Alerts"]),
         tests(
             "Cluster/ClusterControllersTests",
@@ -430,7 +432,7 @@ let package = Package(
             ]),
         tests(
             "Cluster/HubSyncTests",
-            ["CorbelAPI", "ControlLoop", "ClusterControllers", "HubSync", "ControllerTestSupport"]),
+            ["CorbelAPI", "ControlLoop", "ClusterControllers", "HubSync", "ControllerTestSupport", "Revisions"]),
         tests(
             "Cluster/ObjectChecksTests",
             [
@@ -460,12 +462,11 @@ let package = Package(
             "Host/HostAgentTests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "APIMachinery", "APIServer", "ControlLoop",
-                "ControllerRuntime", "HTTPServer", "KubeClient", "ResourceClient", "ResourceStore", "Bundles",
-                "WebUI", "ContentStore", "ImageFormat", "OCI", "Registry", "RegistryClient", "ClusterControllers",
-                "HubSync",
+                "ControllerRuntime", "HTTPServer", "KubeClient", "ResourceClient", "ResourceStore", "Bundles", "WebUI",
+                "ContentStore", "ImageFormat", "OCI", "Registry", "RegistryClient", "ClusterControllers", "HubSync",
                 "Revisions", "CloudConfig", "Datastores", "Distributions", "HostAgent", "HostDisk", "HostLinux",
                 "HostStateMachine", "LocalUI", "HostRegistration", "Simulator", "TestKubernetes", "TestSupport",
-                logging,
+                "Snapshots", logging,
             ]),
         tests("Host/HostDiskTests", ["CorbelAPI", "Digests", "Effects", "EffectsLinux", "HostDisk", "TestSupport"]),
         tests(
@@ -504,7 +505,7 @@ let package = Package(
                 "ControlLoop", "KubeClient", "ResourceClient", "ResourceStore", "StoreSQLite", "ContentStore", "OCI",
                 "Packs", "Registry", "RegistryClient", "Snapshots", "EdgeClusterController", "Revisions", "Accounts",
                 "Administration", "Audit", "HostRegistration", "Hub", "corbel", "ClientConformance", "TestKubernetes",
-                "Providers", "Provisioning", "TestSupport", logging,
+                "Providers", "Provisioning", "TestSupport", "ClusterControllers", logging,
             ]),
         tests(
             "Hub/IdentityTests",
@@ -527,7 +528,7 @@ let package = Package(
                 "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "YAML", "APIMachinery", "APIServer",
                 "KubeClient", "ResourceClient", "ResourceStore", "ContentStore", "OCI", "RegistryClient",
                 "ClusterControllers", "HubSync", "Planning", "Reports", "Revisions", "Hub", "CLI", "Kubeconfig",
-                "TestSupport", argumentParser, logging,
+                "TestSupport", "Snapshots", argumentParser, logging,
             ]),
         tests(
             "Programs/ServeTests",

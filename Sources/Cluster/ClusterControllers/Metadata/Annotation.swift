@@ -4,6 +4,10 @@ public import CorbelAPI
 public enum Annotation {
     /// On a Cluster: the revision whose layers run. On a Machine: the revision that it starts with.
     public static let revision = "corbel.dev/revision"
+    /// On an EdgeCluster that was created from a snapshot: it does not start until a ClusterRestore starts it.
+    public static let awaitsRestore = "corbel.dev/awaits-restore"
+    /// On an object whose change or deletion destroys a last copy: the name with which a user confirms that.
+    public static let confirmDataLoss = "corbel.dev/confirm-data-loss"
     /// On a Machine: the name of its EdgeHost.
     public static let host = "corbel.dev/host"
     /// On a Machine: `Init` for the host that initialises the cluster, `Join` for all others.

@@ -19,12 +19,16 @@ extension EtcdSnapshot {
         switch self.phase {
         case .pending: return "waiting for the site to take it"
         case .taken: return "only on \(self.takenBy ?? "its host"), which is copying it"
-        case .stored: return self.bucket.map { "in \($0.url)" } ?? "at the hub"
+        case .stored: return (self.bucket.map { "in \($0.url)" } ?? "at the hub") + (caveat.map { ", but \($0)" } ?? "")
+        case .lost: return "missing from the hub's registry"
         }
     }
 
+    /// What may keep a stored snapshot from being restored, as a clause.
+    public var caveat: String? { self.isKeyMissing ? "the hub does not have its key" : self.omission }
+
     /// The name under which the archive is downloaded.
-    public var fileName: String { "\(name).tar.age" }
+    public var fileName: String { "\(name).tar.gz.age" }
 
     /// What follows from deleting the snapshot, as the end of a sentence.
     public static let deletionConsequence =

@@ -51,6 +51,12 @@ public struct SnapshotBucket: NestedObject {
 public struct SnapshotRequests: NestedObject {
     public final class Fields: Sendable {
         public let recipient = Field<String?>("recipient", "The public key of the hub's key pair for this cluster.")
+        public let origin = Field<String?>(
+            "origin",
+            "What another hub needs to resolve the cluster's profiles to the same revision, encrypted like a snapshot, "
+                + "in base64. Hosts add it to each archive.", .length(0...65_536))
+        public let originRecipient = Field<String?>(
+            "originRecipient", "The public key to which `origin` is encrypted.", .length(0...128))
         public let requested = Field<[String]>(
             "requested", "The EtcdSnapshots that were created at the hub, and are not taken yet.", .omitEmpty)
         public let deleted = Field<[String]>(

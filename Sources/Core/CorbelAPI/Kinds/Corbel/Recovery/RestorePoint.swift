@@ -13,6 +13,12 @@ public struct RestorePoint: NestedObject {
         public let lostHosts = Field<[String]>(
             "lostHosts", "The lost hosts that have not been reset yet. They are fenced, and not waited for.",
             .hostNames, .omitEmpty)
+        public let awaitsPreparation = Field<Bool>(
+            "awaitsPreparation", "Whether the first host is a new machine that has yet to prepare the snapshot.",
+            .omitEmpty)
+        public let instances = Field<[InstanceRecord]>(
+            "instances", "The provider's machines that the cluster had. They keep their disks, and join again.",
+            .count(0...2 * EdgeCluster.hostLimit), .omitEmpty)
         public let epoch = Field<Int>(
             "epoch", "The epoch in which the hub provisions the cluster. Objects of earlier epochs are obsolete.",
             .counter)

@@ -37,6 +37,20 @@ public struct EtcdSnapshot: TypedResource, JSONView {
             "status.recipient", "The public key to which the archive is encrypted.", .ageRecipient)
         public let bucket = Field<SnapshotBucket?>(
             "status.s3", "The bucket that has the archive. If unset, a stored archive is in the hub's registry.")
+        public let siteID = Field<String?>(
+            "status.siteID",
+            "The UID of the site's copy of the EdgeCluster. It changes when the cluster is restored or created again.",
+            .length(0...64))
+        public let images = Field<[String]>(
+            "status.images", "The images of the snapshot's revision, which a restore needs. The hub sets them.",
+            .each(.length(0...1024)), .count(0...EtcdSnapshot.imageLimit), .omitEmpty)
+        public let omission = Field<String?>(
+            "status.omission", "What the archive lacks for a restore at a hub that does not have the cluster.",
+            .length(0...2048))
+        public let isKeyMissing = Field<Bool>(
+            "status.keyMissing",
+            "Whether the archive is encrypted neither to the hub's key nor to the cluster's `spec.backup.recipient`.",
+            .omitEmpty)
     }
 
     public static let fields = Fields()
@@ -61,6 +75,8 @@ public struct EtcdSnapshot: TypedResource, JSONView {
     public static let finalizer = "corbel.dev/snapshot-copies"
     /// The most snapshots that the hub has of one cluster.
     public static let countLimit = 100
+    /// The most entries of `status.images`.
+    public static let imageLimit = 1024
     /// The size of the largest archive in bytes: the 8 GiB that etcd recommends at most, and room for the rest.
     public static let sizeLimit: Int64 = 9 << 30
 
@@ -80,6 +96,8 @@ public struct EtcdSnapshot: TypedResource, JSONView {
         case taken = "Taken"
         /// The archive is in the hub's registry or in a bucket.
         case stored = "Stored"
+        /// The hub's registry no longer has the archive.
+        case lost = "Lost"
     }
 
     /// Whether the archive is off its host, and is not being deleted.
