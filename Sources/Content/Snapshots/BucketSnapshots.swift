@@ -4,7 +4,7 @@ public import Effects
 import OCI
 import Registry
 
-/// The archives in S3-compatible storage, each at `PREFIX/PROJECT/SNAPSHOT/DIGEST.tar.age`.
+/// The archives in S3-compatible storage, each at `PREFIX/PROJECT/SNAPSHOT/DIGEST.tar.gz.age`.
 public struct BucketSnapshots: Sendable {
     private let storage: S3Storage
 
@@ -47,11 +47,23 @@ public struct BucketSnapshots: Sendable {
         for file in try await storage.files(below: "\(project)/\(name)") { try await storage.remove(file.key) }
     }
 
+    /// Returns the complete archives of a cluster.
+    public func archives(of cluster: String, in project: String) async throws -> [ArchiveCopy] {
+        let prefix = "\(project)/\(ObjectName.snapshot("", of: cluster))"
+        return try await storage.files(below: project).compactMap { file in
+            guard file.key.hasPrefix(prefix), let match = file.key.firstMatch(of: /\/([0-9a-f]{64})\.tar\.gz\.age$/),
+                let digest = Digest("sha256:\(match.1)")
+            else { return nil }
+            let blob = Descriptor(mediaType: .bytes, digest: digest, size: file.size)
+            return ArchiveCopy(location: file.key, blob: blob) { try await storage.read(file.key, from: $0) }
+        }
+    }
+
     func read(_ snapshot: EtcdSnapshot, from offset: Int64) async throws -> ByteStream {
         try await storage.read(key(of: snapshot), from: offset)
     }
 
     private func key(of snapshot: EtcdSnapshot) -> String {
-        "\(snapshot.namespace)/\(snapshot.name)/\(snapshot.blob?.digest.hexadecimal ?? "").tar.age"
+        "\(snapshot.namespace)/\(snapshot.name)/\(snapshot.blob?.digest.hexadecimal ?? "").tar.gz.age"
     }
 }

@@ -10,6 +10,13 @@ extension EtcdSnapshot {
         return Descriptor(mediaType: .bytes, digest: digest, size: size)
     }
 
+    /// Sets `status.images`, which keeps the images in the registry after the revision is deleted with its cluster.
+    public mutating func recordImages(of revision: ClusterRevision) {
+        let containers: Set<String> = Set(revision.layers.flatMap { $0.images })
+        let all = revision.systemImages + revision.kubernetesImages + containers.sorted()
+        self.images = Array(all.filter { $0.utf8.count <= 1024 }.prefix(Self.imageLimit))
+    }
+
     /// Returns whether the file at `path` exists and has the digest of the archive. It reads the whole file.
     public func isArchive(at path: String, files: any FileReader) async throws -> Bool {
         guard try await files.exists(path) else { return false }

@@ -27,7 +27,8 @@ public struct SnapshotSource: Sendable {
         progress: @Sendable (Int64) async -> Void = { _ in }
     ) async throws {
         guard snapshot.phase == .stored, let blob = snapshot.blob else {
-            throw StatusError(.invalid, "the snapshot \(snapshot.name) has not been copied off its host yet")
+            throw StatusError(
+                .invalid, "the snapshot \(snapshot.name) is lost, or has not been copied off its host yet")
         }
         let partial = path + ".partial"
         var size = Int64(try await files.entry(at: partial)?.size ?? 0)
@@ -45,6 +46,12 @@ public struct SnapshotSource: Sendable {
             throw StatusError(.invalid, "the archive of \(snapshot.name) is damaged: its digest is not \(blob.digest)")
         }
         try await files.rename(partial, to: path)
+    }
+
+    /// Returns the archive of a snapshot; `nil` unless it is stored.
+    public func archive(of snapshot: EtcdSnapshot) -> ArchiveCopy? {
+        guard snapshot.isRestorable, let blob = snapshot.blob else { return nil }
+        return ArchiveCopy(location: snapshot.name, blob: blob) { try await read(snapshot, blob.digest, from: $0) }
     }
 
     private func read(_ snapshot: EtcdSnapshot, _ digest: Digest, from offset: Int64) async throws -> ByteStream {

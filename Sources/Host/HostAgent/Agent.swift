@@ -393,7 +393,8 @@ private struct AgentServices: Sendable {
 
     private var snapshots: SnapshotKeeper {
         SnapshotKeeper(
-            configuration: configuration, effects: effects, record: record, access: access, link: link, logger: logger)
+            configuration: configuration, effects: effects, record: record, access: access, link: link,
+            layerContent: { [cache] in try await cache.layerContent($0) }, logger: logger)
     }
 
     private var settings: SettingsReader {

@@ -1,14 +1,19 @@
+import ContentStore
 import CorbelAPI
 import Effects
 import EffectsLinux
 import PKI
-import Snapshots
 import TestSupport
 import Testing
 
+@testable import Snapshots
+
 @Suite("The archive of a snapshot, against age and tar")
 struct SnapshotArchiveTests {
+    private static let cluster = SavedCluster(objects: [Unstructured(EdgeCluster(name: "shop"))], layers: [[1], []])
+
     private let files = LinuxFiles()
+    private let format = SnapshotArchive(files: LinuxFiles(), commands: SubprocessRunner())
 
     private static func bytes(_ count: Int) -> [UInt8] { (0..<count).map { UInt8($0 % 251) } }
 
@@ -17,7 +22,7 @@ struct SnapshotArchiveTests {
         try #require(result.isSuccess, "\(script): \(String(decoding: result.errorOutput, as: UTF8.self))")
     }
 
-    private func read(_ path: String) async throws -> [UInt8] { try await files.read(path, limit: 4 << 20) }
+    private func read(_ path: String) async throws -> [UInt8] { try await files.read(path, limit: 8 << 20) }
 
     @Test("age and Corbel read each other's keys and files", arguments: [0, 1, 65_536, 65_537, 131_072])
     func interoperates(size: Int) async throws {
@@ -53,23 +58,28 @@ struct SnapshotArchiveTests {
     private func writeArchive(in directory: String, for identity: AgeIdentity) async throws -> [UInt8] {
         var snapshot = EtcdSnapshot(namespace: "default", name: "shop.one")
         snapshot.clusterName = "shop"
-        try await files.writeDurably("\(directory)/db", Self.bytes(1_100_001), mode: 0o600)
-        return try await SnapshotArchive.write(
-            snapshot, database: "\(directory)/db", credentials: ["etcd/ca.key": [1, 2], "empty": []],
-            to: "\(directory)/archive", for: identity.recipient, files: files)
+        try await shell("(head -c 100001 /dev/urandom; head -c 5000000 /dev/zero) > db", in: directory)
+        return try await format.write(
+            snapshot, of: Self.cluster, database: "\(directory)/db",
+            credentials: ["etcd/ca.key": [1, 2], "empty": []],
+            to: "\(directory)/archive", for: identity.recipient)
     }
 
-    @Test("An archive opens with the private key, with its own key, and with age and tar")
+    @Test("An archive is compressed, and opens with the private key, with its own key, and with age and tar")
     func opens() async throws {
         try await ScratchDirectory.with { directory in
             let identity = AgeIdentity()
             let fileKey = try await writeArchive(in: directory, for: identity)
             try await files.writeDurably("\(directory)/key", Array(identity.secretText.utf8), mode: 0o600)
             try await shell(
-                "mkdir theirs; age -d -i key archive | tar x -C theirs; cmp db theirs/etcd.db", in: directory)
+                "mkdir theirs; age -d -i key archive | tar xz -C theirs; cmp db theirs/etcd.db", in: directory)
+            #expect(try await read("\(directory)/archive").count < 120_000)
+            let saved = try await format.cluster(in: files.stream("\(directory)/archive"), with: .identity(identity))
+            #expect(saved == Self.cluster)
             for key in [AgeKey.identity(identity), .fileKey(fileKey)] {
-                let snapshot = try await SnapshotArchive.open(
-                    "\(directory)/archive", with: key, into: "\(directory)/ours", files: files)
+                let snapshot = try await format.open(
+                    "\(directory)/archive", with: key, into: "\(directory)/ours"
+                ) { _ in }
                 #expect(snapshot.clusterName == "shop")
                 try await shell("diff -r ours theirs; test -s ours/pki/etcd/ca.key", in: directory)
             }
@@ -84,20 +94,38 @@ struct SnapshotArchiveTests {
             ("truncate -s $((184 + 65552)) archive", "damaged"),
             ("printf XXXX | dd of=archive bs=1 seek=70000 conv=notrunc", "damaged"),
             ("age -r $(age-keygen | age-keygen -y) db > archive", "use another key"),
-            ("tar cP --transform s,^,../, db | age -r $KEY > archive", "not a file of a snapshot"),
-            ("ln -s /etc link; tar c link | age -r $KEY > archive", "not a file of a snapshot"),
-            ("tar c db | age -r $KEY > archive", "lacks"),
+            ("tar cP --transform s,^,../, db > tar", "not a file of a snapshot"),
+            ("ln -s /etc link; tar c link > tar", "not a file of a snapshot"),
+            ("tar c db > tar", "lacks"),
+            ("truncate -s 10G huge; tar c huge | head -c 512 > tar", "more than the allowed"),
+            ("tar cz db | age -r $KEY > archive", "packed again"),
         ])
     func refuses(damage: String, message: String) async throws {
         try await ScratchDirectory.with { directory in
             let identity = AgeIdentity()
             _ = try await writeArchive(in: directory, for: identity)
             try await shell("KEY=\(identity.recipient); \(damage)", in: directory)
+            if try await files.exists("\(directory)/tar") {
+                let blocks = try await GzipBlocks.compress(read("\(directory)/tar"), commands: SubprocessRunner())
+                try await files.writeDurably("\(directory)/blocks", blocks, mode: 0o600)
+                try await shell("age -r \(identity.recipient) blocks > archive", in: directory)
+            }
             let error = await #expect(throws: StatusError.self) {
-                try await SnapshotArchive.open(
-                    "\(directory)/archive", with: .identity(identity), into: "\(directory)/out", files: files)
+                try await format.open(
+                    "\(directory)/archive", with: .identity(identity), into: "\(directory)/out"
+                ) { _ in }
             }
             #expect(error?.message.contains(message) == true, "\(String(describing: error))")
         }
+    }
+
+    @Test("A block that expands beyond its limit is refused")
+    func refusesBomb() async throws {
+        let commands = SubprocessRunner()
+        let bomb = try await commands.run(Command("sh", ["-c", "head -c 9000000 /dev/zero | gzip -n"])).output[10...]
+        var member = Array(try await GzipBlocks.compress([1], commands: commands).prefix(16))
+        member += [UInt8(bomb.count & 0xff), UInt8(bomb.count >> 8), 0, 0]
+        member += bomb
+        await #expect(throws: StatusError.self) { try await GzipBlocks.expandFirst(of: &member, commands: commands) }
     }
 }

@@ -6,6 +6,7 @@ import HostStateMachine
 import KubeClient
 import PKI
 import ResourceClient
+import Snapshots
 import TestKubernetes
 import TestSupport
 import Testing
@@ -192,7 +193,8 @@ private struct SnapshotHost {
         var snapshot = EtcdSnapshot(namespace: "edge", name: name)
         snapshot.clusterName = "shop"
         _ = try await snapshots.add(
-            snapshot, database: "\(directory)/source.db", credentials: credentials, for: identity.recipient)
+            snapshot, of: SavedCluster(), database: "\(directory)/source.db", credentials: credentials,
+            for: identity.recipient, commands: Programs())
         return snapshots.archivePath(of: name)
     }
 }

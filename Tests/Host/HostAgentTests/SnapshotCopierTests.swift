@@ -1,6 +1,8 @@
 import CorbelAPI
 import Effects
+import EffectsLinux
 import PKI
+import Snapshots
 import Synchronization
 import TestSupport
 import Testing
@@ -9,6 +11,33 @@ import Testing
 
 @Suite("A host's archives of etcd snapshots")
 struct SnapshotCopierTests {
+    private func add(
+        _ number: Int, _ trigger: EtcdSnapshot.Trigger = .schedule, site: String = "new", to archives: HostSnapshots
+    ) async throws {
+        var snapshot = EtcdSnapshot(namespace: "default", name: "shop.\(number)")
+        snapshot.clusterName = "shop"
+        snapshot.trigger = trigger
+        snapshot.siteID = site
+        snapshot.completedAt = Timestamp(seconds: Int64(number))
+        _ = try await archives.add(
+            snapshot, of: SavedCluster(), database: "/db", credentials: [:], for: AgeIdentity().recipient,
+            commands: SubprocessRunner())
+    }
+
+    @Test("Archives that were requested, or are from before a restore, stay until they are copied")
+    func keepsLastCopies() async throws {
+        let host = try TestHost(files: ["/db": "data"])
+        let archives = HostSnapshots(HostRecordFiles(directory: "/var/lib/corbel", files: host.files))
+        try await add(1, site: "old", to: archives)
+        try await add(2, .request, to: archives)
+        for number in 3...5 { try await add(number, to: archives) }
+        let kept = try await archives.list()
+        #expect(kept.map(\.name) == ["shop.5", "shop.4", "shop.2", "shop.1"])
+        var cluster = EdgeCluster(namespace: "default", name: "shop")
+        cluster.uid = "new"
+        #expect(kept.filter { $0.awaitsCopy(fromBefore: cluster) }.map(\.name) == ["shop.1"])
+    }
+
     @Test("A host keeps two archives and the newest one's key, and copies each once the hub is back")
     func keepsAndCopies() async throws {
         let isReachable = Mutex(false)
@@ -17,15 +46,10 @@ struct SnapshotCopierTests {
             return HTTPResponse(status: 200, body: Array("{}".utf8))
         }
         let archives = HostSnapshots(HostRecordFiles(directory: "/var/lib/corbel", files: host.files))
-        for number in 1...3 {
-            var snapshot = EtcdSnapshot(namespace: "default", name: "shop.\(number)")
-            snapshot.clusterName = "shop"
-            snapshot.completedAt = Timestamp(seconds: Int64(number))
-            _ = try await archives.add(snapshot, database: "/db", credentials: [:], for: AgeIdentity().recipient)
-        }
+        for number in 1...3 { try await add(number, to: archives) }
         #expect(
             try await host.files.list(archives.directory).map(\.name)
-                == ["shop.2.json", "shop.2.tar.age", "shop.3.json", "shop.3.key", "shop.3.tar.age"])
+                == ["shop.2.json", "shop.2.tar.gz.age", "shop.3.json", "shop.3.key", "shop.3.tar.gz.age"])
 
         let hub = host.hub
         _ = try await hub.register()

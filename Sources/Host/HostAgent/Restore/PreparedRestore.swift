@@ -7,7 +7,7 @@ import PKI
 
 /// What a host has prepared to start a cluster from. It survives a reset and a reboot.
 ///
-///     restore/ID/archive.tar.age   the download, until the preparation is complete
+///     restore/ID/archive.tar.gz.age   the download, until the preparation is complete
 ///     restore/ID/content/pki/      the cluster's CAs and keys
 ///     restore/ID/datastore.db      the snapshot without its ``ObsoleteKeys``
 ///     restore/ID/prepared          written last
@@ -19,7 +19,7 @@ struct PreparedRestore: Sendable {
     private var effects: HostEffects { trial.effects }
     private var snapshot: String { directory + "/datastore.db" }
     private var marker: String { directory + "/prepared" }
-    private var download: String { directory + "/archive.tar.age" }
+    private var download: String { directory + "/archive.tar.gz.age" }
 
     /// - Throws: ``HostFailure`` (`invalid`) if the ID is not a UID.
     init(id: String, configuration: AgentConfiguration, effects: HostEffects) throws {

@@ -34,8 +34,7 @@ struct SnapshotTrial: Sendable {
         then body: @escaping @Sendable (any ScratchDatastore) async throws -> Void = { _ in }
     ) async throws {
         try await HostFailure.mapping {
-            try await requireRoom(for: archive)
-            let snapshot = try await SnapshotArchive.open(archive, with: key, into: content, files: effects.files)
+            let snapshot = try await open(archive, with: key)
             guard snapshot.clusterName == cluster else {
                 throw HostFailure(.invalid, "the archive is of the cluster \(snapshot.clusterName), not of \(cluster)")
             }
@@ -56,16 +55,17 @@ struct SnapshotTrial: Sendable {
         for path in [scratch, database] { try await effects.files.remove(path) }
     }
 
-    /// The host's own datastore may use the same disk.
-    private func requireRoom(for archive: String) async throws {
+    /// Leaves the reserve free, because the host's own datastore may use the same disk.
+    private func open(_ path: String, with key: AgeKey) async throws -> EtcdSnapshot {
         try await removeData()
         try await effects.files.makeDirectory(directory, mode: 0o700)
-        let size = Self.copies * Int64(try await effects.files.entry(at: archive)?.size ?? 0)
-        let free = try await effects.files.freeBytes(at: directory)
-        guard size <= free - HostRecordFiles.reserve else {
+        let (free, reserve) = (try await effects.files.freeBytes(at: directory), HostRecordFiles.reserve)
+        let archive = SnapshotArchive(files: effects.files, commands: effects.commands)
+        return try await archive.open(path, with: key, into: content) { size in
+            guard Self.copies * size > free - reserve else { return }
             throw HostFailure(
                 .noSpace,
-                "a restore needs \(size) bytes and \(HostRecordFiles.reserve) must stay free, but the disk has \(free)")
+                "a restore needs \(Self.copies * size) bytes and \(reserve) must stay free, but the disk has \(free)")
         }
     }
 

@@ -7,13 +7,15 @@ import Snapshots
 
 /// The archives of the EtcdSnapshots that this host has taken. They stay when the host is reset.
 ///
-///     archives/NAME.tar.age   the archive
+///     archives/NAME.tar.gz.age   the archive
 ///     archives/NAME.json      its EtcdSnapshot, written last, so that the host can copy it while Kubernetes is down
 ///     archives/NAME.key       the key of that one file, for the restore drill; only of the newest archive
 ///     snapshot-destination    the ``SnapshotDestination``
 struct HostSnapshots: Sendable {
     /// The number of archives that a host keeps. They share a disk with the datastore.
     static let limit = 2
+    /// The number of further archives that have no other copy, and that a newer one does not replace.
+    private static let lastCopyLimit = 8
 
     let directory: String
     private let record: HostRecordFiles
@@ -26,7 +28,7 @@ struct HostSnapshots: Sendable {
     var files: any FileStore { record.files }
     private var destinationPath: String { record.directory + "/snapshot-destination" }
 
-    func archivePath(of name: String) -> String { "\(directory)/\(name).tar.age" }
+    func archivePath(of name: String) -> String { "\(directory)/\(name).tar.gz.age" }
     private func recordPath(of name: String) -> String { "\(directory)/\(name).json" }
     private func keyPath(of name: String) -> String { "\(directory)/\(name).key" }
 
@@ -51,14 +53,22 @@ struct HostSnapshots: Sendable {
     ///
     /// - Throws: ``EffectError`` (`noSpace`) if the archive would not leave the reserve free.
     func add(
-        _ snapshot: EtcdSnapshot, database: String, credentials: [String: [UInt8]], for recipient: AgeRecipient
+        _ snapshot: EtcdSnapshot, of cluster: SavedCluster, database: String, credentials: [String: [UInt8]],
+        for recipient: AgeRecipient, commands: any CommandRunner
     ) async throws -> EtcdSnapshot {
         try await files.makeDirectory(directory, mode: 0o700)
-        try await keep(only: try await list().filter { $0.name != snapshot.name }.prefix(Self.limit - 1).map(\.name))
+        let others = try await list().filter { $0.name != snapshot.name }
+        let lastCopies = others.filter {
+            $0.phase != .stored && ($0.trigger == .request || $0.siteID != snapshot.siteID)
+        }
+        guard lastCopies.count < Self.lastCopyLimit || snapshot.trigger != .request else {
+            throw EffectError(.noSpace, "the host has \(lastCopies.count) archives that it has to copy first")
+        }
+        try await keep(only: (others.prefix(Self.limit - 1) + lastCopies).map(\.name))
         try await record.requireRoom(forSnapshotOf: Int64(try await files.entry(at: database)?.size ?? 0))
         let path = archivePath(of: snapshot.name)
-        let key = try await SnapshotArchive.write(
-            snapshot, database: database, credentials: credentials, to: path, for: recipient, files: files)
+        let key = try await SnapshotArchive(files: files, commands: commands).write(
+            snapshot, of: cluster, database: database, credentials: credentials, to: path, for: recipient)
         let blob = try await Descriptor.describing(files.stream(path), as: .bytes)
         var taken = snapshot
         taken.phase = .taken

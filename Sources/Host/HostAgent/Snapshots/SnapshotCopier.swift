@@ -9,7 +9,7 @@ import Snapshots
 /// from taking, so that a slow link delays no snapshot, and needs nothing of the site's Kubernetes.
 struct SnapshotCopier: Sendable {
     /// Marks the host's record of a snapshot that the hub knows as stored.
-    private static let reported = "corbel.dev/reported"
+    fileprivate static let reported = "corbel.dev/reported"
 
     let archives: HostSnapshots
     let hub: HubLink
@@ -88,5 +88,14 @@ struct SnapshotCopier: Sendable {
             if try await site.exists(key) { try await site.delete(key) }
         }
         for name in cluster.snapshotRequests.deleted { try await hub.snapshots().confirmDeletion(of: name) }
+    }
+}
+
+extension EtcdSnapshot {
+    /// Whether this record of a host is from before the cluster was restored or created again, and has yet to reach the
+    /// hub. The present site has no object for it.
+    func awaitsCopy(fromBefore cluster: EdgeCluster) -> Bool {
+        namespace == cluster.namespace && self.clusterName == cluster.name && self.siteID != cluster.uid
+            && annotation(SnapshotCopier.reported) == nil && !cluster.snapshotRequests.deleted.contains(name)
     }
 }

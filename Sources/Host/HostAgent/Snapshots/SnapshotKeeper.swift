@@ -6,6 +6,7 @@ import Effects
 import Logging
 import PKI
 import ResourceClient
+import Revisions
 import Snapshots
 
 /// Takes the EtcdSnapshots of a site as `SnapshotPlan` decides, and deletes old ones. It needs the site's API server,
@@ -19,6 +20,7 @@ struct SnapshotKeeper: Sendable {
     let record: HostRecordFiles
     let access: SiteAccess
     let link: MachineLink
+    let layerContent: @Sendable (BlobReference) async throws -> [UInt8]
     let logger: Logger
 
     private var archives: HostSnapshots { HostSnapshots(record) }
@@ -62,7 +64,7 @@ struct SnapshotKeeper: Sendable {
         let snapshots = try await site.list(EtcdSnapshot.self, namespace: cluster.namespace)
         let plan = SnapshotPlan(
             cluster: cluster, snapshots: snapshots, machine: machine,
-            archives: try await publish(over: snapshots, at: site), now: effects.time.now)
+            archives: try await publish(over: snapshots, of: cluster, at: site), now: effects.time.now)
         do {
             for snapshot in plan.creations { _ = try await site.create(snapshot, by: Self.manager) }
             if let next = plan.next { try await take(next, of: cluster, on: machine, at: site) }
@@ -89,11 +91,14 @@ struct SnapshotKeeper: Sendable {
     /// Writes the state of this host's archives to their objects, and removes those that have none any more.
     ///
     /// - Returns: The names of the remaining archives.
-    private func publish(over snapshots: [EtcdSnapshot], at site: any ResourceClient) async throws -> [String] {
+    private func publish(
+        over snapshots: [EtcdSnapshot], of cluster: EdgeCluster, at site: any ResourceClient
+    ) async throws -> [String] {
         var names: [String] = []
         let present = try await archives.list()
         for own in present {
             guard var stored = snapshots.first(where: { $0.uid == own.uid && $0.takenBy == own.takenBy }) else {
+                if own.awaitsCopy(fromBefore: cluster) { names.append(own.name) }
                 continue
             }
             names.append(own.name)
@@ -115,7 +120,7 @@ struct SnapshotKeeper: Sendable {
         snapshot.failure = nil
         snapshot = try await site.updateStatus(snapshot, by: Self.manager)
         do {
-            try await makeArchive(snapshot, of: cluster, on: machine)
+            try await makeArchive(snapshot, of: cluster, on: machine, at: site)
             logger.notice("took a snapshot", metadata: ["snapshot": "\(snapshot.name)"])
         } catch {
             try Task.checkCancellation()
@@ -131,7 +136,9 @@ struct SnapshotKeeper: Sendable {
         try await effects.files.remove(scratch)
     }
 
-    private func makeArchive(_ claimed: EtcdSnapshot, of cluster: EdgeCluster, on machine: HostMachine) async throws {
+    private func makeArchive(
+        _ claimed: EtcdSnapshot, of cluster: EdgeCluster, on machine: HostMachine, at site: any ResourceClient
+    ) async throws {
         if let problem = claimed.nameProblem { throw StatusError(.invalid, problem.description) }
         guard let recipient = cluster.snapshotRecipient.flatMap({ AgeRecipient($0) }) else {
             throw StatusError(
@@ -149,7 +156,39 @@ struct SnapshotKeeper: Sendable {
         for file in source.controlPlaneFiles {
             credentials[file.path] = try await effects.files.read("\(source.directory)/\(file.path)", limit: 1 << 20)
         }
-        _ = try await archives.add(snapshot, database: saved ?? database, credentials: credentials, for: recipient)
+        snapshot.siteID = cluster.uid
+        var described = SavedCluster(objects: [Unstructured(cluster)])
+        do {
+            try await complete(&described, of: cluster, revision: snapshot.clusterRevision ?? "", at: site)
+        } catch {
+            // The snapshot still restores at a hub that has the cluster.
+            try Task.checkCancellation()
+            snapshot.omission = String("the archive lacks a part of its revision: \(error)".prefix(500))
+        }
+        _ = try await archives.add(
+            snapshot, of: described, database: saved ?? database, credentials: credentials, for: recipient,
+            commands: effects.commands)
+    }
+
+    /// Adds a cluster's Secrets, a revision and its layers, all of which the site has without the hub.
+    private func complete(
+        _ saved: inout SavedCluster, of cluster: EdgeCluster, revision name: String, at site: any ResourceClient
+    ) async throws {
+        let names = cluster.copiedSecretNames.filter { $0 != cluster.provisioningSecretName }.sorted()
+        let secrets = try await site.find(Secret.self, namespace: cluster.namespace, names: names)
+        saved.objects += secrets.map { Unstructured($0) }
+        let revision = try await site.get(ClusterRevision.key(namespace: cluster.namespace, name: name))
+        saved.objects.append(revision)
+        for blob in ClusterRevision(revision).layerContents {
+            let layer: [UInt8] = try await firstResult(of: [
+                { try await layerContent(blob) },
+                {
+                    try await effects.time.sleep(for: .seconds(120))
+                    throw StatusError(.timeout, "neither the site nor the hub has sent \(blob.digest)")
+                },
+            ])
+            saved.layers.append(layer)
+        }
     }
 
     /// Saves and verifies a snapshot of the datastore in `scratch`.
