@@ -7,6 +7,8 @@ public import CorbelAPI
 public struct SnapshotReconciler: Reconciler {
     /// Returns a new key pair of age, as text.
     public typealias KeyGenerator = @Sendable () -> (identity: String, recipient: String)
+    /// Returns the value of `status.snapshots.origin`, given the cluster's Secret `CLUSTER.origin` if it has one.
+    public typealias OriginSealer = @Sendable (EdgeCluster, Secret?, _ recipient: String) -> String?
 
     public let name = "etcd-snapshots"
     public var primary: GroupKind { EdgeCluster.groupKind }
@@ -16,8 +18,12 @@ public struct SnapshotReconciler: Reconciler {
     public var predicateForOthers: ChangePredicate { predicate }
 
     private let generateKey: KeyGenerator
+    private let sealOrigin: OriginSealer
 
-    public init(generateKey: @escaping KeyGenerator) { self.generateKey = generateKey }
+    public init(generateKey: @escaping KeyGenerator, sealOrigin: @escaping OriginSealer) {
+        self.generateKey = generateKey
+        self.sealOrigin = sealOrigin
+    }
 
     public var watches: [WatchedKind] {
         let named = [EtcdSnapshot.groupKind, ClusterRestore.groupKind].map { kind in
@@ -46,12 +52,21 @@ public struct SnapshotReconciler: Reconciler {
         guard let stored, !stored.isDeleting, !stored.isRestored, !stored.isMoving else { return decision.outcome }
 
         let restores = snapshot.list(ClusterRestore.self, namespace: key.namespace).filter { !$0.isFinal }
-        for expired in SnapshotRetention.expired(snapshots, under: stored.backup)
+        for expired in SnapshotRetention.expired(snapshots, of: stored)
         where !restores.contains(where: { $0.snapshotName == expired.name }) {
             decision.delete(expired)
         }
-        var requests = SnapshotRequests()
+        var requests = stored.snapshotRequests
         requests.recipient = recipient(of: stored, in: snapshot, &decision)
+        reportMissingKeys(of: snapshots, stored, in: snapshot, &decision)
+        // An import creates the origin after the cluster.
+        if let key = stored.backup.recipient ?? requests.recipient, key != requests.originRecipient,
+            !stored.awaitsRestore
+        {
+            let origin = snapshot.get(Secret.self, namespace: stored.namespace, name: ObjectName.origin(stored.name))
+            requests.origin = sealOrigin(stored, origin, key)
+            requests.originRecipient = requests.origin == nil ? nil : key
+        }
         requests.requested = snapshots.filter { !$0.isDeleting && $0.phase == .pending && $0.trigger == .request }
             .map(\.name).sorted()
         requests.deleted = snapshots.filter { $0.isDeleting && $0.finalizers.contains(EtcdSnapshot.finalizer) }
@@ -64,6 +79,18 @@ public struct SnapshotReconciler: Reconciler {
         return decision.outcome
     }
 
+    private func reportMissingKeys(
+        of snapshots: [EtcdSnapshot], _ cluster: EdgeCluster, in snapshot: Snapshot, _ decision: inout Decision
+    ) {
+        let secret = snapshot.get(Secret.self, namespace: cluster.namespace, name: ObjectName.snapshotKey(cluster.name))
+        let known = [secret?.snapshotRecipient, cluster.backup.recipient]
+        for stored in snapshots where stored.isRestorable && stored.recipient != nil && !decision.hasWritten(stored) {
+            var checked = stored
+            checked.isKeyMissing = !known.contains(stored.recipient)
+            decision.updateStatus(checked, from: stored)
+        }
+    }
+
     /// Returns the hub's public key once its Secret is stored; `nil` for a cluster that has its own.
     ///
     /// The Secret has no owner and is never deleted, because copies of the archives may exist anywhere.
@@ -71,15 +98,10 @@ public struct SnapshotReconciler: Reconciler {
         guard cluster.backup.recipient == nil else { return nil }
         let name = ObjectName.snapshotKey(cluster.name)
         if let secret = snapshot.get(Secret.self, namespace: cluster.namespace, name: name) {
-            let bytes = secret.encodedData[SnapshotKeyEntry.recipient].flatMap { Base64.decode($0) }
-            return bytes.map { String(decoding: $0, as: UTF8.self) }
+            return secret.snapshotRecipient
         }
         let key = generateKey()
-        var secret = Secret(namespace: cluster.namespace, name: name)
-        secret.encodedData = [SnapshotKeyEntry.identity: key.identity, SnapshotKeyEntry.recipient: key.recipient]
-            .mapValues { Base64.encode(Array($0.utf8)) }
-        secret.json["immutable"] = true
-        decision.create(secret)
+        decision.create(Secret(snapshotKeyOf: cluster, identity: key.identity, recipient: key.recipient))
         return nil
     }
 }

@@ -92,4 +92,22 @@ struct SnapshotPlanTests {
         let all = scheduled + updates + [snapshot("r", .request, .stored, age: 99)]
         #expect(plan(all, backup: ["keep": 2]).deletions == ["s3", "s5", "u3"])
     }
+
+    @Test("The hub keeps the last snapshots before a restore, and all of a deleted cluster")
+    func keepsLastCopies() {
+        var cluster = EdgeCluster(namespace: "default", name: "shop")
+        cluster.backup.keep = 1
+        cluster.json["metadata", "creationTimestamp"] = .string((Self.now - .seconds(5)).rfc3339)
+        let history: [(String, EtcdSnapshot.Phase)] = [
+            ("c", .lost), ("c", .stored), ("c", .stored), ("b", .taken), ("b", .stored), ("b", .stored),
+            ("a", .stored), ("a", .stored),
+        ]
+        let all = history.enumerated().map { age, entry in
+            var taken = snapshot("s\(age)", .schedule, entry.1, age: age)
+            taken.siteID = entry.0
+            taken.json["metadata", "creationTimestamp"] = .string(taken.time.rfc3339)
+            return taken
+        }
+        #expect(SnapshotRetention.expired(all, of: cluster).map(\.name) == ["s2", "s5"])
+    }
 }

@@ -1,10 +1,12 @@
 import APIServer
+import ClusterControllers
 import ContentStore
 import ControlLoop
 import CorbelAPI
 import EdgeClusterController
 import Effects
 import HostRegistration
+import Logging
 import OCI
 import Registry
 import ResourceClient
@@ -20,6 +22,7 @@ struct EtcdSnapshotTests {
     private static let archive = [UInt8](repeating: 7, count: (1 << 20) + 5)
 
     private let client: any ResourceClient
+    private let editor: any ResourceClient
     private let files = MemoryFiles()
     private let registry = Registry(directory: "/r", files: MemoryFiles(), time: ManualClock(), random: CountedRandom())
 
@@ -29,6 +32,8 @@ struct EtcdSnapshotTests {
         let reader = APIServer.inMemory(store: store).client(as: HubServer.systemUser)
         client = APIServer.inMemory(plugins: [SnapshotAdmission(client: reader)], store: store)
             .client(as: HubServer.systemUser)
+        editor = APIServer.inMemory(plugins: [LastCopyAdmission(client: reader)], store: store)
+            .client(as: UserInfo(name: "ada", groups: ["system:masters"]))
         _ = try await client.create(Namespace(name: "default"), by: "test")
         _ = try await client.create(EdgeCluster.sample(hosts: ["till"]), by: "test")
         for name in ["till", "scale"] {
@@ -120,7 +125,7 @@ struct EtcdSnapshotTests {
     /// Runs the reconciler until it is done, and returns what it asks of the site.
     @discardableResult
     private func reconcile() async throws -> SnapshotRequests? {
-        let reconciler = SnapshotReconciler { (identity: "private", recipient: "public") }
+        let reconciler = SnapshotReconciler(generateKey: { ("private", "public") }, sealOrigin: { _, _, _ in nil })
         let (key, options) = (EdgeCluster.key(namespace: "default", name: "shop"), WriteOptions(fieldManager: "test"))
         for _ in 0..<3 {
             var objects: [Unstructured] = []
@@ -158,5 +163,60 @@ struct EtcdSnapshotTests {
         try await client.delete(try #require(try await stored("shop.two")).key)
         try await reconcile()
         #expect(try await stored("shop.two") == nil)
+    }
+
+    private func confirm(_ key: ObjectKey, naming name: String) async throws {
+        _ = try await editor.amend(key, by: "test") { _ in
+            ["metadata": ["annotations": [Annotation.confirmDataLoss: .string(name)]]]
+        }
+    }
+
+    @Test("A lower keep is refused until the newest snapshot that it deletes is named")
+    func guardsRetention() async throws {
+        for name in ["shop.1", "shop.2", "shop.3"] {
+            try await hub().upload(taken(name) { $0.trigger = .schedule }, from: "/archive", files: files)
+        }
+        let key = EdgeCluster.key(namespace: "default", name: "shop")
+        func keep(_ count: Int) async throws {
+            _ = try await editor.amend(key, by: "test") { _ in EdgeCluster.mergePatch { $0.backup.keep = count } }
+        }
+        try await keep(3)
+        try await confirm(key, naming: "shop.1")
+        let error = await #expect(throws: StatusError.self) { try await keep(1) }
+        #expect(error?.message.contains("shop.2, shop.1") == true)
+        try await confirm(key, naming: "shop.2")
+        try await keep(1)
+    }
+
+    @Test("A key in use is neither changed nor deleted unconfirmed, and a snapshot reports what it has lost")
+    func guardsKeyAndReportsLosses() async throws {
+        let recipient = "age1" + String(repeating: "q", count: 58)
+        var secret = Secret(snapshotKeyOf: .sample(hosts: ["till"]), identity: "private", recipient: recipient)
+        secret.json["immutable"] = nil
+        let key = try await client.create(secret, by: "test").key
+        try await hub().upload(taken { $0.recipient = recipient }, from: "/archive", files: files)
+        let refusal = await #expect(throws: StatusError.self) { try await editor.delete(key) }
+        #expect(refusal?.message.contains("shop.one") == true)
+        await #expect(throws: StatusError.self) {
+            try await editor.amend(key, by: "test") { _ in ["stringData": ["identity": "other"]] }
+        }
+        await #expect(throws: StatusError.self) {
+            let project = Unstructured(Namespace(name: "default"))
+            try await LastCopyAdmission(client: client).admitDeletion(of: project, by: HubServer.systemUser)
+        }
+        try await reconcile()
+        #expect(try await stored()?.isKeyMissing == false)
+        try await confirm(key, naming: key.name)
+        try await editor.delete(key)
+        try await reconcile()
+        #expect(try await stored()?.isKeyMissing == true)
+
+        let checker = ArchiveChecker(registry: registry, client: client, logger: Logger(label: "test"))
+        try await registry.removeBlob(Digest(of: Self.archive), in: .content(of: "default"))
+        try await checker.checkAll()
+        #expect(try await stored()?.phase == .lost)
+        try await registry.writeBlob(Self.archive, as: .bytes, in: .content(of: "default"))
+        try await checker.checkAll()
+        #expect(try await stored()?.phase == .stored)
     }
 }

@@ -28,6 +28,8 @@ struct SnapshotCommandTests {
         try await TestHub.run { hub in
             try await hub.write("site.yaml", Samples.profile() + "---\n" + Samples.cluster)
             _ = try await hub.corbel("apply", "--no-wait", "-f", "site.yaml")
+            let plan = try await hub.corbel("plan", "-f", "-", input: Samples.cluster + "  backup: {keep: 3}\n")
+            #expect(plan.results.contains("spec.backup.keep: unset -> 3"), "\(plan)")
             let created = try await hub.corbel("snapshot", "create", "site", "--name", "one", "--no-wait")
             #expect(created.results == "etcdsnapshot.corbel.dev/site.one requested\n", "\(created.progress)")
             #expect(try await hub.corbel("snapshot", "list", "site").results.contains("waiting for the site"))
@@ -40,7 +42,7 @@ struct SnapshotCommandTests {
             snapshot.bytes = 1
             _ = try await hub.client.updateStatus(snapshot, by: "test")
             let download = try await hub.corbel("snapshot", "download", "site.one")
-            #expect(download.results.contains("/site.one.tar.age"), "\(download.progress)")
+            #expect(download.results.contains("/site.one.tar.gz.age"), "\(download.progress)")
             #expect(try await hub.corbel("snapshot", "delete", "site.one", "--yes", "--no-wait").code == 0)
             #expect(try await hub.client.get(snapshot.key).isDeleting)
         }

@@ -9,15 +9,38 @@ public enum SnapshotRetention {
     /// while a destination fails, and the hub would refuse the snapshot that ends the failure.
     private static let attempts = 10
 
-    /// - Parameter snapshots: The snapshots of one cluster, the newest first.
-    public static func expired(_ snapshots: [EtcdSnapshot], under policy: BackupPolicy) -> [EtcdSnapshot] {
+    /// Returns the expired ones of the hub's snapshots, which may be of several clusters and sites that had this name.
+    ///
+    /// A cluster that has started again, empty or from a snapshot, lacks the data of its predecessor. So the snapshots
+    /// of a deleted cluster never expire, nor the last ones before a restore or a force-detach.
+    ///
+    /// - Parameter snapshots: The snapshots with the cluster's name, the newest first.
+    public static func expired(_ snapshots: [EtcdSnapshot], of cluster: EdgeCluster) -> [EtcdSnapshot] {
+        let created = cluster.creationTimestamp ?? Timestamp(seconds: 0)
+        let own = snapshots.filter { ($0.creationTimestamp ?? created) >= created }
+        let current = own.first { $0.phase != .pending }?.siteID
+        let earlier = own.filter { $0.siteID != current && $0.phase != .pending }
+        var last: Set<String> = []
+        for series in Dictionary(grouping: earlier, by: { $0.siteID }).values {
+            last.formUnion(series.prefix(series.prefix { !$0.isRestorable }.count + 1).map(\.name))
+        }
+        return expired(own, under: cluster.backup).filter { !last.contains($0.name) }
+    }
+
+    /// - Parameter snapshots: The snapshots of one site, the newest first.
+    static func expired(_ snapshots: [EtcdSnapshot], under policy: BackupPolicy) -> [EtcdSnapshot] {
         expired(snapshots.filter { $0.trigger == .schedule }, keeping: policy.keep)
             + expired(snapshots.filter { $0.trigger == .update }, keeping: beforeUpdates)
     }
 
     private static func expired(_ snapshots: [EtcdSnapshot], keeping count: Int) -> [EtcdSnapshot] {
+        // A lost archive may return, such as with a disk that is mounted again, so its snapshot stays for as long.
+        let withLost: [EtcdSnapshot] = snapshots.filter { $0.isRestorable || $0.phase == .lost }
         let kept = Set(snapshots.filter(\.isRestorable).prefix(count).map(\.name))
-        let unstored: [EtcdSnapshot] = snapshots.prefix { !$0.isRestorable }.filter { !$0.isDeleting }
+            .union(withLost.prefix(count).map(\.name))
+        let unstored: [EtcdSnapshot] = snapshots.prefix { !$0.isRestorable }.filter {
+            !$0.isDeleting && !kept.contains($0.name)
+        }
         let displaced: [EtcdSnapshot] = snapshots.drop { !$0.isRestorable }.filter { !kept.contains($0.name) }
         return Array(unstored.dropFirst(attempts)) + displaced
     }

@@ -27,14 +27,26 @@ public struct FleetChecker: Sendable {
     public func clusters(named name: String?, in namespace: String?) async throws -> [CheckGroup] {
         let hosts = Dictionary(grouping: try await client.list(EdgeHost.self, namespace: namespace), by: \.namespace)
         let clusters = try await client.list(EdgeCluster.self, namespace: namespace)
-        let groups = clusters.filter { name == nil || $0.name == name }.map {
-            ClusterChecks(cluster: $0, hosts: hosts[$0.namespace] ?? [], now: now).group
+        let snapshots = Dictionary(grouping: try await client.list(EtcdSnapshot.self, namespace: namespace)) {
+            EdgeCluster.key(namespace: $0.namespace, name: $0.clusterName)
+        }
+        let groups = clusters.filter { name == nil || $0.name == name }.map { cluster in
+            var group = ClusterChecks(cluster: cluster, hosts: hosts[cluster.namespace] ?? [], now: now).group
+            group.checks += (snapshots[cluster.key] ?? []).compactMap(Self.problem(of:))
+            return group
         }
         guard let name else {
             return [CheckGroup(name: "clusters", checks: [FleetChecks.clusters(groups.count, in: namespace)])] + groups
         }
         guard !groups.isEmpty else { throw UserFacingError.noCluster(name, in: namespace ?? "") }
         return groups
+    }
+
+    private static func problem(of snapshot: EtcdSnapshot) -> CheckResult? {
+        guard snapshot.phase == .lost || snapshot.isRestorable && snapshot.caveat != nil else { return nil }
+        return .warning(
+            "snapshot \(snapshot.name) can be restored", "it is \(snapshot.whereabouts)",
+            hint: "take a new one: `corbel snapshot create \(snapshot.clusterName) -n \(snapshot.namespace)`")
     }
 
     /// Checks the hosts, profiles and packs that a new cluster needs.

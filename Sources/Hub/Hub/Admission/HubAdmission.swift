@@ -29,6 +29,7 @@ enum HubAdmission {
             HostNameAdmission(), ProviderAdmission(client: client), HostKeyAdmission(client: client),
             HostDeletionAdmission(client: client, time: time), ProjectAdmission(client: client),
             BackupPolicyAdmission(), unlessArriving(SnapshotAdmission(client: client)),
+            LastCopyAdmission(client: client),
             UnreadFieldAdmission(), EditAdmission(client: client),
             RestoredAdmission(client: client), MoveAdmission(authorizer: access.authorizer),
             ReportAdmission(client: client), HubFieldAdmission(authorizer: access.authorizer),

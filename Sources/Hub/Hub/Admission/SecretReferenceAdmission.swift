@@ -21,6 +21,8 @@ struct SecretReferenceAdmission: AdmissionPlugin {
         {
             names.append(name)
         }
+        // Whoever has the private key can open `status.snapshots.origin`.
+        if cluster.backup.recipient != old?.backup.recipient { names.append(ObjectName.origin(cluster.name)) }
         for name in names {
             try await authorizer.require(request.user, mayReadSecret: name, in: request.object.namespace)
         }

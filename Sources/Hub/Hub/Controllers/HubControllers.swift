@@ -15,6 +15,7 @@ import Planning
 import Registry
 import ResourceClient
 import Revisions
+import Snapshots
 import YAML
 
 /// Runs the hub's reconcilers and ``ForecastService`` under leader election. The reconcilers turn specs into revisions,
@@ -84,9 +85,16 @@ struct HubControllers: Sendable {
         return Reconcilers.hub(resolver: resolver, gate: gate, readYAML: Self.readYAML)
             + Reconcilers.bootstrap(term: term) + ProfileProtectionReconciler.all
             + [
-                HostSystemReconciler(), HostSiteReconciler(), SnapshotReconciler(generateKey: Self.snapshotKey),
+                HostSystemReconciler(), HostSiteReconciler(),
+                SnapshotReconciler(generateKey: Self.snapshotKey, sealOrigin: sealOrigin),
                 AlertReconciler(),
             ]
+    }
+
+    private func sealOrigin(of cluster: EdgeCluster, stored: Secret?, for recipient: String) -> String? {
+        var origin = ClusterOrigin(of: cluster) { _ in stored }
+        origin.record(fingerprintKey: resolver.fingerprintKey(of: cluster.namespace), [Unstructured(cluster)])
+        return AgeRecipient(recipient).flatMap { try? SavedCluster.seal(origin: origin.secret, for: $0) }
     }
 
     private static func snapshotKey() -> (identity: String, recipient: String) {

@@ -7,7 +7,7 @@ import Profiles
 /// could not be changed. Their deletion is accepted, and completes once no cluster needs them, so that tools can
 /// delete a set of objects in any order.
 ///
-/// Secrets are not protected, because tools replace them by deleting and recreating them.
+/// Users' Secrets are not protected, because tools replace them by deleting and recreating them.
 struct ProfileProtectionReconciler: Reconciler {
     static let all: [any Reconciler] = [ClusterProfile.groupKind, Pack.groupKind].map { Self(primary: $0) }
 

@@ -90,6 +90,12 @@ struct SnapshotHandler: RequestHandler {
         _ reported: EtcdSnapshot, over stored: EtcdSnapshot?, of cluster: EdgeCluster
     ) async throws -> EtcdSnapshot {
         var wanted = try reported.accepted(over: stored, of: cluster)
+        if wanted.images.isEmpty, let name = wanted.clusterRevision,
+            ObjectName.cluster(ofRevision: name) == cluster.name,
+            let revision = try await client.find(ClusterRevision.self, namespace: cluster.namespace, name: name)
+        {
+            wanted.recordImages(of: revision)
+        }
         if stored == nil {
             let status = wanted.status
             wanted = try await client.create(wanted, by: Self.manager)
@@ -142,6 +148,7 @@ extension EtcdSnapshot {
             accepted.reason = self.reason
         }
         accepted.status = status
+        accepted.images = stored?.images ?? []
         accepted.phase = self.blob == nil ? .pending : self.bucket == nil ? .taken : .stored
         // The failure of an upload stays visible during the next attempt.
         if accepted.phase == .taken, stored?.phase == .taken { accepted.failure = self.failure ?? stored?.failure }

@@ -59,6 +59,7 @@ struct BackupsTab {
 
     private static func badge(of snapshot: EtcdSnapshot) -> HTML {
         if snapshot.isDeleting { return .badge("Deleting", .neutral) }
+        if snapshot.phase == .lost { return .badge("Lost", .warning) }
         if snapshot.failure != nil { return .badge("Failing", .warning) }
         return .badge(snapshot.phase.rawValue, snapshot.isRestorable ? .success : .progress)
     }
@@ -68,7 +69,9 @@ struct BackupsTab {
         let path = ConsolePath.cluster(cluster, page: "backups", snapshot.name)
         let restore = ConsolePath.cluster(cluster, page: "restore") + "?snapshot=\(snapshot.name)"
         return HTML.row {
-            if mayRestore, snapshot.phase != .pending { HTML.button("Restore", link: restore, style: .small) }
+            if mayRestore, [.taken, .stored].contains(snapshot.phase) {
+                HTML.button("Restore", link: restore, style: .small)
+            }
             if snapshot.isRestorable, snapshot.bucket == nil {
                 HTML.button("Download", link: path + "/download", style: .small)
             }

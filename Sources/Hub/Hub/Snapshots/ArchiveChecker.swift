@@ -1,0 +1,40 @@
+import ContentStore
+import CorbelAPI
+import Effects
+import Logging
+import OCI
+import ResourceClient
+import Snapshots
+
+/// Sets the phase of an EtcdSnapshot to `Lost` while the hub's registry lacks its archive.
+struct ArchiveChecker: Sendable {
+    let registry: any ContentSource
+    let client: any ResourceClient
+    let logger: Logger
+
+    /// Runs until it is cancelled.
+    func run(time: any TimeSource) async throws {
+        try await runPeriodically(to: "check archives", every: .seconds(300), time: time, logger: logger, checkAll)
+    }
+
+    func checkAll() async throws {
+        try await client.forEachObject(of: EtcdSnapshot.groupKind, namespace: nil) { object in
+            do {
+                try await check(EtcdSnapshot(object))
+            } catch {
+                try Task.checkCancellation()
+                logger.warning("cannot check an archive", metadata: ["snapshot": "\(object.key)", "error": "\(error)"])
+            }
+        }
+    }
+
+    private func check(_ snapshot: EtcdSnapshot) async throws {
+        guard [.stored, .lost].contains(snapshot.phase), snapshot.bucket == nil, let blob = snapshot.blob else {
+            return
+        }
+        let size = try await registry.size(ofBlob: blob.digest, in: .content(of: snapshot.namespace))
+        var checked = snapshot
+        checked.phase = size == blob.size ? .stored : .lost
+        if checked != snapshot { _ = try await client.updateStatus(checked, by: "snapshots") }
+    }
+}
