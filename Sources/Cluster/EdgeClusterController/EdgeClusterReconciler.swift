@@ -179,6 +179,15 @@ public struct EdgeClusterReconciler: Reconciler {
     private func hasFirstRevision(
         _ cluster: EdgeCluster, in snapshot: Snapshot, status: inout EdgeClusterStatus, decision: inout Decision
     ) -> Bool {
+        if cluster.awaitsRestore {
+            status.wait(
+                Wait(
+                    .restoreBlocked, "the cluster was created from a snapshot, and waits for its restore",
+                    on: cluster.key,
+                    unblockedBy: "`corbel cluster restore \(cluster.name) -n \(cluster.namespace)` has started it; "
+                        + "without the annotation \(Annotation.awaitsRestore), it starts empty"))
+            return false
+        }
         guard let point = cluster.pendingRestore,
             snapshot[ClusterRevision.key(namespace: cluster.namespace, name: point.firstRevision)] == nil
         else { return true }

@@ -10,12 +10,11 @@ enum ProvisionedHosts {
         guard cluster.infrastructure != nil, !cluster.isMoving else { return [] }
         let isGone = cluster.isDeleting && !cluster.finalizers.contains(Finalizer.instances)
         let records = isGone ? [] : cluster.instances
-        let restoring = isGone ? nil : cluster.pendingRestore?.hostName
         var decision = Decision()
         for host in snapshot.list(EdgeHost.self, namespace: cluster.namespace, with: .cluster, cluster.name) {
             guard let instance = host.annotation(Annotation.instance) else { continue }
             let record = records.first { $0.host == host.name }
-            if record?.name != instance, record != nil || host.name != restoring { decision.delete(host) }
+            if record?.name != instance { decision.delete(host) }
         }
         let reserved = Set(cluster.provisionedHosts)
         for record in records where record.publicKeyDigest != nil && reserved.contains(record.host) {

@@ -53,11 +53,6 @@ public struct Provisioner: Sendable {
         var objects = try await client.objects(
             of: kinds, ListOptions(namespace: cluster.namespace, ofCluster: cluster.name))
         if side == .site { objects += try await client.objects(of: [Node.groupKind], ListOptions()) }
-        if let name = cluster.pendingRestore?.hostName,
-            let host = try await client.find(EdgeHost.key(namespace: cluster.namespace, name: name))
-        {
-            objects.append(host)
-        }
         // A change of the owner or a restore calls for other reads, so the pass ends without its EdgeCluster.
         let current = try await client.find(EdgeCluster.self, namespace: cluster.namespace, name: cluster.name)
         guard let current, current.uid == cluster.uid, current.epoch == cluster.epoch else { return [] }

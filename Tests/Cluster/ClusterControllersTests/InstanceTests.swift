@@ -128,4 +128,24 @@ struct InstanceTests {
         #expect(wait?.message == "cannot create vm: no processors")
         #expect(wait?.unblockedBy.hasPrefix("the quota is raised") == true)
     }
+
+    @Test("After a restore, a Machine adopts its host's instance, and no instance from before is deleted")
+    func keepsInstancesOfRestore() throws {
+        var cluster = try #require(site(nodes: 0, []).edgeCluster)
+        let records = ["w0", "w1", "w2"].map {
+            InstanceRecord(json: ["host": .string($0), "name": .string("vm-\($0)"), "publicKeyDigest": "key"])
+        }
+        cluster.restoredFrom = RestorePoint { $0.instances = records }
+        var new = machine(.requested)
+        new.annotations[Annotation.instance] = nil
+        let found = ["vm-w0", "vm-w1", "stray"].map { Instance(id: $0, name: $0, power: .on) }
+        var controller = InstanceController(at: .site)
+        let scope = site(nodes: 0, [cluster.json, new.json])
+        let plan = controller.plan(scope, secret, found: .success(found), now: now, uptime: .zero)
+        #expect(plan.calls == [.delete(found[2])])
+        #expect(updated(plan.mutations)?.annotation(Annotation.instance) == "vm-w0")
+        var reported: [InstanceRecord] = []
+        for case .updateStatus(let object) in plan.mutations { reported += EdgeCluster(object).instances }
+        #expect(reported == Array(records.prefix(2)))
+    }
 }

@@ -3,6 +3,7 @@ import ControlLoop
 import ControllerTestSupport
 import CorbelAPI
 import HubSync
+import Revisions
 import Testing
 
 @Suite("Restoring a cluster from a snapshot")
@@ -142,5 +143,31 @@ struct ClusterRestoreTests {
         #expect(world.isPivoted && world.edgeCluster.epoch == epoch && world.edgeCluster.pendingReset.isEmpty)
         let host = try #require(world.hub.get(EdgeHost.self, "a"))
         #expect(host.restoreRequest == nil && host.restorePreparation == nil)
+    }
+
+    @Test("A cluster that was created from a snapshot starts only by its restore, after the snapshot's epoch")
+    func restoresImportedCluster() throws {
+        let former = TestWorld.running()
+        let source = try #require(former.hub.get(ClusterRevision.self, former.edgeCluster.currentRevision ?? ""))
+        let point = RestorePoint {
+            $0.revision = source.name
+            $0.epoch = 7
+        }
+        var world = TestWorld(controlPlane: ["a", "b", "c"])
+        world.edit { $0.annotations[Annotation.awaitsRestore] = "" }
+        world.hub.put(source.copy(startingAt: point))
+        var snapshot = EtcdSnapshot(namespace: "site", name: "edge.one")
+        snapshot.clusterName = "edge"
+        snapshot.phase = .stored
+        snapshot.clusterRevision = point.firstRevision
+        world.hub.put(snapshot)
+        world.run(rounds: 5)
+        #expect(world.hub.get(Cluster.self, "edge") == nil)
+        try request(on: "a", &world)
+        report(.prepared, from: "a", &world)
+        world.run(rounds: 120) { phase($0) == .completed }
+        #expect(phase(world) == .completed, "\(world.waitReasons)")
+        #expect(world.edgeCluster.restoredFrom?.epoch == 8 && world.hub.snapshot.list(ClusterUpdate.self).isEmpty)
+        #expect(world.edgeCluster.annotation(Annotation.awaitsRestore) == nil)
     }
 }

@@ -72,10 +72,10 @@ import Testing
         }
     }
 
-    @Test("The plan names the virtual machines that are deleted")
-    func warnsOfDeletedMachines() throws {
+    @Test("The plan names the virtual machines that are kept")
+    func namesKeptMachines() throws {
         let text = try plan(RestoreOptions(lostHosts: ["a"]), machines: ["a", "b", "c"]).text
-        #expect(text.contains("are deleted, with the volumes on their disks: a, b."))
+        #expect(text.contains("keep their disks, if they still exist: a, b, c."))
     }
 
     @Test("The plan warns of an earlier cluster's snapshot", arguments: [("stored", true), ("on-c", false)])

@@ -69,7 +69,7 @@ struct ClusterInitialization {
     private var choice: ControlPlanePlan.Step {
         let hosts = membership.hosts
         if let unwanted { return .remove(unwanted.machine) }
-        if let point = scope.edgeCluster?.pendingRestore { return restoring(on: point.hostName) }
+        if let point = scope.edgeCluster?.pendingRestore { return restoring(from: point) }
         let inOrder = hosts.compactMap { host in candidates.first { $0.host == host } }
         let expectsOrphans = orphansExpectedSince != nil
         if expectsOrphans, let host = scope.edgeCluster?.awaitingReset.min() { return .wait(resetWait(host)) }
@@ -85,8 +85,15 @@ struct ClusterInitialization {
         return .wait(inOrder.isEmpty ? noHosts : responseWait(of: inOrder))
     }
 
-    private func restoring(on host: String) -> ControlPlanePlan.Step {
+    private func restoring(from point: RestorePoint) -> ControlPlanePlan.Step {
+        let host = point.hostName
         let candidate = candidates.first { $0.host == host }
+        if candidate != nil, point.awaitsPreparation {
+            let wait = Wait(
+                .preparingRestore, "the new machine \(host) has not prepared the snapshot yet", on: controlPlane.key,
+                unblockedBy: "it has; or, if the restore \(point.restoreName) has failed, another takes its place")
+            return .wait(wait, requeueAfter: .seconds(5))
+        }
         if let candidate, candidate.canStartJoining, let machine = candidate.hostMachine { return .admit(machine) }
         if membership.hosts.contains(host), scope.isFree(host) { return .create(host: host, .initialize) }
         return .wait(

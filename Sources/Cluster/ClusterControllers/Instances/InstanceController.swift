@@ -10,7 +10,7 @@ public import CorbelAPI
 ///     `created`, its Node is not ready    missing             `lost`, and its pool replaces the Machine
 ///     deleted, its HostMachine is gone    exists              delete it
 ///     deleted, its HostMachine is gone    missing             `deleted`
-///     none                                exists              delete it
+///     none                                exists              delete it, unless it is from before a restore
 ///
 /// A pass lists the instances, then reads the objects without a cache, and the EdgeCluster last. A name is stored
 /// before its instance is requested, so an instance that no Machine names is then certain to be unwanted.

@@ -36,17 +36,18 @@ struct InstancePass {
     func isReleased(_ machine: Machine) -> Bool { machine.isDeleting && scope.hostMachine(of: machine) == nil }
 
     var unwanted: [Instance] {
-        let wanted = Set(machines.filter { !isReleased($0) }.compactMap(\.instanceName))
-        let restoring = restoringHost?.annotation(Annotation.instance)
-        return instances.filter { !wanted.contains($0.name) && $0.name != restoring }.sorted { $0.name < $1.name }
+        let wanted = Set(machines.filter { !isReleased($0) }.compactMap(\.instanceName) + kept.map { $0.name })
+        return instances.filter { !wanted.contains($0.name) }.sorted { $0.name < $1.name }
     }
 
-    /// The host that has prepared a snapshot, until the first Machine of the restored cluster has its instance.
-    private var restoringHost: EdgeHost? {
-        guard let point = cluster.pendingRestore, let host: EdgeHost = scope.find(point.hostName),
-            let name = host.annotation(Annotation.instance), power(of: name) != nil
-        else { return nil }
-        return machines.contains { $0.instanceName == name } ? nil : host
+    /// The instances from before a restore that still exist, until a Machine has adopted them. Their disks may have the
+    /// only copy of a volume.
+    private var kept: [InstanceRecord] {
+        guard let records = cluster.restoredFrom?.instances else { return [] }
+        let listed: [String] = instances.filter { $0.power != .deleting }.map { $0.name }
+        let existing = Set(failure == nil ? listed : cluster.instances.map { $0.name })
+        let unadopted = existing.subtracting(machines.compactMap(\.instanceName))
+        return records.filter { unadopted.contains($0.name) }
     }
 
     // MARK: Steps
@@ -63,9 +64,8 @@ struct InstancePass {
     }
 
     func assignInstance(to machine: inout Machine) {
-        let adopted = cluster.pendingRestore?.hostName == machine.hostName ? restoringHost : nil
-        let name = adopted?.annotation(Annotation.instance) ?? secret.newName(for: machine)
-        machine.annotations[Annotation.instance] = name
+        let adopted = kept.first { $0.host == machine.hostName }
+        machine.annotations[Annotation.instance] = adopted?.name ?? secret.newName(for: machine)
         machine.annotations[Annotation.hostKey] = adopted?.publicKeyDigest
     }
 
@@ -145,6 +145,8 @@ struct InstancePass {
                 record.publicKeyDigest = machine.hostKey
                 return record
             }
+            let hosts = Set(status.instances.map { $0.host })
+            status.instances += kept.filter { !hosts.contains($0.host) }
         }
         decision.updateStatus(status, from: cluster)
     }

@@ -52,14 +52,24 @@ struct ForceDetach {
 
     /// The cluster without its site, and with all hosts pending a reset. Both change in one write.
     private var detached: EdgeCluster {
-        var changed = cluster.withoutSite(epoch: max(cluster.epoch, cluster.pivot?.epoch ?? 0) + 1)
+        var changed = cluster.withoutSite(epoch: max(cluster.epoch, cluster.pivot?.epoch ?? 0, importedEpoch) + 1)
         changed.pendingReset = hosts
         changed.resetCompleted = cluster.resetCompleted.filter { !hosts.contains($0) }
         if var point {
             point.epoch = changed.epoch
+            // A machine that has never registered has no data.
+            point.instances = cluster.instances.filter { $0.publicKeyDigest != nil }
+            if !point.instances.isEmpty { changed.instances = point.instances }
             changed.restoredFrom = point
         }
         return changed
+    }
+
+    /// A revision that was imported with a snapshot has the epoch of a former cluster, which the restore has to pass.
+    private var importedEpoch: Int {
+        guard point != nil else { return 0 }
+        return scope.snapshot.list(ClusterRevision.self, namespace: cluster.namespace, with: .cluster, cluster.name)
+            .map { $0.epoch }.max() ?? 0
     }
 
     /// All hosts that the cluster has claimed: the site may have admitted any of them since its last report.

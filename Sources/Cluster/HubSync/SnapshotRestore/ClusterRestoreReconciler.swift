@@ -8,6 +8,7 @@ public import CorbelAPI
 ///     not final      the hub was restored, the cluster is deleted,  Failed
 ///                    or a later restore has taken over
 ///     Preparing      a rule is violated, or the key is missing      wait
+///     Preparing      the provider has to create the first host      Resetting; the host prepares once it exists
 ///     Preparing      -                                              `status.request`, which the first host receives
 ///     Preparing      the host has failed                            Failed
 ///     Preparing      the host has prepared                          Resetting: the restore can no longer be deleted

@@ -20,13 +20,25 @@ struct RestoreProgress {
         if let failure { return end(.failed, failure, &decision) }
         if restore.phase == .preparing { return prepare(&decision) }
         guard let point = cluster.restoredFrom, point.id == restore.uid else { return takeOver(&decision) }
+        if cluster.annotation(Annotation.awaitsRestore) != nil {
+            var started = cluster
+            started.annotations[Annotation.awaitsRestore] = nil
+            decision.update(started, from: cluster)
+            return
+        }
         // Hosts that have been reset no longer run the former cluster, and need no fencing.
         let added = cluster.awaitingReset.intersection(restore.lostHosts).subtracting(point.lostHosts)
-        if !added.isEmpty {
-            var changed = cluster
-            changed.restoredFrom?.lostHosts = (point.lostHosts + added).sorted()
-            decision.updateStatus(changed, from: cluster)
+        var changed = cluster
+        if !added.isEmpty { changed.restoredFrom?.lostHosts = (point.lostHosts + added).sorted() }
+        if point.awaitsPreparation, let report = (scope.find(restore.hostName) as EdgeHost?)?.restorePreparation,
+            report.id == restore.uid
+        {
+            guard report.phase != .failed else {
+                return end(.failed, "\(restore.hostName) cannot restore the snapshot: \(report.message)", &decision)
+            }
+            changed.restoredFrom?.awaitsPreparation = report.phase != .prepared
         }
+        decision.updateStatus(changed, from: cluster)
         follow(&decision)
     }
 
@@ -57,13 +69,19 @@ struct RestoreProgress {
             let problem = "there is no Secret \(restore.keySecretName) with the entry \(SnapshotKeyEntry.identity)"
             return block(problem, until: "it exists, with the snapshot's private key", &decision)
         }
+        var next = restore
+        next.request = request(for: revision)
+        if needsMachine {
+            next.phase = .resetting
+            next.point = point(of: snapshot, revision)
+            next.point?.awaitsPreparation = true
+            return write(next, waiting: nil, &decision)
+        }
         guard let host: EdgeHost = scope.find(restore.hostName), host.consumerCluster == cluster.name, !host.isRevoked
         else {
             let problem = "the cluster has not claimed \(restore.hostName), or it is revoked"
             return block(problem, until: "the host is registered, approved and free", &decision)
         }
-        var next = restore
-        next.request = request(for: revision)
         let report = host.restorePreparation.flatMap { $0.id == restore.uid ? $0 : nil }
         switch report?.phase {
         case .failed?:
@@ -75,6 +93,13 @@ struct RestoreProgress {
             write(next, waiting: nil, &decision)
         case .preparing?, nil: write(next, waiting: preparationWait(of: host, report), &decision)
         }
+    }
+
+    /// Whether no machine of the control plane is left. The hub creates one only for a cluster that it owns, so it
+    /// takes the cluster back before the snapshot is tested.
+    private var needsMachine: Bool {
+        guard let pool = cluster.controlPlanePool, pool.isProvisioned else { return false }
+        return pool.activeHosts.allSatisfy { restore.lostHosts.contains($0) || (scope.find($0) as EdgeHost?) == nil }
     }
 
     private func request(for revision: ClusterRevision) -> RestoreRequest {

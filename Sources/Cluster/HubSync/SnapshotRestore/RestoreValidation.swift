@@ -36,12 +36,13 @@ public enum RestoreValidation {
             return "must be an EtcdSnapshot of \(restore.clusterName); `corbel snapshot list` shows them"
         }
         if snapshot.phase == .pending { return "the snapshot has not been taken yet" }
+        if snapshot.phase == .lost { return "the hub has lost the archive; pass a copy of it with --from" }
         guard snapshot.isRestorable(on: restore.hostName) else {
             return "the snapshot is only on \(snapshot.takenBy ?? "its host"), so the cluster has to start there"
         }
         guard revision?.clusterName != restore.clusterName else { return nil }
         return "the hub does not have the snapshot's ClusterRevision \(snapshot.clusterRevision ?? ""); choose "
-            + "another snapshot"
+            + "another snapshot, or, if it is of an earlier cluster with this name, delete this cluster first"
     }
 
     private static func problem(ofHostOf restore: ClusterRestore, in cluster: EdgeCluster) -> String? {
@@ -49,7 +50,12 @@ public enum RestoreValidation {
         guard active.contains(restore.hostName) else {
             return "must be an active host of the control plane: \(active.joined(separator: ", "))"
         }
-        if restore.lostHosts.contains(restore.hostName) { return "must not be in spec.lostHosts" }
+        let isReplaced =
+            cluster.controlPlanePool?.isProvisioned == true
+            && cluster.instances.allSatisfy {
+                !active.contains($0.host) || $0.publicKeyDigest == nil || restore.lostHosts.contains($0.host)
+            }
+        if restore.lostHosts.contains(restore.hostName), !isReplaced { return "must not be in spec.lostHosts" }
         return cluster.hostsInMaintenance[restore.hostName] == nil ? nil : "the host must not be in maintenance"
     }
 }

@@ -12,6 +12,9 @@ struct RestoreHosts {
     private let hosts: [EdgeHost]
     /// The active hosts of the control plane.
     private let active: [String]
+    /// Whether a provider creates the hosts of the control plane.
+    private let isProvisioned: Bool
+    private let known: [String]
 
     /// - Parameter known: The hosts that an unfinished restore has declared lost.
     /// - Throws: `UserFacingError` if a host is unknown, is not free, or is unreachable and not declared lost.
@@ -20,7 +23,7 @@ struct RestoreHosts {
         let named = Set(cluster.pools.flatMap { $0.hosts + $0.spares })
         // A repeated command finds its replacements in the pools.
         let replacements = options.replacements.filter { named.contains($0.key) || !named.contains($0.value) }
-        for name in options.lostHosts where !claimed.contains(where: { $0.name == name }) {
+        for name in options.lostHosts where !known.contains(name) && !claimed.contains(where: { $0.name == name }) {
             let names = claimed.map(\.name).joined(separator: ", ")
             throw UserFacingError("\(name) is not a host of \(cluster.name)", hint: "its hosts are \(names)")
         }
@@ -49,6 +52,8 @@ struct RestoreHosts {
         var changed = cluster
         changed.pools = pools
         active = changed.controlPlanePool?.activeHosts ?? []
+        isProvisioned = cluster.controlPlanePool?.isProvisioned == true
+        self.known = known
         reset = claimed.map(\.name).filter { !lost.contains($0) }.sorted()
     }
 
@@ -68,6 +73,9 @@ struct RestoreHosts {
         let usable = active.filter { name in
             !lost.contains(name) && hosts.contains { $0.name == name && [.ready, .inUse].contains($0.state) }
         }
+        // A new machine gets the name of a lost one.
+        if isProvisioned, let preferred, known.contains(preferred) { return [preferred] }
+        if isProvisioned, usable.isEmpty { return Array(active.prefix(1)) }
         guard !usable.isEmpty else {
             throw UserFacingError(
                 "no host of the control plane is left to start the cluster on",

@@ -1,4 +1,5 @@
 import APIMachinery
+import ClusterControllers
 public import CorbelAPI
 
 extension RestorePlan {
@@ -20,6 +21,7 @@ extension RestorePlan {
             "The cluster comes back with the revision \(snapshot.clusterRevision ?? "") (Kubernetes "
                 + "\(snapshot.kubernetesVersion ?? "")), and with the snapshot's CA, whose credentials stay valid.",
         ]
+        if cluster.awaitsRestore { return lines }
         if let created = cluster.creationTimestamp, (snapshot.creationTimestamp ?? snapshot.time) < created {
             lines.append("The snapshot is of an earlier cluster with this name. Its CA replaces the current one.")
         }
@@ -29,13 +31,21 @@ extension RestorePlan {
 
     private var hostConsequences: [String] {
         var lines = ["\(firstHost) first tests the snapshot. Until that has succeeded, the restore can be cancelled."]
+        if cluster.provisionedHosts.contains(firstHost), !resetHosts.contains(firstHost) {
+            lines = [
+                "No machine of the control plane is left, so the restore cannot be cancelled. The provider creates "
+                    + "\(firstHost) again, once it no longer has the former machine."
+            ]
+        }
         if !resetHosts.isEmpty {
             lines.append("Then all workloads stop, and these hosts are reset: \(resetHosts.joined(separator: ", ")).")
         }
         lines.append("The cluster starts on \(firstHost). Volumes keep their current data, and are not rolled back.")
-        let machines = cluster.instances.map { $0.host }.filter { $0 != firstHost }.joined(separator: ", ")
-        if !machines.isEmpty {
-            lines.append("But these virtual machines are deleted, with the volumes on their disks: \(machines).")
+        if !cluster.instances.isEmpty {
+            let machines = cluster.instances.map { $0.host }.joined(separator: ", ")
+            lines.append(
+                "These virtual machines keep their disks, if they still exist: \(machines). Any that the site has "
+                    + "created without reporting them to the hub are deleted.")
         }
         return lines + absences
     }

@@ -59,7 +59,7 @@ public struct RestorePlan: Sendable {
         let reason =
             found.phase == .taken && !found.isDeleting
             ? "is only on \(found.takenBy ?? "its host"), where the cluster cannot start"
-            : "has not been taken yet, or is being deleted"
+            : "cannot be restored: it is \(found.whereabouts)"
         return UserFacingError("the snapshot \(name) \(reason)", hint: list)
     }
 

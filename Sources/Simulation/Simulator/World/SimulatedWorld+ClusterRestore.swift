@@ -23,6 +23,8 @@ extension SimulatedWorld {
         restore.clusterName = cluster.name
         restore.snapshotName = name
         restore.hostName = host
+        let existing = Set(provider.instances.map(\.name))
+        restore.lostHosts = cluster.instances.filter { !existing.contains($0.name) }.map { $0.host }
         restore.keySecret = name
         hub.put(restore, now: now)
     }
