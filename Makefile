@@ -76,6 +76,7 @@ qualify: install-roots ## every suite on one commit, with a report; takes ONLY=N
 NEEDS.libvirt := libvirt machines
 NEEDS.vm-worker := machines
 NEEDS.snapshots := s3
+NEEDS.disaster := s3
 NEEDS.terraform := tofu
 $(foreach name,local-ui local-cluster local-operations appliance,$(eval NEEDS.$(name) := browser))
 NEEDS := scenarios $(foreach name,$(SCENARIO),$(NEEDS.$(name)))

@@ -56,7 +56,7 @@ def run(test: Scenario):
     expect_pod_starts(test, "previous", pinned[FIRST_VERSION], spare)
 
 
-def create_bundles(directory: Path) -> dict[str, str]:
+def create_bundles(directory: Path, versions=(FIRST_VERSION, NEXT_VERSION), size=LAYER_BYTES) -> dict[str, str]:
     """Writes a bundle of each version at a hub of its own, as a site with internet access would.
 
     Returns the names of the images by their digests, for each version."""
@@ -70,8 +70,8 @@ def create_bundles(directory: Path) -> dict[str, str]:
         hub.publish(systems.kubernetes())
         hub.corbel("apply", "-f", PACKS / "bridge.yaml")
         push_image(hub, directory, containers.bridge_image())
-        for version in [FIRST_VERSION, NEXT_VERSION]:
-            digest = push_image(hub, directory, containers.idle_image(f"{IMAGE}:{version}", LAYER_BYTES))
+        for version in versions:
+            digest = push_image(hub, directory, containers.idle_image(f"{IMAGE}:{version}", size))
             pinned[version] = f"{IMAGE}@{digest}"
             chart = shutil.copytree(CHART, directory / version / CHART.name)
             (chart / "Chart.yaml").write_text((CHART / "Chart.yaml").read_text().replace(FIRST_VERSION, version))

@@ -19,6 +19,11 @@ ON_REQUEST = True
 SNAPSHOTS = f"{CORBEL_API}/etcdsnapshots"
 BUCKET = f"http://{HUB_ADDRESS}:8333/backups"
 KEY, SECRET = "corbel", "a/secret+key"
+S3 = {"url": f"{BUCKET}/edge", "credentialsFrom": {"name": "bucket"}}
+CREDENTIALS = {
+    "apiVersion": "v1", "kind": "Secret", "metadata": {"name": "bucket", "namespace": "default"},
+    "stringData": {"AWS_ACCESS_KEY_ID": KEY, "AWS_SECRET_ACCESS_KEY": SECRET},
+}
 CURL = ["curl", "--fail", "-s", "--max-time", "20", "--aws-sigv4", "aws:amz:us-east-1:s3", "-u", f"{KEY}:{SECRET}",
         "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD"]
 
@@ -53,15 +58,8 @@ def use_bucket(test: Scenario, hosts):
     lab = test.lab
     own_key = lab.directory / "own.agekey"
     run_program("age-keygen", "-o", own_key)
-    backup = {
-        "recipient": run_program("age-keygen", "-y", own_key).strip(),
-        "s3": {"url": f"{BUCKET}/edge", "credentialsFrom": {"name": "bucket"}},
-    }
-    credentials = {
-        "apiVersion": "v1", "kind": "Secret", "metadata": {"name": "bucket", "namespace": "default"},
-        "stringData": {"AWS_ACCESS_KEY_ID": KEY, "AWS_SECRET_ACCESS_KEY": SECRET},
-    }
-    lab.hub.apply(credentials, edge_cluster([control_plane(hosts)], backup=backup))
+    backup = {"recipient": run_program("age-keygen", "-y", own_key).strip(), "s3": S3}
+    lab.hub.apply(CREDENTIALS, edge_cluster([control_plane(hosts)], backup=backup))
     remote = f"{CLUSTER}.remote"
     lab.hub.corbel("snapshot", "create", CLUSTER, "--name", "remote", "--timeout", "3m")
     test.check("a snapshot goes to the bucket", f"edge/default/{remote}/" in listing(), listing())
@@ -69,7 +67,7 @@ def use_bucket(test: Scenario, hosts):
     for each in [remote, f"{CLUSTER}.first"]:
         lab.hub.corbel("snapshot", "delete", each, "--yes", "--timeout", "2m")
         test.check(f"deleting {each} removes it from the site", each not in states(lab.site), states(lab.site))
-    test.check("and from the bucket", ".tar.age" not in listing(), listing())
+    test.check("and from the bucket", ".tar.gz.age" not in listing(), listing())
     test.say("\n" + lab.hub.corbel("snapshot", "list", CLUSTER))
 
 
@@ -98,10 +96,10 @@ def hub_key(test: Scenario):
 
 
 def check_archive(test: Scenario, snapshot: str, key):
-    archive, plain = (test.lab.directory / f"{snapshot}.{suffix}" for suffix in ["tar.age", "tar"])
+    archive, plain = (test.lab.directory / f"{snapshot}.{suffix}" for suffix in ["tar.gz.age", "tar.gz"])
     test.lab.hub.corbel("snapshot", "download", snapshot, "--to", archive)
     run_program("age", "--decrypt", "--identity", key, "--output", plain, archive)
-    members = run_program("tar", "tf", plain).split()
+    members = run_program("tar", "tzf", plain).split()
     wanted = {"metadata.json", "etcd.db", "pki/ca.key", "pki/sa.key", "pki/etcd/ca.key", "pki/corbel-encryption.json"}
     test.check(f"age and tar open {snapshot}", wanted <= set(members), members)
     plain.unlink()

@@ -2,9 +2,11 @@ import ArgumentParser
 import CorbelAPI
 import Effects
 import KubeClient
+import PKI
 import Planning
 import Reports
 import ResourceClient
+import Snapshots
 
 /// `corbel cluster`.
 struct ClusterCommand: ParsableCommand {
@@ -26,10 +28,14 @@ struct ClusterCommand: ParsableCommand {
                 The restore continues without the command. To follow it again, or to declare further hosts lost, \
                 repeat the command while the restore is unfinished.
 
+                If the hub does not have the cluster, the command first creates it from the snapshot. For that, you \
+                have to be an administrator, and the hub needs the cluster's profiles, packs and images.
+
                   corbel cluster restore site --dry-run
                   corbel cluster restore site --snapshot site.before-migration
                   corbel cluster restore site --lost host-2,host-3
                   corbel cluster restore site --replace host-1=new-1 --key snapshots.key
+                  corbel cluster restore site --from https://s3.example.com/backups --key snapshots.key
                 """)
 
         @OptionGroup var options: GlobalOptions
@@ -42,7 +48,14 @@ struct ClusterCommand: ParsableCommand {
         var snapshot: String?
 
         @Option(
-            help: ArgumentHelp("The private key, if the cluster has its own spec.backup.recipient.", valueName: "file"),
+            help: ArgumentHelp(
+                "An archive that the hub does not have, or the URL in the cluster's spec.backup.s3. A bucket is read "
+                    + "with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and AWS_CA_BUNDLE from the "
+                    + "environment.", valueName: "file|url"), completion: .file())
+        var from: String?
+
+        @Option(
+            help: ArgumentHelp("The snapshot's private key, if the hub does not have it.", valueName: "file"),
             completion: .file())
         var key: String?
 
@@ -77,15 +90,26 @@ struct ClusterCommand: ParsableCommand {
         }
 
         func run(in context: CommandContext) async throws -> Int32 {
-            let identity = try await identity(context)
+            let ownKey = try await identity(context)
             try await context.connected(options) { connection in
                 let (client, namespace) = (connection.client, connection.namespace)
-                guard let cluster = try await client.find(EdgeCluster.self, namespace: namespace, name: name) else {
-                    throw UserFacingError.noCluster(name, in: namespace)
+                var (choices, identity, isConfirmed) = (try choices(), ownKey, false)
+                let finder = ArchiveFinder(cluster: name, connection: connection, context: context)
+                if let archives = try await finder.archivesToImport(from: from) {
+                    let key = try await finder.identity(ownKey)
+                    let plan = try await finder.importer.plan(choices, from: archives, identity: key)
+                    if dryRun { return context.terminal.writeResult(options.output.render(plan.json, text: plan.text)) }
+                    try await confirm(plan.text, context)
+                    try await finder.importer.run(plan)
+                    (choices.snapshot, identity, isConfirmed) = (
+                        plan.snapshot.name, key.secretText, plan.definesCluster
+                    )
+                    if plan.definesCluster { choices.lostHosts.removeAll { !plan.hostNames.contains($0) } }
                 }
-                let plan = try await RestorePlan.read(choices(), for: cluster, with: client, now: context.time.now)
+                let cluster = EdgeCluster(try await client.get(EdgeCluster.key(namespace: namespace, name: name)))
+                let plan = try await RestorePlan.read(choices, for: cluster, with: client, now: context.time.now)
                 if dryRun { return context.terminal.writeResult(options.output.render(plan.json, text: plan.text)) }
-                try await confirm(plan, context)
+                if !isConfirmed { try await confirm(plan.text, context) }
                 var restore = try await plan.start(identity: identity, with: client)
                 if !waiting.doesNotWait { restore = try await wait(for: restore, client, context) }
                 let text =
@@ -108,8 +132,8 @@ struct ClusterCommand: ParsableCommand {
             return identity
         }
 
-        private func confirm(_ plan: RestorePlan, _ context: CommandContext) async throws {
-            for line in plan.text.split(separator: "\n") { context.progress.event(String(line)) }
+        private func confirm(_ plan: String, _ context: CommandContext) async throws {
+            for line in plan.split(separator: "\n") { context.progress.event(String(line)) }
             guard !yes else { return }
             // Somebody who sends the plan to a file or a pager does not expect the cluster to be reset.
             guard context.terminal.isInteractive else {

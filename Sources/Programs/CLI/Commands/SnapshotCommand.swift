@@ -3,7 +3,6 @@ import ArgumentParser
 import CorbelAPI
 import Effects
 import KubeClient
-import Networking
 import Planning
 import RegistryClient
 import Reports
@@ -124,8 +123,8 @@ struct SnapshotCommand: ParsableCommand {
                 An interrupted download resumes. For a snapshot in a bucket, you need to be able to read the \
                 bucket's Secret, and to reach the bucket.
 
-                  corbel snapshot download site.before-migration --to site.tar.age
-                  age --decrypt --identity key.txt site.tar.age | tar x
+                  corbel snapshot download site.before-migration --to site.tar.gz.age
+                  age --decrypt --identity key.txt site.tar.gz.age | tar xz
                 """)
 
         @OptionGroup var options: GlobalOptions
@@ -135,7 +134,7 @@ struct SnapshotCommand: ParsableCommand {
 
         @Option(
             name: .customLong("to"),
-            help: ArgumentHelp("The file to write. (default: NAME.tar.age)", valueName: "file"),
+            help: ArgumentHelp("The file to write. (default: NAME.tar.gz.age)", valueName: "file"),
             completion: .file())
         var file: String?
 
@@ -144,14 +143,9 @@ struct SnapshotCommand: ParsableCommand {
                 let key = EtcdSnapshot.key(namespace: connection.namespace, name: name)
                 let snapshot = EtcdSnapshot(try await connection.client.get(key))
                 let (path, size) = (context.absolute(file ?? snapshot.fileName), ByteCount.text(snapshot.bytes ?? 0))
-                let source = SnapshotSource(hub: connection.registry) { bucket in
-                    let secret = Secret.key(namespace: key.namespace, name: bucket.credentialsFrom?.name ?? "")
-                    let credentials = Secret(try await connection.client.get(secret))
-                    return try BucketSnapshots(bucket, secret: credentials, time: context.time) { identity, _ in
-                        try TLSHTTPClient(identity, usesHTTP2: false)
-                    }
-                }
-                try await source.download(snapshot, to: path, files: context.files) {
+                try await connection.snapshotSource(time: context.time).download(
+                    snapshot, to: path, files: context.files
+                ) {
                     context.progress.status("… \(key.name): \(ByteCount.text($0)) of \(size)")
                 }
                 context.progress.end()
