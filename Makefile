@@ -112,6 +112,7 @@ vm-test: install-machines debug-programs ## hosts as virtual machines: installs,
 
 conformance: install-conformance debug-corbel ## stock clients against the hub, and a comparison with kube-apiserver
 	KUBECTL_1_20=$(PROGRAMS)/kubernetes-client/usr/bin/kubectl PROMTOOL=$(PROGRAMS)/prometheus/usr/bin/promtool \
+	    GLEWLWYD=$(PROGRAMS)/glewlwyd \
 	    $(PYTHONS)/Conformance/bin/python -B -m pytest Tests/Conformance -k '$(ONLY)'
 
 PROVIDERS ?= Libvirt VSphere AWS GCP Webhook
