@@ -1,4 +1,5 @@
 public import CorbelAPI
+import Effects
 
 /// The hub's requests about passwords, sessions and API keys, which are not plain writes of objects.
 ///
@@ -8,16 +9,22 @@ public import CorbelAPI
 /// | Request | Effect |
 /// |---|---|
 /// | `GET signins` | Describes how users of `default` can sign in. |
-/// | `POST signins/USER` | Signs in with a password. |
+/// | `POST signins/USER` | Signs in with a password, and the code of a second factor. |
 /// | `POST tokensignins` | Checks a bearer token. |
 /// | `GET providersignins`, `POST providersignins` | Starts and completes a sign-in at the identity provider. |
 /// | `POST setupcodes`, `POST setups` | Creates a one-time code, and uses it. |
 /// | `PUT passwords/USER`, `DELETE lockouts/USER` | Sets a password, and lifts a lockout. |
+/// | `GET`, `PUT` and `DELETE secondfactors/USER` | Proposes a TOTP key, adds it, and removes it. |
 /// | `POST apikeys` | Creates an API key. |
 /// | `GET apikeys`, `DELETE apikeys/NAME`; the same for `sessions` | Lists and deletes them. |
 public enum AccountAPI {
     public static let group = "accounts.corbel.dev"
     public static let pathPrefix = "/apis/\(group)/"
+
+    /// Returns the `otpauth` URI with which an authenticator app adds a key.
+    public static func authenticatorURI(key: String, user: String, tenant: TenantName) -> String {
+        "otpauth://totp/Corbel:\(PercentEncoding.encode("\(user)@\(tenant)"))?secret=\(key)&issuer=Corbel"
+    }
 
     /// Returns why a password is not allowed, without repeating it; `nil` if it is allowed.
     public static func problem(ofPassword password: String) -> FieldError? {
@@ -25,4 +32,9 @@ public enum AccountAPI {
         guard !allowed.contains(password.unicodeScalars.count) else { return nil }
         return FieldError(.invalid, "password", "must have \(allowed.lowerBound) to \(allowed.upperBound) characters")
     }
+}
+
+extension StatusError {
+    /// Whether a sign-in has failed only for the code of the user's second factor.
+    public var needsOneTimeCode: Bool { reason == .invalid && causes.contains { $0.field == "code" } }
 }

@@ -32,6 +32,24 @@ public struct AccountClient: Sendable {
     /// Lifts a user's lockout. Needs `update` on the User.
     public func unlock(_ user: String) async throws { try await send("DELETE", "lockouts", user) }
 
+    // MARK: Second factors
+
+    /// Returns a new TOTP key for the caller, who must be `user`; `nil` if the caller has a second factor already.
+    public func proposeSecondFactor(of user: String) async throws -> String? {
+        try await send("GET", "secondfactors", user)["key"]?.stringValue
+    }
+
+    /// Adds the caller's second factor, given a code of its key and the password, and ends the other sessions.
+    public func addSecondFactor(of user: String, key: String, code: String, current: String) async throws {
+        try await send("PUT", "secondfactors", user, JSONValue(["key": key, "code": code, "current": current]))
+    }
+
+    /// Removes a second factor. One's own needs a code and the password. Another user's needs `update` on that User,
+    /// and ends that user's sessions.
+    public func removeSecondFactor(of user: String, code: String = "", current: String = "") async throws {
+        try await send("DELETE", "secondfactors", user, JSONValue(["code": code, "current": current]))
+    }
+
     // MARK: API keys and sessions
 
     /// Creates an API key.
@@ -76,9 +94,10 @@ public struct AccountClient: Sendable {
 
     /// Starts a session.
     ///
-    /// - Throws: `unauthorized`, with the same message whatever was wrong, or `tooManyRequests`.
-    public func signIn(_ user: String, password: String) async throws -> IssuedToken {
-        try IssuedToken(json: try await send("POST", "signins", user, ["password": .string(password)]))
+    /// - Throws: `unauthorized`, with the same message whatever was wrong, `tooManyRequests`, or an error that
+    ///   `needsOneTimeCode`.
+    public func signIn(_ user: String, password: String, code: String = "") async throws -> IssuedToken {
+        try IssuedToken(json: try await send("POST", "signins", user, JSONValue(["password": password, "code": code])))
     }
 
     /// Checks a bearer token of any tenant, and records a sign-in with it in the audit log.

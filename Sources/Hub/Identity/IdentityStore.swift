@@ -13,12 +13,15 @@ struct IdentityStore: Sendable {
     let client: any ResourceClient
     /// The hashes of passwords and of tokens, by the UID of their User, APIKey or Session.
     let hashes: PrivateRecords
+    /// The records of ``SecondFactors``, by the UID of their User.
+    let secondFactors: PrivateRecords
     let time: any TimeSource
     let random: any RandomSource
 
     init(store: any ResourceStore, client: any ResourceClient, time: any TimeSource, random: any RandomSource) {
         self.client = client
         hashes = PrivateRecords(store: store, prefix: "/.hashes/")
+        secondFactors = PrivateRecords(store: store, prefix: "/.second-factors/")
         self.time = time
         self.random = random
     }

@@ -25,6 +25,13 @@ struct PrivateRecords: Sendable {
         else { throw StatusError(.conflict, "another request is making the same change; try again") }
     }
 
+    /// Replaces a record unless it has changed. Of several concurrent calls, only one returns `true`.
+    func replace(_ record: Record, with text: String) async throws -> Bool {
+        let key = StoreKey(prefix + record.name)
+        let outcome = try await store.put(key, Array(text.utf8), expecting: .revision(record.revision))
+        return if case .committed = outcome { true } else { false }
+    }
+
     /// Removes a record unless it has changed. Of several concurrent calls, only one returns `true`.
     @discardableResult
     func remove(_ record: Record) async throws -> Bool {

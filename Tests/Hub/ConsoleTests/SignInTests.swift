@@ -149,4 +149,24 @@ struct SignInTests {
         fromMail.isOpenedDirectly = true
         #expect(await console.send(fromMail).status == 200)
     }
+
+    @Test("A user adds a second factor, and then needs its code")
+    func addsSecondFactor() async throws {
+        let (console, identities) = try await console()
+        let code = try #require(try await identities.setupCodeIfNeeded())
+        let setup = await console.post(
+            "/setup", ["code": code, "password": Self.password, "repeated": Self.password], as: .anonymous)
+        let user = try #require(try await identities.user(ofToken: SessionCookie.token(in: setup.cookies) ?? ""))
+        let key = await console.get(SecondFactorPages.path, as: user).hiddenFields["key"] ?? ""
+        let app = try #require(OneTimePassword(key: key))
+        var fields = ["key": key, "code": "1", "current": Self.password]
+        #expect(await console.post(SecondFactorPages.path, fields, as: user).hiddenFields["key"] == key)
+        fields["code"] = app.code(at: ManualClock.start)
+        #expect(await console.post(SecondFactorPages.path, fields, as: user).status == 303)
+
+        fields = ["user": "admin", "password": Self.password]
+        #expect(await console.post("/session", fields, as: .anonymous).status == 403)
+        fields["code"] = app.code(at: ManualClock.start + .seconds(30))
+        #expect(await console.post("/session", fields, as: .anonymous).location == "/")
+    }
 }

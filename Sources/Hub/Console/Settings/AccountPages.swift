@@ -8,9 +8,10 @@ import WebUI
 enum AccountPages {
     static let passwordPath = ConsolePath.account + "/password"
 
-    static let routes: [Route] = [
-        .page(ConsolePath.account, show), .form(passwordPath, page: passwordForm, submit: changePassword),
-    ]
+    static let routes: [Route] =
+        [
+            .page(ConsolePath.account, show), .form(passwordPath, page: passwordForm, submit: changePassword),
+        ] + SecondFactorPages.routes
 
     private static func show(_ context: PageContext) async throws -> any Page {
         let accounts = context.accounts(of: context.tenant)
@@ -28,7 +29,12 @@ enum AccountPages {
             if isLocal { HTML.card("API keys", actions: create) { keyTable } }
             HTML.card("Sessions") { sessionTable }
         }
-        if isLocal { page.actions = .button("Change password", link: passwordPath, icon: .key) }
+        if isLocal {
+            page.actions = HTML([
+                .button("Change password", link: passwordPath, icon: .key),
+                .button("Second factor", link: SecondFactorPages.path, icon: .lock),
+            ])
+        }
         return page
     }
 

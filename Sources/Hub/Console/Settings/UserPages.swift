@@ -21,6 +21,7 @@ enum UserPages {
         let columns: [TableColumn<User>] = [
             TableColumn("Name", sortedBy: \.name) { name(of: $0) },
             TableColumn("Status") { status(of: $0, at: now).badge },
+            TableColumn("Second factor") { HTML.value($0.hasSecondFactor ? "Yes" : nil) },
             TableColumn(
                 "Last sign-in", sortedBy: { $0.lastSignIn?.microseconds ?? 0 },
                 cell: {
@@ -110,6 +111,9 @@ enum UserPages {
             HTML.button("Change password", link: AccountPages.passwordPath, icon: .key)
         } else {
             HTML.button("Set password", link: tab.path(to: user.name, "password"), icon: .key)
+            if user.hasSecondFactor {
+                HTML.button("Remove second factor", link: tab.path(to: user.name, "second-factor"))
+            }
             HTML.button("Delete", link: tab.path(to: user.name, "delete"), style: .danger, icon: .trash)
         }
     }

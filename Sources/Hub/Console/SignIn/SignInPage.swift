@@ -53,6 +53,7 @@ struct SignInPage: Page {
             HTML.hidden("tenant", tenant.rawValue)
             form.text("user", "User", isRequired: true, autocomplete: "username")
             form.text("password", "Password", kind: .password, isRequired: true, autocomplete: "current-password")
+            form.text("code", "One-time code", hint: "Only if you have a second factor.", autocomplete: "one-time-code")
         }
     }
 

@@ -48,7 +48,7 @@ enum SignInRoutes {
                 return try await step()
             } catch let error as StatusError {
                 // Browsers expect a challenge with 401.
-                let status = error.reason == .unauthorized ? 403 : error.code
+                let status = error.reason == .unauthorized || error.needsOneTimeCode ? 403 : error.code
                 return try await page(error: "Signing in failed: \(error.message).", status: status)
             }
         }
@@ -64,7 +64,7 @@ enum SignInRoutes {
         return try await attempt.perform {
             guard form["token"].isEmpty else { return try await signIn(with: form["token"], attempt) }
             let session = try await attempt.accounts.signIn(
-                form["user"].lowercased(), password: form.verbatim("password"))
+                form["user"].lowercased(), password: form.verbatim("password"), code: form["code"])
             return attempt.success(session.token)
         }
     }

@@ -5,8 +5,6 @@ import ResourceClient
 
 /// Prevents privilege escalation through identities: whoever can become a user, or join a group, gets its roles, and
 /// therefore must hold their permissions already.
-///
-/// This is what keeps the administrators of the tenant `default` from becoming system administrators.
 struct EscalationCheck: Sendable {
     let store: IdentityStore
     let authorizer: any Authorizer

@@ -141,12 +141,14 @@ struct Credentials: Sendable {
     func removeExpired() async throws {
         // An object is stored before its hash, so reading in the other order finds the object of every hash in use.
         let hashes = try await store.hashes.all()
+        let factors = try await store.secondFactors.all()
         let sessions = try await store.client.list(Session.self)
         let keys = try await store.client.list(APIKey.self)
         let users = try await store.client.list(User.self)
         let uids = Set(sessions.map(\.uid) + keys.map(\.uid) + users.map(\.uid))
         let now = store.time.now
         for hash in hashes where !uids.contains(hash.name) { try await store.hashes.remove(hash) }
+        for factor in factors where !uids.contains(factor.name) { try await store.secondFactors.remove(factor) }
         for session in sessions where session.hasEnded(at: now) { try await store.delete(session) }
         for key in keys where key.hasEnded(at: now - Self.expiredKeyRetention) { try await store.delete(key) }
     }

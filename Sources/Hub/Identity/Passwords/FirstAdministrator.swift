@@ -62,7 +62,7 @@ struct FirstAdministrator: Sendable {
         return code
     }
 
-    /// Makes `admin` a system administrator with this password, and invalidates all codes.
+    /// Makes `admin` a system administrator with this password and no second factor, and invalidates all codes.
     ///
     /// - Throws: `unauthorized` if the code is not valid. An `invalid` password leaves the code valid.
     func setUp(code: String, password: String) async throws -> User {
@@ -77,6 +77,7 @@ struct FirstAdministrator: Sendable {
         let user = try await enabledUser()
         // Before the roles are granted, since somebody else may have created this user.
         try await passwords.reset(to: hash, of: user)
+        try await passwords.secondFactors.disable(for: user)
         let grant = RoleGrant(role: RoleGrant.tenantAdministrator, to: .user, user.name, in: user.namespace)
         var everywhere = ClusterRoleBinding(name: "corbel:first-administrator")
         everywhere.role = RoleReference(kind: "ClusterRole", name: "cluster-admin")

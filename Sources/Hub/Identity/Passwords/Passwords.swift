@@ -15,15 +15,19 @@ struct Passwords: Sendable {
     let credentials: Credentials
     let hasher: PasswordHasher
 
+    var secondFactors: SecondFactors { SecondFactors(store: store) }
+
     /// Starts a session.
     ///
-    /// - Throws: ``refusal``, after the same time whatever was wrong.
+    /// - Throws: ``refusal``, after the same time whatever was wrong. After the right password, `invalid` for the field
+    ///   `code` if that is missing or wrong, which counts toward a lockout too.
     func signIn(
-        _ name: String, of tenant: TenantName, password: String, from origin: Credentials.Origin
+        _ name: String, of tenant: TenantName, password: String, code: String, from origin: Credentials.Origin
     ) async throws -> IssuedToken {
         let user = try await store.find(User.self, name, of: tenant)
         let hash = try await storedHash(of: user)
         guard try await check(password, hash, of: user), let user else { throw Self.refusal }
+        try await secondFactors.require(code, of: user)
         let session = try await credentials.startSession(of: user, from: origin)
         // A concurrent change of the password may have ended the user's sessions before this one existed.
         guard try await storedHash(of: user) == hash else {

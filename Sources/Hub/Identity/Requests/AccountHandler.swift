@@ -1,6 +1,8 @@
 import APIServer
 import Accounts
 import CorbelAPI
+import Effects
+import PKI
 
 /// Serves `AccountAPI`. Users need no role for their own password, API keys and sessions.
 struct AccountHandler: RequestHandler {
@@ -30,6 +32,9 @@ struct AccountHandler: RequestHandler {
         case ("POST", "apikeys"): return try await createKey(request).json
         case ("GET", "apikeys"): return try await list(APIKey.self, request)
         case ("GET", "sessions"): return try await list(Session.self, request)
+        case ("GET", "secondfactors"): return try await secondFactor(request)
+        case ("PUT", "secondfactors"): try await enableSecondFactor(request)
+        case ("DELETE", "secondfactors"): try await disableSecondFactor(request)
         case ("PUT", "passwords"): try await setPassword(request)
         case ("DELETE", "lockouts"): try await unlock(request)
         case ("DELETE", "apikeys"): try await delete(APIKey.self, request)
@@ -57,12 +62,16 @@ struct AccountHandler: RequestHandler {
             return try await passwords.reset(to: try await passwords.hash(new: request["password"]), of: user)
         }
         try Passwords.validate(request["password"])
+        try await requirePassword(of: own, request)
+        let hash = try await passwords.hash(new: request["password"])
+        try await passwords.set(hash, of: own, keepingSession: request.session)
+    }
+
+    private func requirePassword(of own: User, _ request: AccountRequest) async throws {
         try signIns.limitRate(of: request)
         guard try await passwords.isPassword(request["current"], of: own) else {
             throw StatusError(FieldError(.invalid, "current", "is not your password, or you are locked out"))
         }
-        let session = request.credential.flatMap { $0.kind == .session ? $0.name : nil }
-        try await passwords.set(try await passwords.hash(new: request["password"]), of: own, keepingSession: session)
     }
 
     private func unlock(_ request: AccountRequest) async throws {
@@ -72,6 +81,43 @@ struct AccountHandler: RequestHandler {
             return true
         }
         guard isLifted else { throw StatusError(.conflict, "the User \(user.name) keeps changing; try again") }
+    }
+
+    // MARK: Second factors
+
+    /// The hub stores the proposed key only when it comes back with a code.
+    private func secondFactor(_ request: AccountRequest) async throws -> JSONValue {
+        if try await passwords.secondFactors.isEnabled(for: try await namedCaller(request)) { return [:] }
+        return ["key": .string(OneTimePassword.key(from: store.random.bytes(OneTimePassword.keyLength)))]
+    }
+
+    private func enableSecondFactor(_ request: AccountRequest) async throws {
+        let own = try await namedCaller(request)
+        try await requirePassword(of: own, request)
+        guard try await !passwords.secondFactors.isEnabled(for: own) else {
+            throw StatusError(.conflict, "you have a second factor already; remove it first")
+        }
+        try await passwords.secondFactors.enable(key: request["key"], code: request["code"], for: own)
+        try await credentials.delete(Session.self, of: own, except: request.session)
+    }
+
+    private func disableSecondFactor(_ request: AccountRequest) async throws {
+        guard let own = try await ownUser(request), own.name == request.name else {
+            let user = try await otherUser(request.name, request, needs: "update", User.self)
+            try await passwords.secondFactors.disable(for: user)
+            // The lost device may be signed in.
+            return try await credentials.delete(Session.self, of: user)
+        }
+        try await requirePassword(of: own, request)
+        try await passwords.secondFactors.require(request["code"], of: own)
+        try await passwords.secondFactors.disable(for: own)
+    }
+
+    private func namedCaller(_ request: AccountRequest) async throws -> User {
+        guard let own = try await ownUser(request), own.name == request.name else {
+            throw StatusError(.forbidden, "only local users can add a second factor, and only for themselves")
+        }
+        return own
     }
 
     // MARK: API keys and sessions

@@ -48,4 +48,7 @@ struct AccountRequest: Sendable {
 
     /// The API key or the session with which the caller was authenticated.
     var credential: CredentialID? { CredentialID(extra: user.extra) }
+
+    /// The name of the caller's session, if that is the credential.
+    var session: String? { credential.flatMap { $0.kind == .session ? $0.name : nil } }
 }

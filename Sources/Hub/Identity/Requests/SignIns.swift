@@ -39,7 +39,8 @@ struct SignIns: Sendable {
         switch request.resource {
         case "signins":
             return try await passwords.signIn(
-                request.name, of: request.tenant, password: request["password"], from: request.origin)
+                request.name, of: request.tenant, password: request["password"], code: request["code"],
+                from: request.origin)
         case "providersignins":
             let session = try await providers.completeSignIn(
                 to: request.tenant, try FormEncoding.decode(request["query"]), secret: request["secret"])

@@ -5,11 +5,13 @@ import Reports
 // Passwords are never arguments, which other users of the machine can see.
 extension CommandContext {
     /// Prompts for passwords. Without a terminal, reads one from each line of standard input.
-    func readPasswords(_ prompts: [String]) async throws -> [String] {
+    ///
+    /// - Parameter extraLines: How many more lines standard input may have.
+    func readPasswords(_ prompts: [String], extraLines: Int = 0) async throws -> [String] {
         guard terminal.isInteractive else {
             let input = String(decoding: try await terminal.readInput(limit: 1 << 14), as: UTF8.self)
             let lines = input.split(whereSeparator: Self.isLineEnd).map(String.init)
-            guard lines.count == prompts.count else {
+            guard (0...extraLines).contains(lines.count - prompts.count) else {
                 throw UserFacingError(
                     "standard input must have a line for each of: \(prompts.joined(separator: ", ").lowercased())",
                     hint: "run the command in a terminal to be prompted")

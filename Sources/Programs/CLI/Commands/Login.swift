@@ -11,7 +11,8 @@ struct Login: TerminalCommand {
     static let configuration = CommandConfiguration(
         abstract: "Sign in to a hub with a password, and write a kubeconfig.",
         discussion: """
-            The password is read from a prompt or from standard input. The kubeconfig has the token of a session, \
+            The password is read from a prompt or from standard input, and so is the one-time code of a second \
+            factor, on the next line. The kubeconfig has the token of a session, \
             which ends after 12 hours, or after 2 hours without a request. For programs, use `corbel api-key create`.
 
               corbel login https://hub.example.com:7443 --user ada --ca ca.pem
@@ -60,7 +61,7 @@ struct Login: TerminalCommand {
         if let caFile { caBundle = try await context.files.read(context.absolute(caFile), limit: 1 << 20) }
         // With an empty bundle, the client would trust the system's CAs.
         if let caFile, caBundle.isEmpty { throw UserFacingError("--ca: \(caFile) is empty") }
-        let session = try await signIn(trusting: caBundle, password: try await context.readPasswords(["Password"])[0])
+        let session = try await signIn(trusting: caBundle, in: context)
         try await context.files.writeDurably(path, Array(kubeconfig(session, caBundle).yamlText.utf8), mode: 0o600)
         context.progress.event("signed in until \(session.expires.rfc3339) at the latest; to use the session, run:")
         let json: JSONValue = [
@@ -81,17 +82,26 @@ struct Login: TerminalCommand {
         return home + "/.kube/corbel"
     }
 
-    private func signIn(trusting caBundle: [UInt8], password: String) async throws -> IssuedToken {
+    private func signIn(trusting caBundle: [UInt8], in context: CommandContext) async throws -> IssuedToken {
+        let lines = try await context.readPasswords(["Password"], extraLines: 1)
         do {
             return try await TLSHTTPClient(ClientIdentity(caBundle: caBundle)).use { http in
-                try await AccountClient(server: server, http: http, tenant: TenantName(tenant))
-                    .signIn(user, password: password)
+                let accounts = AccountClient(server: server, http: http, tenant: TenantName(tenant))
+                do {
+                    return try await accounts.signIn(user, password: lines[0], code: lines.dropFirst().first ?? "")
+                } catch let error as StatusError where error.needsOneTimeCode && context.terminal.isInteractive {
+                    let code = try await context.readPasswords(["One-time code"])[0]
+                    return try await accounts.signIn(user, password: lines[0], code: code)
+                }
             }
         } catch let error as StatusError {
             if error.connectionFailure == .untrustedServer {
                 throw UserFacingError(
                     "the certificate of \(server) is for another name, or not from a trusted CA",
                     hint: "pass the hub's CA with --ca; its administrator finds it in pki/ca.pem")
+            }
+            if error.needsOneTimeCode, !context.terminal.isInteractive {
+                throw UserFacingError(error.message, hint: "the code is the second line of standard input")
             }
             if error.reason == .unauthorized, TenantName(tenant) == .default {
                 throw UserFacingError(error.message, hint: "if your tenant is not `default`, pass --tenant")

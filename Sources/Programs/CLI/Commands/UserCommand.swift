@@ -16,7 +16,10 @@ struct UserCommand: ParsableCommand {
               corbel user create ada --display-name "Ada Lovelace"
               corbel user set-password
             """,
-        subcommands: [Create.self, List.self, SetPassword.self, Unlock.self, Disable.self, Enable.self, Remove.self])
+        subcommands: [
+            Create.self, List.self, SetPassword.self, AddSecondFactor.self, RemoveSecondFactor.self, Unlock.self,
+            Disable.self, Enable.self, Remove.self,
+        ])
 
     /// The arguments of the commands about one user.
     struct Target: ParsableArguments, Sendable {
@@ -88,11 +91,11 @@ struct UserCommand: ParsableCommand {
 
         func run(in context: CommandContext) async throws -> Int32 {
             try await context.inTenant(options) { hub in
-                let header = ["Name", "Display name", "State", "Last sign-in"]
+                let header = ["Name", "Display name", "State", "Second factor", "Last sign-in"]
                 context.show(try await hub.list(User.self), options.global.output, header) {
                     [
                         $0.name, $0.displayName, Self.state(of: $0, at: context.time.now),
-                        $0.lastSignIn?.rfc3339 ?? "never",
+                        $0.hasSecondFactor ? "yes" : "no", $0.lastSignIn?.rfc3339 ?? "never",
                     ]
                 }
             }

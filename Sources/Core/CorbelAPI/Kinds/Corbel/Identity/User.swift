@@ -11,6 +11,8 @@ public struct User: TypedResource, JSONView {
         private let status = FieldSchema("status", "The state of the user's password.")
         public let passwordChanged = Field<Timestamp?>(
             "status.passwordChanged", "When the password was set. A user without a password cannot sign in.")
+        public let hasSecondFactor = Field<Bool>(
+            "status.secondFactor", "Whether signing in also needs a code from an authenticator app.", .omitEmpty)
         public let lastSignIn = Field<Timestamp?>("status.lastSignIn", "When the user last signed in.")
         public let failedAttempts = Field<Int>(
             "status.failedAttempts", "The number of wrong passwords since the last right one or the last lockout.",
