@@ -2,6 +2,7 @@ import CorbelAPI
 import Effects
 import EffectsLinux
 import KubeClient
+import PKI
 import ResourceClient
 import TestSupport
 import Testing
@@ -13,11 +14,12 @@ struct AccountTests {
     /// Runs `corbel` as the user of a kubeconfig, with the password on standard input.
     @discardableResult
     private static func corbel(
-        _ line: String, as user: String = "admin.kubeconfig", _ hub: TestHub, failsWith message: String? = nil
+        _ line: String, as user: String = "admin.kubeconfig", _ hub: TestHub, failsWith message: String? = nil,
+        input: String = password
     ) async throws -> CommandLineRun {
         let run = try await CommandLineRun(
             line.split(separator: " ").map(String.init), in: hub.directory, environment: ["CORBEL_KUBECONFIG": user],
-            input: password)
+            input: input)
         #expect(run.code == (message == nil ? 0 : 1), "\(line): \(run.progress)")
         if let message { #expect(run.progress.contains(message), "\(line): \(run.progress)") }
         return run
@@ -74,7 +76,39 @@ struct AccountTests {
         }
     }
 
-    @Test("An administrator of the tenant `default` manages its users, but cannot become a system administrator")
+    /// Checks that the tenant's administrator `eve` controls no account, and then gives her the same role everywhere.
+    private static func delegateAccounts(_ hub: TestHub) async throws {
+        try await corbel("user create later", hub)
+        for line in [
+            "user create bob", "user set-password later", "user remove-second-factor later",
+            "api-key create --user later", "team create staff --user eve", "get secrets -n corbel-system",
+        ] {
+            try await corbel(line, as: "eve", hub, failsWith: "cannot")
+        }
+        try await corbel("role grant edit --user later --tenant-wide", as: "eve", hub)
+        var binding = ClusterRoleBinding(name: "accounts")
+        binding.role = RoleReference(kind: "ClusterRole", name: "tenant-admin")
+        binding.subjects = [RoleSubject(.user, "eve")]
+        _ = try await hub.client.create(binding, by: "test")
+        try await waitForAccess(["user", "unlock", "later"], as: "eve", hub)
+    }
+
+    @Test("A user with a second factor signs in with a code, until an administrator removes the factor")
+    func signsInWithSecondFactor() async throws {
+        try await TestHub.run { hub in
+            try await Self.logIn("ada", hub)
+            let app = try #require(OneTimePassword(key: String(repeating: "AB", count: 16)))
+            let (now, login) = (SystemClock().now, "login \(hub.url) --user ada --ca pki/ca.pem --out ada")
+            let enrolment = "\(app.key)\n\(Self.password)\(app.code(at: now))"
+            try await Self.corbel("user add-second-factor", as: "ada", hub, input: enrolment)
+            try await Self.corbel(login, hub, failsWith: "second line")
+            try await Self.corbel(login, hub, input: Self.password + app.code(at: now + .seconds(30)))
+            try await Self.corbel("user remove-second-factor ada", hub)
+            try await Self.corbel(login, hub)
+        }
+    }
+
+    @Test("Only a ClusterRoleBinding controls the accounts of `default`, and none with more permissions")
     func preventsEscalation() async throws {
         try await TestHub.run { hub in
             try await Self.logIn("eve", hub)
@@ -90,6 +124,7 @@ struct AccountTests {
             _ = try await hub.client.create(binding, by: "test")
             try await Self.corbel("role grant tenant-admin --user eve --tenant-wide", hub)
             try await Self.waitForAccess(["user", "list"], as: "eve", hub)
+            try await Self.delegateAccounts(hub)
             try await hub.write(
                 "provider.yaml",
                 """

@@ -115,7 +115,17 @@ public struct AccessPolicy: Sendable {
 
     /// Returns why a user may access a resource, or `nil` if no role allows it.
     public func reason(allowing access: ResourceAccess, user: String, groups: [String]) -> String? {
-        grants(of: user, groups, in: access.namespace).first { $0.rules.contains { $0.allows(access) } }?.reason
+        let namespace = Self.controlsSystemAccounts(access) ? "" : access.namespace
+        return grants(of: user, groups, in: namespace).first { $0.rules.contains { $0.allows(access) } }?.reason
+    }
+
+    /// Whether an access changes an account of the tenant `default`, or touches its identity provider's Secret. Any of
+    /// these accounts may become a system administrator's later, so only a ClusterRoleBinding allows that.
+    private static func controlsSystemAccounts(_ access: ResourceAccess) -> Bool {
+        guard access.namespace == TenantName.default.systemNamespace else { return false }
+        if access.resource == Secret.definition.plural { return true }
+        return !["get", "list", "watch"].contains(access.verb)
+            && Tenant.accountKinds.contains { $0.plural == access.resource }
     }
 
     /// Returns whether a user has an access in at least one namespace. The namespace of `access` is ignored.
