@@ -48,7 +48,9 @@ public struct Agent: Sendable {
         let host = AgentHost(
             configuration: configuration, effects: effects, hub: hub, clock: clock, localHub: localManagement,
             logger: logger)
-        if try await HostReset(host: host).performIfRequested(removingKubernetes: { try await leaveCluster(host) }) {
+        if try await HostReset(host: host).performIfRequested(removingKubernetes: {
+            try await leaveCluster(host, by: $0)
+        }) {
             logger.notice("rebooting after a reset")
             try await effects.power.reboot()
             return await Signal().wait()
@@ -107,11 +109,11 @@ public struct Agent: Sendable {
         return services
     }
 
-    private func leaveCluster(_ host: AgentHost) async throws {
+    private func leaveCluster(_ host: AgentHost, by reset: HostAction.Operation) async throws {
         let identity = HostIdentityStore(directory: configuration.dataDirectory, files: effects.files)
         guard try await identity.registration() != nil else { return }
         let executor = makeServices(host, try await host.hub.register()).executor
-        _ = try await executor.perform(.resetHost, isLeavingCluster: true) { _ in }
+        _ = try await executor.perform(reset, isLeavingCluster: true) { _ in }
     }
 
     private func makeServices(_ host: AgentHost, _ registration: HostRegistrationRecord) -> AgentServices {
@@ -203,6 +205,7 @@ private struct AgentServices: Sendable {
             serveMetrics,
             { try await supervise("API server prober", prober.run) },
             { try await supervise("site leader", leader.run) },
+            { try await handover.yieldWhileRevoked(hub.session) },
             {
                 // The handover needs the components above. All others stop at once, so that the programs that systemd
                 // kills do not count as failures.
@@ -322,14 +325,18 @@ private struct AgentServices: Sendable {
         ])
     }
 
-    /// Prepares the restores that the hub requests, and runs the drills, until it is cancelled.
+    /// Prepares restores, notices those that leave the host out, and runs the drills, until it is cancelled.
     private func manageRestores() async throws {
         let preparer = RestorePreparer(
             registration: registration, executor: executor, hub: hub, machine: link, logger: logger)
         let driller = RestoreDriller(
             namespace: registration.namespace, configuration: configuration, effects: effects,
             snapshots: HostSnapshots(record), site: { [access] in try await access.administrator() }, logger: logger)
+        let watcher = SuccessorWatcher(
+            registration: registration, access: access, settings: settings,
+            exit: ClusterExit(configuration: configuration, effects: effects, machine: link), logger: logger)
         try await runTogether([
+            { try await supervise("successor watcher", watcher.run) },
             { try await supervise("restore preparer", preparer.run) },
             { try await supervise("restore driller", driller.run) },
         ])

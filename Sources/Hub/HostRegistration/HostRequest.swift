@@ -1,7 +1,7 @@
 public import CorbelAPI
 public import ResourceClient
 
-/// A user's request to one host, for its logs, the state of its site, or a restart.
+/// A user's request to one host, for its logs, the state of its site, a restart or a reset.
 ///
 /// A request is an annotation of the EdgeHost, which the hub pushes through the host's session. So it also reaches a
 /// host whose cluster is down, or that has none.
@@ -9,16 +9,17 @@ public import ResourceClient
 ///     corbel.dev/logs        {"id", "expires", "sinceSeconds", "response"?}
 ///     corbel.dev/site-state  {"id", "expires", "site", "response"?}
 ///     corbel.dev/restart     {"id", "expires", "bootID", "response"?}
+///     corbel.dev/reset       {"id", "expires", "reset", "response"?}
 public struct HostRequest: Sendable {
     /// The kinds of requests. A host runs one of each at a time.
     public enum Kind: String, Sendable, CaseIterable {
-        case logs, restart
+        case logs, restart, reset
         case siteState = "site-state"
 
         fileprivate var annotation: String { "corbel.dev/\(rawValue)" }
 
         /// Whether the response is kept in a Secret, and not in the request.
-        var respondsInSecret: Bool { self != .restart }
+        var respondsInSecret: Bool { self == .logs || self == .siteState }
 
         /// How many bytes of a response are kept. A Secret can contain 1 MiB.
         var responseLimit: Int { respondsInSecret ? 1_000_000 : 1000 }
@@ -49,6 +50,11 @@ public struct HostRequest: Sendable {
         HostRequest(.restart, id, expires, "bootID", .string(bootID))
     }
 
+    /// Creates a request to remove Kubernetes from a host that no cluster has claimed, and to restart it.
+    public static func reset(id: String, expires: Timestamp) -> HostRequest {
+        HostRequest(.reset, id, expires, "reset", true)
+    }
+
     private init(_ kind: Kind, _ id: String, _ expires: Timestamp, _ field: String, _ value: JSONValue) {
         self.kind = kind
         json = ["id": .string(id), "expires": .string(expires.rfc3339), field: value]
@@ -73,7 +79,7 @@ public struct HostRequest: Sendable {
         json["expires"]?.stringValue.flatMap(Timestamp.init(rfc3339:)).map { $0 <= now } ?? true
     }
 
-    /// The host's response: why it cannot restart, or empty once it has sent its logs. `nil` while it is pending.
+    /// The host's response: why it has failed, or empty after its logs or its reset. `nil` while it is pending.
     public internal(set) var response: String? {
         get { json["response"]?.stringValue }
         set { json["response"] = newValue.map { .string($0) } }
@@ -101,9 +107,10 @@ extension EdgeHost {
     /// Returns the last request of a kind; `nil` if there is none.
     public func request(_ kind: HostRequest.Kind) -> HostRequest? { HostRequest(kind, of: self) }
 
-    /// Returns the requests that the host has not responded to.
+    /// Returns the requests that the host has not responded to. A cluster's claim suspends a reset.
     func pendingRequests(at now: Timestamp) -> [HostRequest] {
         HostRequest.Kind.allCases.compactMap(request).filter { $0.response == nil && !$0.hasExpired(at: now) }
+            .filter { $0.kind != .reset || consumerCluster == nil }
     }
 }
 

@@ -19,9 +19,13 @@ def run(test: Scenario):
     recovery.expect_completed(test, restore, uid)
     expect_alone(test, survivor)
 
-    test.say("the lost hosts return, with a quorum of the former etcd")
+    test.say("the lost hosts return, with a quorum of the former etcd, while the hub is down")
+    test.lab.hub.kill()
     for host in lost:
         host.power_on()
+    for host in lost:
+        checks.expect_reset(test, host)
+    test.lab.hub.start()
     test.expect_green(seconds=PROVISIONING)
     etcd.expect_members(test, hosts)
     for host in hosts:

@@ -6,7 +6,7 @@ import HubSync
 import Logging
 
 /// Handles the requests that users send to this host through the hub: it sends its logs or the state of its site,
-/// or restarts.
+/// restarts, or resets itself.
 struct HostRequestHandler: Sendable {
     /// How many times the host tries to send a response: logs are long, and a link may be slow or expensive.
     private static let attempts = 3
@@ -25,7 +25,7 @@ struct HostRequestHandler: Sendable {
     func run() async throws {
         // Reading the logs from a failing disk may never end, and must not prevent a restart.
         try await runTogether(
-            ["logs", "site-state", "restart"].map { kind in { @Sendable in try await follow(kind) } })
+            ["logs", "site-state", "restart", "reset"].map { kind in { @Sendable in try await follow(kind) } })
     }
 
     /// Handles the requests of one kind, one at a time, until it is cancelled.
@@ -38,7 +38,7 @@ struct HostRequestHandler: Sendable {
             try Task.checkCancellation()
             guard let request = hub.session.value.instructions?.requests?[kind] else { continue }
             let attempt = failures[request, default: 0] + 1
-            if try await handle(request, request["id"]?.stringValue ?? "") || attempt == Self.attempts {
+            if try await handle(request, kind, request["id"]?.stringValue ?? "") || attempt == Self.attempts {
                 handled = request
             } else {
                 failures = [request: attempt]
@@ -48,8 +48,9 @@ struct HostRequestHandler: Sendable {
     }
 
     /// Returns `false` if sending the response failed and should be retried.
-    private func handle(_ request: JSONValue, _ id: String) async throws -> Bool {
-        guard let text = try await response(to: request) else { return true }
+    private func handle(_ request: JSONValue, _ kind: String, _ id: String) async throws -> Bool {
+        // The hub checks a reset by its kind, so the content of another request must not cause one.
+        guard let text = try await kind == "reset" ? reset(id: id) : response(to: request) else { return true }
         do {
             try await hub.respond(with: text, to: id)
             return true
@@ -71,6 +72,22 @@ struct HostRequestHandler: Sendable {
             if boot == bootID { try await HostFailure.mapping(restart) }
             return nil
         } catch let failure as HostFailure {
+            return failure.message
+        }
+    }
+
+    /// Starts a reset, or returns its result once the agent has restarted.
+    private func reset(id: String) async throws -> String? {
+        let exit = ClusterExit(configuration: configuration, effects: effects, machine: machine)
+        if let result = await exit.result(of: id) { return result }
+        // A host that was off gets the request before it knows its own state.
+        while await machine.report == nil { try await effects.time.sleep(for: .seconds(1)) }
+        do {
+            logger.notice("resetting the host at a user's request")
+            try await HostFailure.mapping { try await exit.start(id: id) }
+            return nil
+        } catch let failure as HostFailure {
+            try Task.checkCancellation()
             return failure.message
         }
     }

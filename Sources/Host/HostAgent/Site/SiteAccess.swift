@@ -74,6 +74,15 @@ struct SiteAccess: Sendable {
         try await client([effects.files.nodeLayout().adminKubeconfig])
     }
 
+    /// Returns a client with all permissions for one API server, which bypasses the balancer.
+    func administrator(at server: SocketEndpoint) async throws -> any ResourceClient {
+        var identity = try await kubeconfigs.kubeconfig(at: effects.files.nodeLayout().adminKubeconfig).identity
+        identity.retriesConnections = false
+        return KubeClient(
+            server: "https://\(server)", httpClient: try effects.httpClient(identity), registry: .site,
+            userAgent: "corbel-agent")
+    }
+
     /// Returns the IP addresses of the cluster's hosts; none on a worker, and while no API server responds.
     func memberAddresses(in namespace: String) async -> [String] {
         guard let site = try? await administrator() else { return [] }

@@ -1,3 +1,4 @@
+import CorbelAPI
 import Effects
 import HostStateMachine
 
@@ -38,6 +39,20 @@ struct SiteHandover: Sendable {
     /// part in the election again.
     func shutDown(_ body: @Sendable () async throws -> Void) async throws {
         try await handOver(stayingOutFor: Self.shutdownTimeout, then: body)
+    }
+
+    /// Hands over if the host leads although the hub refuses it, until it is cancelled. Only another leader can bring
+    /// the news of its revocation to the site.
+    func yieldWhileRevoked(_ session: Observed<SessionState>) async throws {
+        while true {
+            await leadership.untilChange(from: nil)
+            await session.wait { $0.failure?.reason == .forbidden && $0.failure?.message.hasSuffix("revoked") == true }
+            try Task.checkCancellation()
+            guard leadership.term != nil else { continue }
+            try await handOver(stayingOutFor: .seconds(15)) {}
+            // The other hosts may be revoked too.
+            try await time.sleep(for: .seconds(600))
+        }
     }
 
     /// The host stays out of the election while `body` runs and, if it succeeds, for `duration` after it.

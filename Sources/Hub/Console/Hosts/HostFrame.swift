@@ -36,6 +36,7 @@ struct HostFrame: Sendable {
         var page = BasicPage(host.name, section: .hosts, subtitle: subtitle, tabs: tabs) {
             outageNotice
             restartNotice
+            resetNotice
             host.holdNotice(now: now)
             content()
         }
@@ -67,6 +68,9 @@ struct HostFrame: Sendable {
         if mayChange, host.receivesRequests {
             if host.bootID != nil { HTML.button("Restart", link: path(of: "restart"), icon: .restart) }
             HTML.button(host.isInMaintenance ? "End maintenance" : "Start maintenance", link: path(of: "maintenance"))
+            if host.consumerCluster == nil, host.bootID != nil {
+                HTML.button("Reset", link: path(of: "reset"), style: .danger)
+            }
         }
         if mayChange, !host.isRevoked { HTML.button("Revoke", link: path(of: "revoke"), style: .danger) }
         if mayDelete, host.consumerCluster == nil { HTML.button("Delete", link: path(of: "delete"), style: .danger) }
@@ -77,6 +81,14 @@ struct HostFrame: Sendable {
         return .notice(
             "The host has been unreachable for \(HumanDuration.text(max(now - since, .zero))). Check its power, its "
                 + "network and its corbel-agent. The information below is from its last report.")
+    }
+
+    private var resetNotice: HTML {
+        guard let request = host.request(.reset), !request.hasExpired(at: now), request.response != "" else {
+            return HTML()
+        }
+        if let reason = request.response { return .notice(reason, .warning, title: "The host was not reset") }
+        return .notice("This notice goes away when the host is reset.", .progress, title: "A reset is requested")
     }
 
     private var restartNotice: HTML {

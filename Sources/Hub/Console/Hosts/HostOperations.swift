@@ -6,7 +6,7 @@ import Reports
 import ResourceClient
 import WebUI
 
-/// Restart, maintenance, revocation and deletion. The page of each says what it will cause.
+/// Restart, reset, maintenance, revocation and deletion. The page of each says what it will cause.
 enum HostOperations {
     static func restartPage(_ context: PageContext) async throws -> any Page {
         let frame = try await HostFrame(context)
@@ -24,6 +24,25 @@ enum HostOperations {
         }
         let request = HostRequest.restart(
             endingBoot: bootID, id: context.services.random.uuid(), expires: context.now + HostRequest.usualLifetime)
+        return submission([.patch(host.key, request.patch)], host, host.requestDelivery + ".")
+    }
+
+    static func resetPage(_ context: PageContext) async throws -> any Page {
+        let frame = try await HostFrame(context)
+        let effects = [
+            "A host needs this only if it still runs a cluster that the hub does not know it in.",
+            "The host deletes its pods and its copy of the datastore without a drain, and reboots.",
+            "It stays registered, and keeps its snapshots.",
+        ]
+        return confirmation("Reset", effects, frame, context.form) { context.form.confirmation(of: frame.host.name) }
+    }
+
+    static func reset(_ context: PageContext) async throws -> Submission {
+        let host = try await context.read(EdgeHost.self)
+        try host.checkReceivesRequests()
+        try context.form.requireConfirmation(of: host.name)
+        let request = HostRequest.reset(
+            id: context.services.random.uuid(), expires: context.now + HostRequest.usualLifetime)
         return submission([.patch(host.key, request.patch)], host, host.requestDelivery + ".")
     }
 

@@ -22,6 +22,7 @@ enum HostRoutes {
         .form("\(host)/site/edit", page: HostSite.editor, submit: HostSite.submit),
         .form("\(host)/labels", page: HostLabelsForm.page, submit: HostLabelsForm.submit),
         .form("\(host)/system", page: HostSystemForm.page, submit: HostSystemForm.submit),
+        .form("\(host)/reset", page: HostOperations.resetPage, submit: HostOperations.reset),
         .form("\(host)/restart", page: HostOperations.restartPage, submit: HostOperations.restart),
         .form("\(host)/maintenance", page: HostOperations.maintenancePage, submit: HostOperations.setMaintenance),
         .form("\(host)/revoke", page: HostOperations.revocationPage, submit: HostOperations.revoke),

@@ -38,7 +38,7 @@ enum HubAdmission {
             FleetRolloutAdmission(authorizer: access.authorizer), ApproverAdmission(authorizer: access.authorizer),
             QuarantineAdmission(client: client),
             OpenUpdateAdmission(client: client), ClusterRestoreAdmission(client: client, authorizer: access.authorizer),
-            HostWriteAdmission(budget: hostBudget),
+            HostWriteAdmission(budget: hostBudget), HostResetAdmission(),
             NewProjectAdmission(registry: registry, client: client), PackAdmission(registry: registry),
             HostSystemAdmission(client: client, registry: registry),
         ]

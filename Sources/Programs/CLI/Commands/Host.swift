@@ -9,7 +9,7 @@ import ResourceClient
 /// `corbel host`.
 struct Host: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "List, approve, inspect, restart, maintain and revoke hosts.",
+        abstract: "List, approve, inspect, restart, reset, maintain and revoke hosts.",
         discussion: """
             A host that registers with a token is approved automatically, unless the token was created with \
             --no-approve. A host without a token is approved by the name and the pairing code on its screen.
@@ -24,7 +24,8 @@ struct Host: ParsableCommand {
               corbel host revoke host-1
             """,
         subcommands: [
-            List.self, ApproveHost.self, Logs.self, Restart.self, Maintain.self, SetSystem.self, RevokeHost.self,
+            List.self, ApproveHost.self, Logs.self, Restart.self, Reset.self, Maintain.self, SetSystem.self,
+            RevokeHost.self,
         ])
 
     struct List: TerminalCommand {
@@ -101,10 +102,11 @@ struct Host: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "revoke", abstract: "Revoke hosts that were stolen or are permanently gone.",
             discussion: """
-                The hub accepts nothing from a revoked host and sends it nothing. A cluster that is waiting for \
-                the host to be reset continues without it. The command warns if the host's registration token is \
-                still valid, because it may have been stolen too. It does not revoke the token, which other machines \
-                may still need.
+                The hub accepts nothing from a revoked host and sends it nothing. Its site ends its access too, and \
+                deletes its Node and its pods without a drain. If a provider has created the machine, the provider \
+                deletes it and creates another. A cluster that is waiting for the host to be reset continues without \
+                it. The command warns if the host's registration token is still valid, because it may have been \
+                stolen too. It does not revoke the token, which other machines may still need.
 
                   corbel host revoke host-1 host-2
                 """)
