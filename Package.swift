@@ -421,7 +421,7 @@ let package = Package(
             "Cluster/ClusterControllersTests",
             [
                 "CorbelAPI", "Digests", "APIMachinery", "ControlLoop", "ClusterControllers", "EdgeClusterController",
-                "HubSync", "Revisions", "ControllerTestSupport",
+                "HubSync", "Revisions", "ControllerTestSupport", "Disruption",
             ]),
         tests("Cluster/DisruptionTests", ["CorbelAPI", "ControlLoop", "Disruption"]),
         tests(

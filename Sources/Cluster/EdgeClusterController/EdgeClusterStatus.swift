@@ -168,8 +168,11 @@ struct EdgeClusterStatus {
         return names.compactMap { scope.find($0) as EdgeHost? }.filter { $0.consumerCluster == cluster.name }
     }
 
+    /// A provider's machine stays revoked after its EdgeHost is gone, so that no other machine gets its name.
     private var revokedHosts: [String] {
-        cluster.hostPools.flatMap { $0.hosts + $0.spares }.filter { (scope.find($0) as EdgeHost?)?.isRevoked == true }
+        let retired = cluster.retiredHosts
+        let names = Set(cluster.hostPools.flatMap { $0.hosts + $0.spares } + cluster.members + retired)
+        return names.sorted().filter { (scope.find($0) as EdgeHost?)?.isRevoked ?? retired.contains($0) }
     }
 
     private var phase: EdgeCluster.Phase {

@@ -2,6 +2,7 @@ import APIMachinery
 import ControlLoop
 import ControllerTestSupport
 import CorbelAPI
+import Disruption
 import Testing
 
 @testable import ClusterControllers
@@ -82,5 +83,17 @@ struct HostAccessTests {
         let owners = world.site.snapshot.list(Role.self).flatMap(\.ownerReferences)
         #expect(Set(owners.map(\.name)) == Set(world.site.snapshot.list(Machine.self).map(\.name)))
         #expect(world.hub.snapshot.list(Role.self).isEmpty, "the hub gives hosts their rights in another way")
+    }
+
+    @Test("A revoked host loses its rights, and its last report no longer counts toward the quorum")
+    func endsAccessOfRevokedHost() {
+        var world = TestWorld.running(["a", "b", "c"])
+        world.hub.change(EdgeHost.self, "c") { $0.isRevoked = true }
+        world.run()
+        let subjects = world.site.snapshot.list(RoleBinding.self).flatMap(\.subjects).map(\.name)
+        #expect(subjects.sorted() == ["corbel:host:site:a", "corbel:host:site:b"])
+        let machines = world.site.snapshot.list(HostMachine.self).map { Unstructured($0) }
+        let withoutNodes = Snapshot(machines + [Unstructured(world.clusterAtSite)])
+        #expect(ClusterScope(withoutNodes, namespace: "site", name: "edge").quorum.unhealthyHosts == ["c"])
     }
 }

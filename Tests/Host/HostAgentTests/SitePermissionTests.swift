@@ -66,4 +66,25 @@ struct SitePermissionTests {
             #expect([readsSecret, writesStatus, writesSpec] == [name == "own", name == "own", false])
         }
     }
+
+    @Test("Only the kubelets of members write, and a revoked host's Node is deleted")
+    func refusesKubeletsOfOthers() async throws {
+        var cluster = EdgeCluster(namespace: namespace, name: "edge")
+        (cluster.owner, cluster.members, cluster.revokedHosts) = (.site, ["kept", "stolen"], ["stolen"])
+        let admin = try controlPlane.client()
+        func registers(_ host: String) async throws -> Bool {
+            let kubelet = try controlPlane.client(as: "system:node:\(host)", groups: ["system:nodes"])
+            var options = WriteOptions(fieldManager: "test")
+            options.isDryRun = true
+            return try await isAllowed { try await kubelet.create(Unstructured(Node(name: host)), options) }
+        }
+        #expect(try await registers("stolen"))
+        let node = try await admin.create(Node(name: "stolen"), by: "test")
+        let access = NodeAccess(namespace: namespace, site: admin, time: ManualClock(), logger: RecordedLog().logger)
+        try await access.enforce(try #require(NodeAccess.Rules(of: cluster)))
+        #expect(try await admin.find(node.key) == nil)
+        try await until { try await !registers("stolen") }
+        #expect(try await !registers("deleted"))
+        #expect(try await registers("kept"))
+    }
 }

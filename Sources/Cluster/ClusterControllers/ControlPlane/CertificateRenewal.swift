@@ -126,7 +126,7 @@ struct CertificateRenewal {
     private func isUnreachable(_ host: Host) -> Bool {
         guard let machine = scope.machine(ofHost: host.name) else { return false }
         let view = MachineView(machine, in: scope)
-        guard view.node?.isUnreachable == true else { return false }
+        guard view.node?.isUnreachable == true else { return scope.isUnreachable(view.host) }
         return view.readinessSince(now: now).map { now - $0 >= Self.gracePeriod } ?? true
     }
 

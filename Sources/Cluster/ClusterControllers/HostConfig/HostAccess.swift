@@ -2,7 +2,7 @@ import CorbelAPI
 
 /// The Role and RoleBinding of a host at its site, where it authenticates with the certificate from the hub. It may
 /// read HostMachines, EdgeClusters and ClusterRevisions, write the status of its own HostMachine, and read its own
-/// bootstrap Secret. It needs this access from before it joins until it has reported its reset.
+/// bootstrap Secret. It needs this access from before it joins until it has reported its reset, or is revoked.
 struct HostAccess {
     private(set) var role: Role
     private(set) var binding: RoleBinding
@@ -31,6 +31,11 @@ struct HostAccess {
         role.setController(machine)
         binding.labels = role.labels
         binding.ownerReferences = role.ownerReferences
+    }
+
+    /// Deletes the binding.
+    func end(in scope: ClusterScope, _ decision: inout Decision) {
+        if let bound: RoleBinding = scope.find(binding.name) { decision.delete(bound) }
     }
 
     /// Creates missing objects, and replaces rules that an older version wrote.

@@ -37,10 +37,14 @@ public struct HostConfigReconciler: Reconciler {
             !config.isDeleting
         else { return .done }
         let scope = ClusterScope(snapshot, of: config)
-        guard !scope.isPaused(config) else { return .done }
         var decision = Decision()
         let content = BootstrapContent(config, scope)
-        if scope.hasWorkloadAPI, let machine = content.machine { HostAccess(machine).ensure(in: scope, &decision) }
+        let access = scope.hasWorkloadAPI ? content.machine.map(HostAccess.init) : nil
+        let isRevoked = scope.edgeCluster?.revokedHosts.contains(content.host) == true
+        // A pause does not delay the end of access.
+        if isRevoked { access?.end(in: scope, &decision) }
+        guard !scope.isPaused(config) else { return decision.outcome }
+        if !isRevoked { access?.ensure(in: scope, &decision) }
         let present: Secret? = scope.find(ObjectName.bootstrapSecret(config.name))
         if let wait = content.blocker {
             // A removed key must not stay valid because something else is missing.

@@ -65,9 +65,10 @@ struct MachineDeletion {
     /// Whether the whole cluster is being deleted, so that nothing in it needs protection.
     private var isClusterDeleting: Bool { scope.cluster?.isDeleting ?? true }
 
-    /// Whether the host is marked as dead, or has been unreachable for `gracePeriod`.
+    /// Whether the host is marked as dead, is revoked and has no Node, or has been unreachable for `gracePeriod`.
     private var hostIsDead: Bool {
-        machine.hostIsDead || unreachableSince.map { now - $0 >= gracePeriod } ?? false
+        if view.isRevoked, view.hasJoined, view.node == nil { return true }
+        return machine.hostIsDead || unreachableSince.map { now - $0 >= gracePeriod } ?? false
     }
 
     /// A reset ends with a reboot, and the firmware of a server may take many minutes.

@@ -43,7 +43,7 @@ struct MachineStatus {
     private func phase(of machine: Machine) -> Machine.Phase {
         if hasFailed { return .failed }
         if isUpdating { return .updating }
-        if machine.nodeName != nil { return view.node?.isUnreachable == true ? .unknown : .running }
+        if machine.nodeName != nil { return scope.isUnreachable(view.host) ? .unknown : .running }
         if view.hostMachine?.isProvisioned == true, machine.dataSecretName != nil { return .provisioned }
         return machine.dataSecretName != nil ? .provisioning : .pending
     }

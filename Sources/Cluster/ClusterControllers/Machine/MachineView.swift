@@ -49,10 +49,12 @@ struct MachineView {
     var hasFailed: Bool {
         guard node?.isReady != true else { return false }
         if machine.annotation(Annotation.remediate) != nil, isReplaceable { return true }
-        // A revocation may be that of an earlier instance with this host's name.
+        // A provider's pool no longer names a revoked host.
         if let state = machine.instanceState { return state == .lost }
-        return scope.edgeCluster?.revokedHosts.contains(host) == true
+        return isRevoked
     }
+
+    var isRevoked: Bool { scope.edgeCluster?.revokedHosts.contains(host) == true }
 
     /// Whether a spare or a new instance should replace the host.
     var awaitsReplacement: Bool { hasFailed && (isReplaceable || machine.instanceState == .lost) }
@@ -126,6 +128,11 @@ struct MachineView {
 
     /// The wait for the node of a host that has joined.
     private var missingNodeWait: Wait {
+        if isRevoked, scope.hasWorkloadAPI {
+            return Wait(
+                .nodeMissing, "\(host) is revoked, so its node was deleted", on: machine.key,
+                unblockedBy: "the pool \(machine.pool) no longer names it, or spec.revoked is cleared and it restarts")
+        }
         guard scope.hasWorkloadAPI else {
             return Wait(
                 .waitingForPivot, "the node \(host) becomes visible after the pivot",

@@ -33,8 +33,13 @@ extension ClusterScope {
         hostMachines.first { $0.datastoreMember?.isLeader == true && hasHealthyMember($0) }
     }
 
+    /// Whether a host's last reports may be stale: its Node is unreachable, or a revocation has deleted it.
+    func isUnreachable(_ host: String) -> Bool {
+        node(ofHost: host)?.isUnreachable ?? (edgeCluster?.revokedHosts.contains(host) == true)
+    }
+
     private func hasHealthyMember(_ host: HostMachine) -> Bool {
-        host.datastoreMember?.isHealthy == true && node(ofHost: host.hostName)?.isUnreachable != true
+        host.datastoreMember?.isHealthy == true && !isUnreachable(host.hostName)
     }
 
     func controlPlaneBudget(now: Timestamp) -> PoolBudget {
@@ -75,7 +80,7 @@ extension ClusterScope {
             return .notJoined
         }
         if host.task?.target != nil, !host.canTakeUpdateTask {
-            if host.awaitsQuorum, view.node?.isUnreachable != true { return .awaitingQuorum }
+            if host.awaitsQuorum, !isUnreachable(view.host) { return .awaitingQuorum }
             let isOverdue = host.currentTaskStatus?.since.map { now - $0 >= validateLimit } ?? false
             return isOverdue ? .stalled : .disrupted
         }

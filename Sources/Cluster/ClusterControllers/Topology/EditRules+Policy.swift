@@ -7,20 +7,13 @@ extension EditRules {
     ///
     /// - Parameter controllers: The user as whom the site's controllers write.
     public func admissionPolicy(exempting controllers: String) -> [Unstructured] {
-        let name = JSONValue.string("corbel.\(cluster.namespace).\(cluster.name)")
         let policy: JSONValue = [
             // An error in an expression must not stop the controllers.
             "failurePolicy": "Ignore", "matchConstraints": ["resourceRules": .array(Self.kinds.map(Self.rule))],
             "matchConditions": Self.named(conditions(exempting: controllers)), "variables": Self.named(variables),
             "validations": validations,
         ]
-        let binding: JSONValue = ["policyName": name, "validationActions": ["Deny"]]
-        return [("ValidatingAdmissionPolicy", policy), ("ValidatingAdmissionPolicyBinding", binding)].map {
-            Unstructured(json: [
-                "apiVersion": "admissionregistration.k8s.io/v1", "kind": .string($0.0), "metadata": ["name": name],
-                "spec": $0.1,
-            ])
-        }
+        return Unstructured.admissionPolicy("corbel.\(cluster.namespace).\(cluster.name)", spec: policy)
     }
 
     private static func rule(for kind: ResourceDefinition) -> JSONValue {
@@ -84,4 +77,17 @@ extension EditRules {
 
     /// JSON's literals are also those of CEL.
     private static func literal(_ text: String) -> String { JSONValue.string(text).encodedText }
+}
+
+extension Unstructured {
+    /// Returns a ValidatingAdmissionPolicy, and the binding that enforces it.
+    public static func admissionPolicy(_ name: String, spec: JSONValue) -> [Unstructured] {
+        let binding: JSONValue = ["policyName": .string(name), "validationActions": ["Deny"]]
+        return [("ValidatingAdmissionPolicy", spec), ("ValidatingAdmissionPolicyBinding", binding)].map {
+            Unstructured(json: [
+                "apiVersion": "admissionregistration.k8s.io/v1", "kind": .string($0.0),
+                "metadata": ["name": .string(name)], "spec": $0.1,
+            ])
+        }
+    }
 }

@@ -96,6 +96,10 @@ struct HostRollout {
 
     private func presence(in scope: ClusterScope, now: Timestamp) -> Presence {
         if !stage.isApplying, let wait = scope.maintenance(of: machine) { return .maintenance(wait) }
+        if node == nil, scope.isUnreachable(host) {
+            let wait = Wait(.nodeMissing, "\(host) is revoked", on: machine.key, unblockedBy: returnOrRemoval)
+            return .unreachable(wait, gracePeriod: .zero)
+        }
         // A dead kubelet also makes the Node unreachable. Its agent then reports an unhealthy host and still works, and
         // the update may be the only way to repair it.
         guard let node, node.isUnreachable, machine.condition(.ready)?.status != .isFalse,

@@ -5,8 +5,6 @@ import PKI
 
 /// Identifies a host by the certificate from its hub or by that of its kubelet. The user's name is the host's.
 struct PeerAuthenticator: Authenticator {
-    private static let nodePrefix = "system:node:"
-
     /// The project of this host. The hub's CA issues the certificates of all projects.
     let namespace: String
 
@@ -21,7 +19,7 @@ struct PeerAuthenticator: Authenticator {
 
     /// Returns the host that a certificate's common name stands for.
     func host(named name: String) -> String? {
-        if name.hasPrefix(Self.nodePrefix) { return String(name.dropFirst(Self.nodePrefix.count)) }
+        if name.hasPrefix(NodeAccess.userPrefix) { return String(name.dropFirst(NodeAccess.userPrefix.count)) }
         return EdgeHost.key(userName: name).flatMap { $0.namespace == namespace ? $0.name : nil }
     }
 }

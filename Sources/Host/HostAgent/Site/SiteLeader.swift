@@ -80,6 +80,7 @@ struct SiteLeader: Sendable {
             hub: { await hub.cachingClient() }, directory: access.directory, effects: effects, logger: logger)
         try await runTogether([
             runner.run, { try await runLink(site) }, publisher.run, policy.run, endpoint.run,
+            NodeAccess(namespace: registration.namespace, site: site, time: effects.time, logger: logger).run,
             { try await keepRunning("provisioning", time: effects.time, logger: logger) { try await provision(site) } },
         ])
     }

@@ -54,7 +54,9 @@ struct HostConsequences {
             "This is for a machine that was stolen or is gone for good. Do not revoke one that you want to use again.",
         ]
         if let name = host.consumerCluster {
+            effects.append("Its site ends its access, and deletes its Node and its pods without a drain.")
             effects.append("It stays in its pool of `\(name)` until you replace it there. Nothing waits for its reset.")
+            effects.append("If a provider has created the machine, the provider deletes it and creates another.")
         }
         return effects
     }

@@ -35,7 +35,9 @@ struct ProviderAdmission: AdmissionPlugin {
         guard name.last?.isNumber == true else { return }
         let candidates = ObjectName.owners(ofMachine: name).dropLast().map { $0.cluster }.filter { !$0.isEmpty }
         let clusters = try await client.find(EdgeCluster.self, namespace: namespace, names: candidates)
-        guard let cluster = clusters.first(where: { $0.provisionedHosts.contains(name) }) else { return }
+        guard let cluster = clusters.first(where: { ($0.provisionedHosts + $0.retiredHosts).contains(name) }) else {
+            return
+        }
         // Anyone can write the annotation, and the hub also creates the EdgeHosts of machines that register by token.
         if request.object.annotation(Annotation.instance) != nil, request.isFromHub || cluster.isMoving { return }
         let detail = "is reserved for a machine of the EdgeCluster \(cluster.name); choose another name"

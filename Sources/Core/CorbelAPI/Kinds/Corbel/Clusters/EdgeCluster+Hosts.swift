@@ -1,5 +1,5 @@
 extension EdgeCluster {
-    public var controlPlanePool: HostPool? { self.pools.first { $0.role == .controlPlane }?.namingHosts(of: name) }
+    public var controlPlanePool: HostPool? { self.pools.first { $0.role == .controlPlane }?.namingHosts(of: self) }
 
     /// The number of hosts that the pools request.
     public var desiredHosts: Int { scaled(self.pools).reduce(0) { $0 + $1.replicas } }
@@ -9,7 +9,7 @@ extension EdgeCluster {
     public func scaled(_ pools: [HostPool]) -> [HostPool] {
         let counts = self.scaledPools
         return pools.map { unnamed in
-            let pool = unnamed.namingHosts(of: name)
+            let pool = unnamed.namingHosts(of: self)
             guard !pool.setsReplicas, let count = counts[pool.name] else { return pool }
             var scaled = pool
             scaled.replicas = min(count, pool.hosts.count)

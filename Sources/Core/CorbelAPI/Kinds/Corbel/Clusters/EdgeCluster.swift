@@ -96,7 +96,9 @@ public struct EdgeCluster: TypedResource, JSONView {
             "status.hostsInMaintenance", "The hosts in maintenance, and when their maintenance was first observed.",
             .omitEmpty, .hubToSite)
         public let revokedHosts = Field<[String]>(
-            "status.revokedHosts", "The revoked hosts that the pools still name. The site does not wait for them.",
+            "status.revokedHosts",
+            "The revoked hosts that are members, that the pools name, or that a provider has created. The site ends "
+                + "their access, and does not wait for them.",
             .hostNames, .omitEmpty, .hubToSite)
         public let hostKeys = Field<[String: String]>(
             "status.hostKeys",

@@ -1,0 +1,117 @@
+import APIMachinery
+import ClusterControllers
+import CorbelAPI
+import Effects
+import Logging
+import ResourceClient
+
+/// Ends the access of kubelets whose host is revoked or has left, on the host that leads a site
+/// (docs/decisions/revocation.md).
+///
+/// Kubernetes revokes no certificate. But an admission policy can refuse everything that a kubelet writes, including
+/// the renewal of its certificate, and a kubelet reads only the Secrets of the pods that are bound to its node.
+struct NodeAccess: Sendable {
+    /// The prefix of the user names of kubelets.
+    static let userPrefix = "system:node:"
+    static let policyName = "corbel.nodes"
+    private static let interval = Duration.seconds(2)
+    /// How often a pass is repeated although nothing has changed, in case somebody has undone it.
+    private static let repetition = Duration.seconds(30)
+
+    /// Which kubelets a site accepts.
+    struct Rules: Equatable {
+        var members: [String]
+        var revoked: [String]
+
+        /// Returns `nil` unless the site owns the cluster, and so knows its members.
+        init?(of cluster: EdgeCluster) {
+            guard cluster.owner == .site, !cluster.isDeleting, !cluster.members.isEmpty else { return nil }
+            members = Set(cluster.members).subtracting(cluster.revokedHosts).sorted()
+            revoked = cluster.revokedHosts
+        }
+
+        /// A ValidatingAdmissionPolicy and its binding. JSON's literals are also those of CEL.
+        var policy: [Unstructured] {
+            let users = JSONValue(members.map { userPrefix + $0 }).encodedText
+            let isRefused = """
+                request.userInfo.username.startsWith("\(userPrefix)") ? !(request.userInfo.username in \(users))
+                : request.operation == "CREATE" && request.kind.group == "" && request.kind.kind == "Pod"
+                  && object.spec.?nodeName.orValue("") in \(JSONValue(revoked).encodedText)
+                """
+            let everything: JSONValue = [
+                "apiGroups": ["*"], "apiVersions": ["*"], "operations": ["*"], "resources": ["*/*"],
+            ]
+            let refusal: JSONValue = [
+                "expression": "false", "reason": "Forbidden",
+                "message": "the node's host is revoked, or is no member of this cluster",
+            ]
+            let policy: JSONValue = [
+                // An error must not stop every write to the cluster. The branch for kubelets cannot fail.
+                "failurePolicy": "Ignore", "matchConstraints": ["resourceRules": [everything]],
+                "matchConditions": [["name": "is-refused", "expression": .string(isRefused)]],
+                "validations": [refusal],
+            ]
+            return Unstructured.admissionPolicy(policyName, spec: policy)
+        }
+    }
+
+    let namespace: String
+    let site: any ResourceClient
+    let time: any TimeSource
+    let logger: Logger
+
+    /// Runs until it is cancelled.
+    func run() async throws {
+        var errors = RepeatedErrors()
+        var last: (rules: Rules, uptime: Duration)?
+        while true {
+            do {
+                let cluster = try await site.list(EdgeCluster.self, namespace: namespace).first
+                if let rules = cluster.flatMap(Rules.init(of:)),
+                    last.map({ $0.rules != rules || time.uptime - $0.uptime >= Self.repetition }) ?? true
+                {
+                    try await enforce(rules)
+                    last = (rules, time.uptime)
+                }
+                errors.clear(for: "nodes")
+            } catch {
+                try Task.checkCancellation()
+                logger.log(
+                    level: errors.isNew(error, of: "nodes") ? .warning : .debug,
+                    "cannot restrict the access of kubelets", metadata: ["error": "\(error)"])
+            }
+            try await time.sleep(for: Self.interval)
+        }
+    }
+
+    /// Takes every step, and then throws the first error: Kubernetes 1.29 has no admission policies, and a webhook may
+    /// protect a pod.
+    func enforce(_ rules: Rules) async throws {
+        var failure: StatusError?
+        func attempt(_ step: () async throws -> Void) async throws {
+            do { try await step() } catch let error as StatusError { failure = failure ?? error }
+        }
+        for object in rules.policy {
+            try await attempt { _ = try await site.apply(object, by: "corbel-agent", force: true) }
+        }
+        for host in rules.revoked {
+            // The Node goes first, or DaemonSets would replace its pods.
+            try await attempt { try await delete(Node.key(name: host)) }
+            var bound = ListOptions()
+            bound.fieldSelector = "spec.nodeName=\(host)"
+            for pod in try await site.list(Pod.groupKind, bound).items {
+                try await attempt { try await delete(pod.key) }
+            }
+        }
+        if let failure { throw failure }
+    }
+
+    /// Deletes without a grace period, whose end only the revoked kubelet would confirm.
+    private func delete(_ key: ObjectKey) async throws {
+        guard try await site.find(key) != nil else { return }
+        var options = DeleteOptions()
+        options.gracePeriodSeconds = 0
+        try await site.delete(key, options)
+        logger.notice("deleted an object of a revoked host", metadata: ["object": "\(key)"])
+    }
+}
