@@ -11,6 +11,7 @@ public struct JoinMaterialSource: Sendable, Hashable {
     /// What a joining host presents.
     public enum Credential: Sendable, Hashable {
         /// The command prints a kubeconfig with a short-lived client certificate, which a joining host saves at `path`.
+        /// It gets the user name of the host's node as `--client-name`.
         case kubeconfig(command: [String], path: String)
         case token(Token)
     }

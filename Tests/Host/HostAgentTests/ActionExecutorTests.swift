@@ -297,7 +297,7 @@ struct ActionExecutorTests {
     func syncsDuringJoin() async throws {
         let settings: JSONValue = [
             "distribution": "kubeadm", "cluster": "shop-1", "role": "worker", "mode": "Join",
-            "join": ["caBundle": "", "certificate": "", "key": ""],
+            "join": ["tokens": ["*": ".."], "issuer": "192.0.2.11", "issuedAt": "2026-01-01T00:00:00Z"],
         ]
         let files = [
             "/etc/kubernetes/kubelet.conf": TestHost.kubeconfig, "/etc/kubernetes/pki/ca.crt": "CA",

@@ -9,7 +9,14 @@ import Testing
 
 @Suite("Credentials for joining hosts", .timeLimit(.minutes(1)))
 struct JoinPublisherTests {
-    @Test("Credentials that cannot be read are published anew", arguments: ["", #"{"caBundle"#, "{}"])
+    /// Returns a list with a joining worker, or with its cluster.
+    private static func list(for url: String, cluster: JSONValue) -> JSONValue {
+        var machine = HostMachine(namespace: "default", name: "edge-w")
+        (machine.clusterName, machine.hostName, machine.role) = ("edge", "w", .worker)
+        return ["items": [url.contains("/hostmachines") ? machine.json : cluster]]
+    }
+
+    @Test("Credentials that cannot be read are published anew, for one node", arguments: ["", #"{"caBundle"#, "{}"])
     func republishesUnreadableCredentials(present: String) async throws {
         let cluster = EdgeCluster(namespace: "default", name: "edge").json
         var secret = Secret(namespace: "default", name: ObjectName.joinSecret("edge"))
@@ -20,7 +27,9 @@ struct JoinPublisherTests {
                 let update = try JSONValue(parsing: request.body)
                 held.withLock { $0 = update }
             }
-            return HTTPResponse(request.url.contains("/secrets/") ? held.withLock { $0 } : ["items": [cluster]])
+            return HTTPResponse(
+                request.url.contains("/secrets/") ? held.withLock { $0 } : Self.list(for: request.url, cluster: cluster)
+            )
         }
         let site = KubeClient(
             server: "https://127.0.0.1:6444", httpClient: host.httpClient, registry: .site, userAgent: "test")
@@ -29,7 +38,10 @@ struct JoinPublisherTests {
         try await runTogether([publisher.run, { [time = host.time] in await time.waitForSleeper() }])
         let text = held.withLock { $0["data", "worker"]?.stringValue }
         let bytes = try #require(text.flatMap(Base64.decode))
-        #expect(try JoinMaterial(json: try JSONValue(parsing: bytes)).certificate == [2])
+        let tokens = try JoinMaterial(json: try JSONValue(parsing: bytes)).tokens?.byHost
+        #expect(tokens?.mapValues { JoinMaterial.Certificate(text: $0)?.certificate } == ["w": [2]])
+        #expect(host.commands.lines.map { $0.hasSuffix(" --client-name=system:node:w") } == [true])
+        #expect(host.commands.lines.allSatisfy { !$0.contains("bootstrappers") })
     }
 
     @Test("A worker of K3s gets a bootstrap token, and never the servers' token")
@@ -42,7 +54,9 @@ struct JoinPublisherTests {
                 let update = try JSONValue(parsing: request.body)
                 held.withLock { $0 = update }
             }
-            return HTTPResponse(request.url.contains("/secrets/") ? held.withLock { $0 } : ["items": [cluster]])
+            return HTTPResponse(
+                request.url.contains("/secrets/") ? held.withLock { $0 } : Self.list(for: request.url, cluster: cluster)
+            )
         }
         let site = KubeClient(
             server: "https://127.0.0.1:6444", httpClient: host.httpClient, registry: .site, userAgent: "test")
@@ -61,7 +75,7 @@ struct JoinPublisherTests {
     @Test("A wrong mode of a file is an error, and does not end the agent", arguments: [-1, 70_000])
     func rejectsInvalidFileMode(mode: Int) throws {
         let file: JSONValue = ["path": "ca.crt", "content": "AA==", "mode": JSONValue(mode)]
-        let json: JSONValue = ["caBundle": "AA==", "certificate": "AA==", "key": "AA==", "files": [file]]
+        let json: JSONValue = ["files": [file]]
         let error = #expect(throws: StatusError.self) { try JoinMaterial(json: json) }
         #expect(error?.message.hasPrefix("join.files[0].mode: ") == true)
     }
@@ -71,7 +85,7 @@ struct JoinPublisherTests {
         let cluster = EdgeCluster(namespace: "default", name: "edge").json
         let host = try TestHost(commands: RecordedCommands(.exited(1), errorOutput: "ca.key is missing")) { request in
             if request.url.contains("/secrets/") { throw StatusError(.notFound, "there is no such Secret") }
-            return HTTPResponse(["items": [cluster]])
+            return HTTPResponse(Self.list(for: request.url, cluster: cluster))
         }
         let site = KubeClient(
             server: "https://127.0.0.1:6444", httpClient: host.httpClient, registry: .site, userAgent: "test")

@@ -29,8 +29,14 @@ struct BootstrapContent {
         else { return entry }
         // The token for `*` admits every host.
         let own: [String: String] = tokens.filter { $0.key == host || $0.key == "*" }
+        if own.isEmpty, awaitsFirstCredential { return nil }
         material["tokens"] = JSONValue(own)
         return Base64.encode(material.encoded)
+    }
+
+    /// Whether the host would get its task, and fail, if its Secret were created without a credential.
+    private var awaitsFirstCredential: Bool {
+        !config.dataSecretCreated && scope.hostMachine(ofHost: host)?.hasJoined != true
     }
 
     private var revision: ClusterRevision? { scope.find(config.revision) }
@@ -49,7 +55,7 @@ struct BootstrapContent {
         if config.mode == .join, joinMaterial == nil {
             return Wait(
                 .waitingForJoinMaterial,
-                "the Secret \(ObjectName.joinSecret(scope.name)) has no entry \(config.role.rawValue)",
+                "the Secret \(ObjectName.joinSecret(scope.name)) has no entry \(config.role.rawValue) for \(host)",
                 on: Secret.key(namespace: scope.namespace, name: ObjectName.joinSecret(scope.name)),
                 unblockedBy: "the agent of the control-plane host that leads the site publishes it")
         }

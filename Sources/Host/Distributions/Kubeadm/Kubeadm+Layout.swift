@@ -13,8 +13,6 @@ extension Kubeadm {
     static let discoveryKubeconfig = "/run/corbel/discovery.kubeconfig"
     static let kubeletKubeconfig = "/etc/kubernetes/kubelet.conf"
     static let etcdDataDirectory = "/var/lib/etcd"
-    /// The group that kubeadm permits to request node certificates.
-    private static let bootstrappers = "system:bootstrappers:kubeadm:default-node-token"
 
     /// Returns the path of the manifest of a static pod, such as `kube-apiserver`.
     static func manifest(of component: String) -> String { "/etc/kubernetes/manifests/\(component).yaml" }
@@ -49,9 +47,10 @@ extension Kubeadm {
             ("front-proxy-ca.key", 0o600), ("etcd/ca.crt", 0o644), ("etcd/ca.key", 0o600),
             (Hardening.encryptionFile, 0o600),
         ]
+        // kubeadm's group of bootstrappers could request a certificate for any node. A node can only renew its own.
         let command = [
-            "kubeadm", "kubeconfig", "user", "--client-name=system:bootstrap:corbel", "--org=\(Self.bootstrappers)",
-            "--validity-period=24h", "--config=\(Self.configurationPath)",
+            "kubeadm", "kubeconfig", "user", "--org=system:nodes", "--validity-period=24h",
+            "--config=\(Self.configurationPath)",
         ]
         return JoinMaterialSource(
             credential: .kubeconfig(command: command, path: Self.discoveryKubeconfig),

@@ -9,7 +9,7 @@ struct ClusterCredential: Sendable {
 
     let effects: HostEffects
 
-    /// Returns a short-lived credential for joining hosts.
+    /// Returns a short-lived credential for a joining host.
     ///
     /// - Parameter words: The command of the distribution's `JoinMaterialSource.Credential`.
     func issueBootstrapper(with words: [String]) async throws -> Kubeconfig {

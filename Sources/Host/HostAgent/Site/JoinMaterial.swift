@@ -14,7 +14,7 @@ struct JoinMaterial: Sendable, Hashable {
         var mode: Int
     }
 
-    /// The tokens of a distribution that admits hosts by these.
+    /// The credential of each host: a token of the distribution, or the text of a ``Certificate``.
     struct Tokens: Sendable, Hashable {
         /// The key of a token that admits every host.
         static let anyHost = "*"
@@ -25,27 +25,32 @@ struct JoinMaterial: Sendable, Hashable {
         var issuedAt: Timestamp
     }
 
-    /// PEM, like the certificate and the key.
-    var caBundle: [UInt8]
-    var certificate: [UInt8]
-    var privateKey: [UInt8]
+    /// A node's short-lived certificate. All parts are PEM.
+    struct Certificate {
+        var caBundle: [UInt8]
+        var certificate: [UInt8]
+        var privateKey: [UInt8]
+
+        init(_ kubeconfig: Kubeconfig) {
+            (caBundle, certificate, privateKey) = (kubeconfig.caBundle, kubeconfig.certificate, kubeconfig.privateKey)
+        }
+
+        init?(text: String) {
+            let parts = text.split(separator: ".", omittingEmptySubsequences: false)
+                .compactMap { Base64.decode(String($0)) }
+            guard parts.count == 3 else { return nil }
+            (caBundle, certificate, privateKey) = (parts[0], parts[1], parts[2])
+        }
+
+        var text: String { [caBundle, certificate, privateKey].map { Base64.encode($0) }.joined(separator: ".") }
+    }
+
     var files: [File]
-    /// If there are tokens, the certificate and its key are empty.
     var tokens: Tokens?
 
     init(_ tokens: Tokens, files: [File]) {
-        caBundle = []
-        certificate = []
-        privateKey = []
         self.files = files
         self.tokens = tokens
-    }
-
-    init(_ kubeconfig: Kubeconfig, files: [File]) {
-        caBundle = kubeconfig.caBundle
-        certificate = kubeconfig.certificate
-        privateKey = kubeconfig.privateKey
-        self.files = files
     }
 
     /// - Throws: `invalid`, naming the invalid field.
@@ -56,9 +61,6 @@ struct JoinMaterial: Sendable, Hashable {
             }
             return bytes
         }
-        caBundle = try bytes(json["caBundle"], "caBundle")
-        certificate = try bytes(json["certificate"], "certificate")
-        privateKey = try bytes(json["key"], "key")
         files = try (json["files"]?.arrayValue ?? []).enumerated().map { index, file in
             let path = file["path"]?.stringValue ?? ""
             guard !path.isEmpty, !path.hasPrefix("/"), !path.split(separator: "/").contains("..") else {
@@ -78,15 +80,13 @@ struct JoinMaterial: Sendable, Hashable {
 
     var json: JSONValue {
         var json: JSONValue = [
-            "caBundle": .string(Base64.encode(caBundle)), "certificate": .string(Base64.encode(certificate)),
-            "key": .string(Base64.encode(privateKey)),
             "files": .array(
                 files.map { file in
                     [
                         "path": .string(file.path), "content": .string(Base64.encode(file.content)),
                         "mode": JSONValue(file.mode),
                     ]
-                }),
+                })
         ]
         if let tokens {
             json["tokens"] = JSONValue(tokens.byHost)
@@ -104,9 +104,10 @@ struct JoinMaterial: Sendable, Hashable {
         }
         switch source.credential {
         case .kubeconfig(_, let path):
+            guard let own = token(of: host).flatMap(Certificate.init(text:)) else { break }
             let kubeconfig = Kubeconfig(
-                name: "discovery", server: "https://\(balancer)", caBundle: caBundle, userName: "bootstrap",
-                certificate: certificate, privateKey: privateKey)
+                name: "discovery", server: "https://\(balancer)", caBundle: own.caBundle, userName: "bootstrap",
+                certificate: own.certificate, privateKey: own.privateKey)
             written.append(HostFile(path: path, text: kubeconfig.json.encodedText, mode: 0o600))
         case .token(let place):
             guard let issuer = tokens?.issuer, let text = token(of: host) else { break }
@@ -117,7 +118,7 @@ struct JoinMaterial: Sendable, Hashable {
     }
 
     /// Whether the material has a credential for this host.
-    func admits(_ host: String) -> Bool { tokens == nil || token(of: host) != nil }
+    func admits(_ host: String) -> Bool { token(of: host) != nil }
 
     private func token(of host: String) -> String? { tokens?.byHost[host] ?? tokens?.byHost[Tokens.anyHost] }
 }

@@ -7,10 +7,15 @@ import PKI
 import ResourceClient
 
 /// Publishes the credentials for joining hosts, on the host that leads a site: the Secret `<cluster>-join` with an
-/// entry for each role. The credential is short-lived, and is renewed in time.
+/// entry for each role. A credential is short-lived, is renewed in time, and admits only one host if the distribution
+/// allows that.
 struct JoinPublisher: Sendable {
     /// The time between two passes.
     private static let interval = Duration.seconds(2)
+    /// The same while the EdgeCluster does not change, since a pass lists all HostMachines.
+    private static let idleInterval = Duration.seconds(10)
+    /// The most hosts that have a credential at the same time. A Secret has room for about 190 certificates.
+    private static let holderLimit = 100
     private static let roles: [HostPool.Role] = [.worker, .controlPlane]
 
     let namespace: String
@@ -23,10 +28,16 @@ struct JoinPublisher: Sendable {
     /// Runs until it is cancelled.
     func run() async throws {
         var errors = RepeatedErrors()
+        var last: (version: String, uptime: Duration)?
         while true {
             do {
                 for cluster in try await site.list(EdgeCluster.self, namespace: namespace) {
+                    let now = effects.time.uptime
+                    if let last, last.version == cluster.resourceVersion, now - last.uptime < Self.idleInterval {
+                        continue
+                    }
                     try await publish(for: cluster)
+                    last = (cluster.resourceVersion, now)
                 }
                 errors.clear(for: "join material")
             } catch {
@@ -44,12 +55,21 @@ struct JoinPublisher: Sendable {
         let name = ObjectName.joinSecret(cluster.name)
         let present = try await site.find(Secret.self, namespace: namespace, name: name)
         let source = try await effects.files.installedDistribution().joinMaterial
-        let hosts = try await tokenHolders(of: cluster, source)
-        if let present, Self.roles.allSatisfy({ isFresh(present, $0, for: hosts[$0] ?? []) }) { return }
+        let machines = try await site.list(HostMachine.self, namespace: namespace)
+            .filter { $0.clusterName == cluster.name }
+        var entries: [String: String] = [:]
+        for role in Self.roles {
+            let published = present?.encodedData[role.rawValue]
+            let (old, hosts) = (Self.tokens(in: published), holders(among: machines, role, source.credential))
+            let new = try await tokens(of: hosts, role, source.credential, replacing: old)
+            let files = role == .controlPlane ? try await controlPlaneFiles(of: source) : []
+            entries[role.rawValue] = Base64.encode(JoinMaterial(new, files: files).json.encoded)
+        }
+        if present?.encodedData == entries { return }
         var fresh = present ?? Secret(namespace: namespace, name: name)
         fresh.labels[WellKnown.clusterName] = cluster.name
         if present == nil { fresh.type = clusterSecretType }
-        fresh.encodedData = try await entries(from: source, for: hosts)
+        fresh.encodedData = entries
         if present == nil {
             _ = try await site.create(fresh, by: "corbel-agent")
         } else {
@@ -58,65 +78,66 @@ struct JoinPublisher: Sendable {
         logger.notice("published join material", metadata: ["cluster": "\(cluster.name)"])
     }
 
-    /// Returns the hosts that need a token, by their roles.
-    private func tokenHolders(
-        of cluster: EdgeCluster, _ source: JoinMaterialSource
-    ) async throws -> [HostPool.Role: Set<String>] {
-        guard case .token(let token) = source.credential else { return [:] }
-        let anyHost: Set<String> = [JoinMaterial.Tokens.anyHost]
-        guard token.isPerHost else { return [.worker: anyHost, .controlPlane: anyHost] }
-        var hosts: [HostPool.Role: Set<String>] = [:]
-        for machine in try await site.list(HostMachine.self, namespace: namespace)
-        where machine.clusterName == cluster.name && !machine.hasJoined && !machine.isDeleting {
-            hosts[machine.role, default: []].insert(machine.hostName)
-        }
-        return hosts
+    /// Returns `nil` for material that this version cannot read: a newer leader may have written it before it was
+    /// rolled back.
+    private static func tokens(in entry: String?) -> JoinMaterial.Tokens? {
+        entry.flatMap(Base64.decode).flatMap { try? JoinMaterial(json: JSONValue(parsing: $0)).tokens }
     }
 
-    /// Whether the published credential is not due for renewal yet. Returns `false` for material that
-    /// this version cannot read: a newer leader may have written it before it was rolled back.
-    private func isFresh(_ secret: Secret, _ role: HostPool.Role, for hosts: Set<String>) -> Bool {
-        guard let bytes = secret.encodedData[role.rawValue].flatMap(Base64.decode),
-            let json = try? JSONValue(parsing: bytes), let material = try? JoinMaterial(json: json)
-        else { return false }
-        guard let tokens = material.tokens else {
-            let info = try? CertificateInfo(pem: PEM(bytes: material.certificate))
-            return info?.validity.isDueForRenewal(at: effects.time.now) == false
+    /// Returns the hosts that need a credential. A host that lies about its state only gets one for its own name.
+    private func holders(
+        among machines: [HostMachine], _ role: HostPool.Role, _ credential: JoinMaterialSource.Credential
+    ) -> Set<String> {
+        var renews = role == .worker
+        if case .token(let token) = credential {
+            guard token.isPerHost else { return [JoinMaterial.Tokens.anyHost] }
+            renews = false
         }
-        // A failed join may have used up a host's own token, and an earlier issuer may be gone.
-        let lifetime = Duration.seconds(hosts.isSubset(of: [JoinMaterial.Tokens.anyHost]) ? 43_200 : 60)
-        return tokens.issuer == address && Set(tokens.byHost.keys) == hosts
-            && (Duration.zero..<lifetime).contains(effects.time.now - tokens.issuedAt)
+        let waiting = machines.filter { machine in
+            let isEnding = machine.certificates?.ends(within: .seconds(3600), of: effects.time.now) ?? false
+            return machine.role == role && (!machine.hasJoined && !machine.isDeleting || renews && isEnding)
+        }
+        // Hosts that are off must not use up the limit.
+        let ordered = waiting.filter { $0.isProvisioned } + waiting.filter { !$0.isProvisioned }
+        return Set(ordered.prefix(Self.holderLimit).map { $0.hostName })
     }
 
-    private func entries(
-        from source: JoinMaterialSource, for hosts: [HostPool.Role: Set<String>]
-    ) async throws -> [String: String] {
-        let files = try await controlPlaneFiles(of: source)
-        let worker: JoinMaterial
-        let controlPlane: JoinMaterial
-        switch source.credential {
+    /// Returns the credentials of these hosts, with the old ones that are not due for renewal.
+    private func tokens(
+        of hosts: Set<String>, _ role: HostPool.Role, _ credential: JoinMaterialSource.Credential,
+        replacing old: JoinMaterial.Tokens?
+    ) async throws -> JoinMaterial.Tokens {
+        let (issuer, now) = (ClusterCredential(effects: effects), effects.time.now)
+        var new = JoinMaterial.Tokens(byHost: [:], issuer: address, issuedAt: now)
+        switch credential {
         case .kubeconfig(let command, _):
-            let kubeconfig = try await ClusterCredential(effects: effects).issueBootstrapper(with: command)
-            worker = JoinMaterial(kubeconfig, files: [])
-            controlPlane = JoinMaterial(kubeconfig, files: files)
+            new.byHost = (old?.byHost ?? [:]).filter { hosts.contains($0.key) && isFresh(certificate: $0.value) }
+            for host in hosts.sorted() where new.byHost[host] == nil {
+                let words = command + ["--client-name=\(NodeAccess.userPrefix)\(host)"]
+                new.byHost[host] = JoinMaterial.Certificate(try await issuer.issueBootstrapper(with: words)).text
+            }
+            if let old, old.byHost == new.byHost { return old }
         case .token(let token):
-            worker = JoinMaterial(try await issue(token.command + token.workerArguments, to: hosts[.worker]), files: [])
-            controlPlane = JoinMaterial(try await issue(token.command, to: hosts[.controlPlane]), files: files)
+            // A failed join may have used up a host's own token, and an earlier issuer may be gone.
+            let lifetime = Duration.seconds(hosts.isSubset(of: [JoinMaterial.Tokens.anyHost]) ? 43_200 : 60)
+            if let old, old.issuer == address, Set(old.byHost.keys) == hosts,
+                (Duration.zero..<lifetime).contains(now - old.issuedAt)
+            {
+                return old
+            }
+            let command = token.command + (role == .worker ? token.workerArguments : [])
+            for host in hosts.sorted() {
+                new.byHost[host] = try await issuer.issueToken(with: command + (token.isPerHost ? [host] : []))
+            }
         }
-        return [
-            HostPool.Role.worker.rawValue: Base64.encode(worker.json.encoded),
-            HostPool.Role.controlPlane.rawValue: Base64.encode(controlPlane.json.encoded),
-        ]
+        return new
     }
 
-    private func issue(_ command: [String], to hosts: Set<String>?) async throws -> JoinMaterial.Tokens {
-        var tokens = JoinMaterial.Tokens(byHost: [:], issuer: address, issuedAt: effects.time.now)
-        for host in (hosts ?? []).sorted() {
-            let words = host == JoinMaterial.Tokens.anyHost ? command : command + [host]
-            tokens.byHost[host] = try await ClusterCredential(effects: effects).issueToken(with: words)
+    private func isFresh(certificate text: String) -> Bool {
+        let info = JoinMaterial.Certificate(text: text).flatMap {
+            try? CertificateInfo(pem: PEM(bytes: $0.certificate))
         }
-        return tokens
+        return info?.validity.isDueForRenewal(at: effects.time.now) == false
     }
 
     private func controlPlaneFiles(of source: JoinMaterialSource) async throws -> [JoinMaterial.File] {
