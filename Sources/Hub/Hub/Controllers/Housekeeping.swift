@@ -17,7 +17,7 @@ struct Housekeeping: Sendable {
     /// Collects the garbage of the registry.
     let blobs: @Sendable () async throws -> Void
     /// Looks for snapshots whose archives are lost.
-    var archives: @Sendable () async throws -> Void = {}
+    var archives: (@Sendable () async throws -> Void)?
 
     /// Runs until it is cancelled.
     func run() async throws {

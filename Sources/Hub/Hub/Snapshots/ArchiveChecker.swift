@@ -19,12 +19,7 @@ struct ArchiveChecker: Sendable {
 
     func checkAll() async throws {
         try await client.forEachObject(of: EtcdSnapshot.groupKind, namespace: nil) { object in
-            do {
-                try await check(EtcdSnapshot(object))
-            } catch {
-                try Task.checkCancellation()
-                logger.warning("cannot check an archive", metadata: ["snapshot": "\(object.key)", "error": "\(error)"])
-            }
+            try await isolatingErrors(of: object.key, logger: logger) { try await check(EtcdSnapshot(object)) }
         }
     }
 
