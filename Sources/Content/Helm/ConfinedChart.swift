@@ -20,19 +20,18 @@ struct ConfinedChart {
     /// - Throws: `invalid` if an archive is damaged or too large.
     init(package: [UInt8], commands: any CommandRunner) async throws {
         var pending: [(directory: [String], bytes: [UInt8])] = [([], package)]
-        var (subcharts, size) = (0, 0)
+        var (subcharts, budget) = (0, TarArchive.Budget())
         while let next = pending.popLast() {
-            let files = try await TarArchive(compressed: next.bytes, commands: commands).files
-            size += files.values.reduce(0) { $0 + $1.count }
-            guard size <= TarArchive.sizeLimit, subcharts <= Self.subchartLimit else {
-                let limits = "\(TarArchive.sizeLimit >> 20) MiB of files or \(Self.subchartLimit) subcharts"
-                throw StatusError(.invalid, "the chart has more than \(limits)")
+            let files = try await TarArchive(compressed: next.bytes, within: &budget, commands: commands).files
+            guard subcharts <= Self.subchartLimit else {
+                throw StatusError(.invalid, "the chart has more than \(Self.subchartLimit) subcharts")
             }
             // `TarHeader` drops a top directory that is named with a dot.
             let top = files["Chart.yaml"] == nil ? "" : "./"
             for (name, content) in files.sorted(by: { $0.key < $1.key }) {
                 let own = try Self.components(of: top + name)
                 guard let file = own.last else { continue }
+                try TarArchive.check(path: (next.directory + own).joined(separator: "/"))
                 if own.dropLast().last == "charts", file.utf8.suffix(4).elementsEqual(".tgz".utf8) {
                     pending.append((next.directory + own.dropLast() + ["\(file).d"], content))
                     subcharts += 1

@@ -10,11 +10,17 @@ enum HelmOutput {
         let sections = sections(of: output)
         // Helm prints `crds/` first.
         let lastOfCRDs = sections.lastIndex { isInCRDs($0.source) } ?? -1
-        var objects: [Unstructured] = []
+        var (objects, footprint) = ([Unstructured](), 0)
         for (index, section) in sections.enumerated() {
             for var object in try self.objects(in: section.text, from: section.source) where !isTest(object) {
                 // Helm never deletes these, because the custom resources would go with them.
                 if index <= lastOfCRDs { object.annotations["helm.sh/resource-policy"] = "keep" }
+                // The limits of YAML apply to each template, and aliases multiply what a template has.
+                footprint += object.json.footprint
+                guard footprint <= 2 * Helm.sizeLimit else {
+                    throw StatusError(
+                        .invalid, "the chart's objects take more than \(Helm.sizeLimit >> 19) MiB of memory")
+                }
                 objects.append(object)
             }
         }

@@ -8,6 +8,15 @@ import OCI
 public struct TarArchive: Sendable, Hashable {
     /// The largest size after decompression, in bytes. It is Helm's limit for a chart.
     static let sizeLimit = 100 << 20
+    private static let fileLimit = 20_000
+    /// The maximum length of a path in bytes.
+    private static let pathLimit = 1024
+
+    /// What an archive and the archives within it may still produce.
+    struct Budget {
+        var bytes = sizeLimit
+        var files = fileLimit
+    }
 
     /// The content of each file by its path.
     public var files: [String: [UInt8]]
@@ -34,7 +43,7 @@ public struct TarArchive: Sendable, Hashable {
     private static func gzip(_ option: String, _ input: [UInt8], _ commands: any CommandRunner) async throws -> [UInt8]
     {
         let result = try await commands.run(Command("gzip", [option], input: input, outputLimit: sizeLimit))
-        guard !result.isTruncated else { throw StatusError(.invalid, "the archive has more than 100 MiB of files") }
+        guard !result.isTruncated else { throw tooLarge }
         guard result.isSuccess else { throw StatusError(.invalid, "the archive is damaged: \(result.failureReason)") }
         return result.output
     }
@@ -43,9 +52,16 @@ public struct TarArchive: Sendable, Hashable {
 extension TarArchive {
     /// - Throws: `invalid` if the bytes are not such an archive, or if it is too large.
     public init(compressed: [UInt8], commands: any CommandRunner) async throws {
+        var budget = Budget()
+        try await self.init(compressed: compressed, within: &budget, commands: commands)
+    }
+
+    init(compressed: [UInt8], within budget: inout Budget, commands: any CommandRunner) async throws {
         self.init()
         var rest = try await Self.gzip("--decompress", compressed, commands)[...]
-        var longName: String?
+        budget.bytes -= rest.count
+        guard budget.bytes >= 0 else { throw Self.tooLarge }
+        var longName: ArraySlice<UInt8>?
         while let first = rest.first, first != 0 {
             let block = Array(rest.prefix(TarHeader.blockSize))
             rest = rest.dropFirst(block.count)
@@ -54,17 +70,29 @@ extension TarArchive {
             }
             let content = rest.prefix(Int(header.size))
             rest = rest.dropFirst(content.count + header.padding)
-            if header.type == "0" { files[longName ?? header.name] = Array(content) }
+            if header.type == "0" {
+                budget.files -= 1
+                guard budget.files >= 0 else { throw Self.tooLarge }
+                let path = longName.map { String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self) } ?? header.name
+                try Self.check(path: path)
+                files[path] = Array(content)
+            }
             longName =
-                header.type == "L" ? Self.text(content) : header.type == "x" ? Self.extendedPath(in: content) : nil
+                header.type == "L" ? content : header.type == "x" ? TarHeader.value(of: "path", in: content) : nil
         }
     }
 
-    private static func extendedPath(in records: ArraySlice<UInt8>) -> String? {
-        text(records).firstMatch(of: /\d path=(.*)/).map { String($0.output.1) }
+    private static var tooLarge: StatusError {
+        StatusError(
+            .invalid, "the archive has more than \(sizeLimit >> 20) MiB of files, or more than \(fileLimit) files")
     }
 
-    private static func text(_ field: ArraySlice<UInt8>) -> String {
-        String(decoding: field.prefix { $0 != 0 }, as: UTF8.self)
+    /// Throws `invalid` for a path that would take much memory, or much time to compare.
+    static func check(path: String) throws {
+        let marks = path.unicodeScalars.lazy.filter { !$0.isASCII && $0.properties.isGraphemeExtend }
+        guard path.utf8.count > pathLimit || marks.count > 30 else { return }
+        let start = String(decoding: path.utf8.prefix(60), as: UTF8.self)
+        throw StatusError(
+            .invalid, "the archive has a path of more than \(pathLimit) bytes or 30 combining marks: \(start)…")
     }
 }

@@ -53,6 +53,19 @@ public struct TarHeader: Sendable, Equatable {
         return block
     }
 
+    /// Returns the value of a keyword in the content of an extended header, whose lines are `LENGTH KEYWORD=VALUE`.
+    public static func value(of keyword: String, in records: ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
+        let start = " \(keyword)=".utf8
+        var rest = records
+        while !rest.isEmpty {
+            let line = rest.prefix { $0 != UInt8(ascii: "\n") }
+            let record = line.drop { $0 != UInt8(ascii: " ") }
+            if record.starts(with: start) { return record.dropFirst(start.count) }
+            rest = rest.dropFirst(line.count + 1)
+        }
+        return nil
+    }
+
     /// The number of zeros that fill the member's last block.
     public var padding: Int { Int(-size & Int64(Self.blockSize - 1)) }
 

@@ -1,18 +1,26 @@
 extension String {
-    var containsMacro: Bool { maskingMacros != self }
+    var containsMacro: Bool { !maskingMacros.utf8.elementsEqual(utf8) }
 
     /// The text with a word in place of each macro, since a macro without quotes is not YAML.
     var maskingMacros: String { replacingMacros { _ in "macro" } }
 
+    /// Replaces the macros that start with a reference and end on the same line.
     func replacingMacros(with replacement: (String) -> String) -> String {
-        let macro = /\{\{[ \t]*\.(?:spectro|corbel)\..*?\}\}/
-        let lines = Array(utf8).split(separator: 0x0A, omittingEmptySubsequences: false)
-        let replaced = lines.map { (bytes: ArraySlice<UInt8>) -> String in
-            let line = String(decoding: bytes, as: UTF8.self)
-            // A regular expression is slow on megabytes of CRDs, few of whose lines have a brace.
-            guard bytes.contains(UInt8(ascii: "{")) else { return line }
-            return line.replacing(macro) { replacement(String($0.output)) }
+        let bytes = Array(utf8)
+        var (result, copied) = ([UInt8](), 0)
+        var opening: Int?
+        for (index, byte) in bytes.enumerated() {
+            if byte == UInt8(ascii: "\n") {
+                opening = nil
+            } else if let start = opening, bytes[index...].starts(with: "}}".utf8) {
+                result += bytes[copied..<start]
+                (copied, opening) = (index + 2, nil)
+                result += replacement(String(decoding: bytes[start..<copied], as: UTF8.self)).utf8
+            } else if byte == UInt8(ascii: "{"), opening == nil, bytes[index...].starts(with: "{{".utf8) {
+                let name = bytes[(index + 2)...].drop { " \t".utf8.contains($0) }
+                if name.starts(with: ".spectro.".utf8) || name.starts(with: ".corbel.".utf8) { opening = index }
+            }
         }
-        return replaced.joined(separator: "\n")
+        return String(decoding: result + bytes[copied...], as: UTF8.self)
     }
 }

@@ -7,6 +7,7 @@ public import OCI
 public struct RegistryClient: ContentStore {
     private static let pageLimit = 1_000
     private static let referrerLimit = 10_000
+    private static let tagLimit = 100_000
     /// How registries without the referrers API respond to it. The specification allows only 404.
     private static let withoutReferrers: Set = [400, 401, 403, 404, 405, 406, 501]
 
@@ -87,7 +88,10 @@ public struct RegistryClient: ContentStore {
             guard let json = try? JSONValue(parsing: try await response.bytes(limit: 16 << 20)) else {
                 throw StatusError(.internalError, "\(session.url) sent an incomplete list of the tags of \(repository)")
             }
-            tags.formUnion((json["tags"]?.arrayValue ?? []).compactMap(\.stringValue))
+            tags.formUnion((json["tags"]?.arrayValue ?? []).compactMap(\.stringValue).filter { $0.utf8.count <= 128 })
+            guard tags.count <= Self.tagLimit else {
+                throw StatusError(.requestEntityTooLarge, "\(repository) has more than \(Self.tagLimit) tags")
+            }
             guard let next = response.nextPage else { return tags.sorted() }
             page = next.text
         }

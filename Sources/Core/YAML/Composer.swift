@@ -55,7 +55,7 @@ struct Composer {
         let value =
             switch event.kind {
             case .scalar(let text, let tag, let isPlain): try scalar(text, tag: tag, isPlain: isPlain, at: event)
-            case .alias(let name): try expand(name, at: event)
+            case .alias(let name): try expand(name, at: event, depth: depth)
             case .sequenceStart: JSONValue.array(try elements(depth: depth))
             case .mappingStart: JSONValue.object(try fields(depth: depth))
             case .end, .boundary, .streamEnd: throw event.error("expected a value")
@@ -86,11 +86,14 @@ struct Composer {
         }
     }
 
-    private mutating func expand(_ name: String, at event: YAMLEvent) throws(YAMLError) -> JSONValue {
+    private mutating func expand(_ name: String, at event: YAMLEvent, depth: Int) throws(YAMLError) -> JSONValue {
         guard let anchored = anchors[name] else {
             throw event.error("alias \"\(name)\" does not refer to an earlier anchor")
         }
         try spend(anchored.cost, at: event)
+        guard depth + anchored.value.nestingDepth <= limits.depth else {
+            throw event.error("nesting deeper than \(limits.depth) once aliases are expanded")
+        }
         return anchored.value
     }
 

@@ -22,7 +22,7 @@ public struct YAMLLimits: Sendable, Hashable {
     public var bytes: Int
     /// The number of values after every alias is expanded, which a small text of aliases of aliases would inflate.
     public var values: Int
-    /// The maximum nesting depth of values.
+    /// The maximum nesting depth of values after every alias is expanded.
     public var depth: Int
     /// The maximum length of a key in characters, which YAML itself sets for most keys. Errors contain the keys that
     /// lead to them.

@@ -25,10 +25,16 @@ struct YAMLEvent {
 /// Reads the events of a YAML text with libyaml.
 ///
 /// Yams' own parser composes nodes, and hashes every key of a mapping with all that it contains. Keys that contain
-/// keys, or aliases of aliases, would keep it busy for minutes. libyaml itself takes linear time.
+/// keys, or aliases of aliases, would keep it busy for minutes. libyaml takes linear time within these limits.
 final class YAMLEventReader {
     /// libyaml compares each `%TAG` directive of a document with all before it.
     private static let tagDirectiveLimit = 100
+    /// libyaml copies the prefix of a `%TAG` directive into each tag that uses it.
+    private static let tagLengthLimit = 256
+    /// libyaml visits all open collections for each token.
+    private static let depthLimit = 256
+
+    private var depth = 0
 
     // libyaml keeps pointers to both, so neither may move.
     private let parser = UnsafeMutablePointer<yaml_parser_t>.allocate(capacity: 1)
@@ -57,7 +63,20 @@ final class YAMLEventReader {
         var event = yaml_event_t()
         guard yaml_parser_parse(parser, &event) == 1 else { throw error }
         defer { yaml_event_delete(&event) }
-        return YAMLEvent(event)
+        let result = YAMLEvent(event)
+        var tag = ""
+        switch result.kind {
+        case .scalar(_, let own, _): tag = own
+        case .sequenceStart: (tag, depth) = (YAMLEvent.text(event.data.sequence_start.tag) ?? "", depth + 1)
+        case .mappingStart: (tag, depth) = (YAMLEvent.text(event.data.mapping_start.tag) ?? "", depth + 1)
+        case .end: depth -= 1
+        case .alias, .boundary, .streamEnd: break
+        }
+        guard depth <= Self.depthLimit else { throw result.error("nesting deeper than \(Self.depthLimit)") }
+        guard tag.utf8.count <= Self.tagLengthLimit else {
+            throw result.error("a tag must have at most \(Self.tagLengthLimit) bytes")
+        }
+        return result
     }
 
     /// The number of `%TAG` in the text, wherever they are.
@@ -112,7 +131,7 @@ extension YAMLEvent {
         }
     }
 
-    private static func text(_ pointer: UnsafeMutablePointer<UInt8>?) -> String? {
+    fileprivate static func text(_ pointer: UnsafeMutablePointer<UInt8>?) -> String? {
         pointer.map { String(cString: $0) }
     }
 }

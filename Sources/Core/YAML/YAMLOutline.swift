@@ -14,6 +14,7 @@ public struct YAMLOutline: Sendable {
 
     /// The entries of all documents in the order of the text, up to its first syntax error.
     public private(set) var entries: [Entry] = []
+    private var hasEnded = false
 
     /// Reads a text. Aliases are not expanded.
     public init(of text: String) {
@@ -44,8 +45,11 @@ public struct YAMLOutline: Sendable {
     }
 
     /// Returns `nil` at the end of a collection or of the text, after an error, and at the limit.
-    private func next(of events: YAMLEventReader) -> YAMLEvent? {
-        guard entries.count < Self.entryLimit, let event = try? events.next() else { return nil }
+    private mutating func next(of events: YAMLEventReader) -> YAMLEvent? {
+        guard !hasEnded, entries.count < Self.entryLimit, let event = try? events.next() else {
+            hasEnded = true
+            return nil
+        }
         switch event.kind {
         case .end, .streamEnd: return nil
         default: return event

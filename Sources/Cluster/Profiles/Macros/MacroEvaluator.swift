@@ -40,6 +40,8 @@ struct MacroEvaluator {
     /// refer to others, could make a small profile huge.
     static let insertionLimit = 8 << 20
     static let chainLimit = 64
+    /// The maximum nesting depth of values with their references resolved.
+    static let depthLimit = 100
 
     private let layers: [LayerSource]
     private let system: [SystemMacro: String]
@@ -51,6 +53,8 @@ struct MacroEvaluator {
     private(set) var readers: [Set<Int>]
     private var references: [String: Evaluated?] = [:]
     private var chain: [String] = []
+    /// The number of trees that are being evaluated, across all references of ``chain``.
+    private var nesting = 0
     private var reportedCycles: Set<[String]> = []
     /// The length of everything that macros have inserted so far, and the number of its inputs.
     private var inserted = 0
@@ -68,6 +72,9 @@ struct MacroEvaluator {
     /// its text, and is reported in ``problems``.
     mutating func evaluate(_ tree: JSONValue, at location: Location) -> Evaluated {
         if let size = MacroTemplate.sizeWithoutMacros(of: tree) { return Evaluated(value: tree, size: size) }
+        guard nesting <= Self.depthLimit + chain.count else { return tooDeep(at: location) }
+        nesting += 1
+        defer { nesting -= 1 }
         switch tree {
         case .string(let text): return evaluate(text, at: location)
         case .array(let elements):
@@ -95,6 +102,12 @@ struct MacroEvaluator {
         }
     }
 
+    private mutating func tooDeep(at location: Location) -> Evaluated {
+        let message = "the values nest deeper than \(Self.depthLimit) once their macros are resolved; flatten them"
+        report(.unresolvedReference, at: location, message)
+        return Evaluated(value: .null)
+    }
+
     private func merge(_ part: Evaluated, into whole: inout Evaluated) -> JSONValue {
         whole.inputs.formUnion(part.inputs)
         whole.size += part.size
@@ -117,8 +130,7 @@ struct MacroEvaluator {
                 let applied: [MacroFunction] = isAligned ? [.indent, .nindent] : []
                 guard let part = resolve(expression, at: location, omitting: applied) else { continue }
                 let inserted = merge(part, into: &result).interpolated
-                let margin = isAligned ? String(expanded.reversed().prefix { $0 == " " }) : ""
-                expanded += margin.isEmpty ? inserted : inserted.replacing("\n", with: "\n" + margin)
+                expanded += isAligned ? aligned(inserted, after: expanded, in: &result, at: location) : inserted
                 if !part.value.isScalar {
                     let message =
                         "the value is of type \(part.value.typeName); only a string, a number or a boolean can be "
@@ -131,6 +143,19 @@ struct MacroEvaluator {
         return result
     }
 
+    /// Returns a text whose further lines are indented by the spaces at the end of `head`.
+    private mutating func aligned(
+        _ text: String, after head: String, in whole: inout Evaluated, at location: Location
+    ) -> String {
+        let lines = text.utf8.count { $0 == UInt8(ascii: "\n") }
+        guard lines > 0 else { return text }
+        let margin = head.utf8.reversed().prefix { $0 == UInt8(ascii: " ") }.count
+        whole.size += lines * margin
+        spend(lines * margin, at: location)
+        guard !isStopped else { return "" }
+        return MacroFunction.replacing("\n", with: "\n" + String(repeating: " ", count: margin), in: text) ?? ""
+    }
+
     /// - Parameter omitted: The functions that only convert to a string if they are the last.
     private mutating func resolve(
         _ expression: String, at location: Location, omitting omitted: [MacroFunction]
@@ -138,13 +163,16 @@ struct MacroEvaluator {
         guard !isStopped, let pipeline = pipeline(expression, at: location, omitting: omitted),
             let evaluated = value(of: pipeline, written: expression, at: location), !isStopped
         else { return nil }
-        inserted += evaluated.size + evaluated.inputs.count
-        if inserted > Self.insertionLimit {
-            let message =
-                "the macros insert more than \(Self.insertionLimit) bytes in total; refer to fewer long values"
-            report(.unresolvedReference, at: location, message)
-        }
-        return evaluated
+        spend(evaluated.size + evaluated.inputs.count, at: location)
+        let depth = location.path.components.count + evaluated.value.nestingDepth
+        return depth <= Self.depthLimit ? evaluated : tooDeep(at: location)
+    }
+
+    private mutating func spend(_ bytes: Int, at location: Location) {
+        inserted += bytes
+        guard inserted > Self.insertionLimit else { return }
+        let message = "the macros insert more than \(Self.insertionLimit) bytes in total; refer to fewer long values"
+        report(.unresolvedReference, at: location, message)
     }
 
     /// Whether a limit is reached. The layers are then invalid, and evaluation stops.
@@ -173,7 +201,9 @@ struct MacroEvaluator {
             var arguments: [JSONValue] = []
             for operand in command.operands {
                 switch operand {
-                case .literal(let value): arguments.append(value)
+                case .literal(let value):
+                    let size = MacroTemplate.sizeWithoutMacros(of: value) ?? value.encoded.count
+                    arguments.append(merge(Evaluated(value: value, size: size), into: &result))
                 case .reference(let reference) where hasDefault && isAbsent(reference, at: location):
                     arguments.append(.null)
                 case .reference(let reference):

@@ -31,18 +31,26 @@ enum MacroFunction: String, CaseIterable {
     }
 
     private func transform(_ text: String, _ first: JSONValue, _ second: JSONValue) -> String? {
+        // Comparing characters, or finding their boundaries from the end, takes quadratic time for some texts.
+        let scalars = text.unicodeScalars
         switch self {
         case .upper: return text.uppercased()
         case .lower: return text.lowercased()
-        case .trim: return String(text.reversed().drop(while: \.isWhitespace).reversed().drop(while: \.isWhitespace))
-        case .trimPrefix: return String(text.trimmingPrefix(first.interpolated))
+        case .trim:
+            guard let last = scalars.lastIndex(where: { !$0.properties.isWhitespace }) else { return "" }
+            return String(scalars[...last].drop(while: \.properties.isWhitespace))
+        case .trimPrefix:
+            let prefix = first.interpolated.unicodeScalars
+            return scalars.starts(with: prefix) ? String(scalars.dropFirst(prefix.count)) : text
         case .trimSuffix:
-            return text.hasSuffix(first.interpolated) ? String(text.dropLast(first.interpolated.count)) : text
+            let suffix = first.interpolated.unicodeScalars
+            return scalars.suffix(suffix.count).elementsEqual(suffix) ? String(scalars.dropLast(suffix.count)) : text
         case .substr:
             guard let start = first.intValue, let end = second.intValue else { return nil }
-            return String(text.prefix(end < 0 ? text.count : end).dropFirst(max(start, 0)))
+            return String(scalars.prefix(end < 0 ? scalars.count : end).dropFirst(max(start, 0)))
         case .trunc:
-            return first.intValue.map { String($0 < 0 ? text.suffix(-max($0, -text.count)) : text.prefix($0)) }
+            guard let count = first.intValue else { return nil }
+            return String(count < 0 ? scalars.suffix(-max(count, -scalars.count)) : scalars.prefix(count))
         case .replace: return Self.replacing(first.interpolated, with: second.interpolated, in: text)
         case .quote: return JSONValue.string(text).encodedText
         case .squote: return "'\(text)'"
@@ -56,11 +64,29 @@ enum MacroFunction: String, CaseIterable {
         }
     }
 
-    private static func replacing(_ old: String, with new: String, in text: String) -> String? {
-        guard !old.isEmpty, text.ranges(of: old).count * new.utf8.count <= MacroEvaluator.insertionLimit else {
-            return nil
+    /// Replaces bytes in linear time (Knuth, Morris and Pratt); `nil` if `old` is empty or the result would be huge.
+    static func replacing(_ old: String, with new: String, in text: String) -> String? {
+        let pattern = Array(old.utf8)
+        guard !pattern.isEmpty else { return nil }
+        // For each prefix of the pattern, the length of the longest shorter prefix that it ends with.
+        var borders = [0]
+        func extending(_ length: Int, by byte: UInt8) -> Int {
+            var length = length
+            while length > 0, pattern[length] != byte { length = borders[length - 1] }
+            return pattern[length] == byte ? length + 1 : 0
         }
-        return text.replacing(old, with: new)
+        for index in 1..<pattern.count { borders.append(extending(borders[index - 1], by: pattern[index])) }
+        var (result, matched) = ([UInt8](), 0)
+        for byte in text.utf8 {
+            result.append(byte)
+            matched = extending(matched, by: byte)
+            guard matched == pattern.count else { continue }
+            result.removeLast(matched)
+            result += new.utf8
+            matched = 0
+            if result.count > MacroEvaluator.insertionLimit { return nil }
+        }
+        return String(decoding: result, as: UTF8.self)
     }
 }
 

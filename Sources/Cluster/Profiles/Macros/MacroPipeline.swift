@@ -20,6 +20,8 @@ struct MacroPipeline {
     }
 
     private static let commandLimit = 16
+    /// The maximum length of an expression in bytes.
+    private static let lengthLimit = 4096
 
     var commands: [Command] = []
 
@@ -31,6 +33,9 @@ struct MacroPipeline {
     }
 
     init(_ expression: String) throws(Failure) {
+        guard expression.utf8.count <= Self.lengthLimit else {
+            throw Failure(message: "a macro can have at most \(Self.lengthLimit) bytes; move long texts to a variable")
+        }
         if expression.hasPrefix("{{") { throw Failure(message: "the macro is not closed: add }}") }
         let parts = Self.words(of: expression).split(separator: "|", omittingEmptySubsequences: false)
         guard parts.count <= Self.commandLimit else {

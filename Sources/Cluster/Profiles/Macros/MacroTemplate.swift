@@ -16,17 +16,17 @@ public struct MacroTemplate: Sendable {
         case macro(String, isAligned: Bool)
     }
 
-    private static let mark: Character = "\u{10FFF1}"
-    private static let bareMark: Character = "\u{10FFF3}"
-    private static let alignedMark: Character = "\u{10FFF4}"
-    private static let endMark: Character = "\u{10FFF2}"
+    private static let mark: Unicode.Scalar = "\u{10FFF1}"
+    private static let bareMark: Unicode.Scalar = "\u{10FFF3}"
+    private static let alignedMark: Unicode.Scalar = "\u{10FFF4}"
+    private static let endMark: Unicode.Scalar = "\u{10FFF2}"
 
     var documents: [YAMLDocument]
 
     /// - Throws: ``YAMLError`` with the line in the original text.
     public init(parsing text: String) throws(YAMLError) {
         let marks = [Self.mark, Self.bareMark, Self.alignedMark, Self.endMark]
-        guard !Self.mayContainMarks(text) || !text.contains(where: marks.contains) else {
+        guard !Self.mayContainMarks(text) || !text.unicodeScalars.contains(where: marks.contains) else {
             throw YAMLError("characters U+10FFF1 to U+10FFF4 are not accepted", line: 1, column: 1)
         }
         try self.init(encoded: Self.encodingMacros(text))
@@ -85,9 +85,9 @@ public struct MacroTemplate: Sendable {
             encoded += remaining[..<range.lowerBound]
             let indentation = indentation(of: expression, after: encoded, before: remaining[range.upperBound...])
             encoded += indentation ?? ""
-            encoded.append(indentation == nil ? mark : alignedMark)
+            encoded.unicodeScalars.append(indentation == nil ? mark : alignedMark)
             encoded += expression.utf8.map { String($0, radix: 16) }.joined(separator: "_")
-            encoded.append(endMark)
+            encoded.unicodeScalars.append(endMark)
             remaining = remaining[range.upperBound...]
         }
         return encoded + remaining
@@ -96,38 +96,42 @@ public struct MacroTemplate: Sendable {
     /// Returns the space that a macro's final `indent` or `nindent` adds to the structure of the YAML text, as it does
     /// in Palette, which expands macros before it parses. `nil` if the macro is not at the start or the end of a line.
     private static func indentation(of expression: String, after head: String, before tail: Substring) -> String? {
-        guard expression.contains("indent"), let last = (try? MacroPipeline(expression))?.commands.last,
+        guard expression.utf8.contains("indent".utf8), let last = (try? MacroPipeline(expression))?.commands.last,
             last.operands.count == 1, case .literal(let value) = last.operands[0], let count = value.intValue,
             (0...MacroFunction.indentLimit).contains(count)
         else { return nil }
         let spaces = String(repeating: " ", count: count)
-        if last.function == .indent { return head.last?.isNewline == false ? nil : spaces }
-        guard last.function == .nindent, tail.first?.isNewline != false else { return nil }
-        let line = head.reversed().prefix { !$0.isNewline }
-        return line.last { !$0.isWhitespace } == "#" ? nil : "\n" + spaces
+        let isNewline = { (byte: UInt8) in byte == UInt8(ascii: "\n") || byte == UInt8(ascii: "\r") }
+        if last.function == .indent { return head.utf8.last.map(isNewline) == false ? nil : spaces }
+        guard last.function == .nindent, tail.utf8.first.map(isNewline) != false else { return nil }
+        let line = head.utf8.reversed().prefix { !isNewline($0) }
+        return line.last { $0 > UInt8(ascii: " ") } == UInt8(ascii: "#") ? nil : "\n" + spaces
     }
 
     private static func markingBare(_ scalar: String) -> String {
-        guard scalar.first == mark, scalar.firstIndex(of: endMark) == scalar.indices.last else { return scalar }
-        return String(bareMark) + scalar.dropFirst()
+        let text = scalar.unicodeScalars
+        guard text.first == mark, text.firstIndex(of: endMark) == text.indices.last else { return scalar }
+        return String(bareMark) + String(text.dropFirst())
     }
 
     /// Returns the expression of a macro that is a whole scalar without quotes, or `nil` for any other text.
     static func bareExpression(in text: String) -> String? {
-        guard text.first == bareMark, case .macro(let expression, _)? = pieces(of: text).first else { return nil }
+        guard text.unicodeScalars.first == bareMark, case .macro(let expression, _)? = pieces(of: text).first else {
+            return nil
+        }
         return expression
     }
 
     static func pieces(of text: String) -> [Piece] {
         guard mayContainMarks(text) else { return text.isEmpty ? [] : [.text(text)] }
         var pieces: [Piece] = []
-        var remaining = text[...]
+        var remaining = text.unicodeScalars[...]
         while let start = remaining.firstIndex(where: { $0 == mark || $0 == bareMark || $0 == alignedMark }),
             let end = remaining[start...].firstIndex(of: endMark)
         {
             if start > remaining.startIndex { pieces.append(.text(String(remaining[..<start]))) }
             let bytes = remaining[remaining.index(after: start)..<end].split(separator: "_").compactMap {
-                UInt8($0, radix: 16)
+                UInt8(String($0), radix: 16)
             }
             pieces.append(.macro(String(decoding: bytes, as: UTF8.self), isAligned: remaining[start] == alignedMark))
             remaining = remaining[remaining.index(after: end)...]

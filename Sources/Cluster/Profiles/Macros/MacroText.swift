@@ -34,7 +34,7 @@ public enum MacroText {
 
     /// Returns the macro of an expression, for messages.
     static func written(_ expression: String) -> String {
-        expression.hasPrefix("{{") ? expression : "{{ \(expression) }}"
+        expression.utf8.starts(with: "{{".utf8) ? expression : "{{ \(expression) }}"
     }
 
     /// Returns the position of the first `{{` or `}}`, or the end.

@@ -12,9 +12,12 @@ indirect enum PatternNode: Sendable {
 /// Compiles a parsed pattern to instructions (Thompson's construction).
 struct PatternCompiler {
     private(set) var program: [Pattern.Instruction] = []
+    /// The nodes that have been compiled. Empty groups take time, but add no instruction.
+    private var visits = 0
 
     mutating func append(_ node: PatternNode) throws(PatternError) {
-        guard program.count <= Pattern.instructionLimit else {
+        visits += 1
+        guard program.count <= Pattern.instructionLimit, visits <= 8 * Pattern.instructionLimit else {
             throw PatternError(
                 message: "the pattern is too large: repetitions multiply to more than \(Pattern.instructionLimit) steps"
             )

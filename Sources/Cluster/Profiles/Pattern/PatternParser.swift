@@ -5,15 +5,11 @@ struct PatternParser {
 
     private let scalars: [Unicode.Scalar]
     private var position = 0
-    private var ignoresCase = false
+    private let ignoresCase: Bool
 
     init(_ text: String) {
-        var text = Substring(text)
-        if text.hasPrefix("(?i)") {
-            ignoresCase = true
-            text = text.dropFirst(4)
-        }
-        scalars = Array(text.unicodeScalars)
+        ignoresCase = text.utf8.starts(with: "(?i)".utf8)
+        scalars = Array(text.unicodeScalars.dropFirst(ignoresCase ? 4 : 0))
     }
 
     mutating func parse() throws(PatternError) -> PatternNode {

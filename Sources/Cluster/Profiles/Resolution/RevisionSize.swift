@@ -6,8 +6,6 @@ enum RevisionSize {
     /// The maximum size of the stored content in bytes. The API server stores objects of up to 1,500,000 bytes; the
     /// difference is for names, digest, signature and managedFields.
     static let limit = 1_480_000
-    /// The maximum size of a layer's blob in bytes. The site's leader keeps the objects in memory.
-    static let layerLimit = 64 << 20
     /// The number of layers that a problem names, since usually one or two are the cause.
     private static let namedLayers = 3
 
@@ -15,12 +13,19 @@ enum RevisionSize {
     static func problems(of spec: JSONValue) -> [ProfileProblem] {
         var revision = ClusterRevision(json: [:])
         revision.spec = spec
-        revision.layers = revision.layers.map(\.detachingContent.layer)
-        let problems = revision.layers.compactMap { layer -> ProfileProblem? in
-            guard let size = layer.content?.size, size > layerLimit else { return nil }
-            return ProfileProblem(
-                .revisionTooLarge, layer: layer.name, field: "spec.profiles",
-                "the objects have \(size) bytes, but only \(layerLimit) are allowed: split the layer")
+        var (problems, footprint) = ([ProfileProblem](), 0)
+        revision.layers = revision.layers.map { embedded in
+            let (layer, blob) = embedded.detachingContent
+            do throws(StatusError) {
+                if let blob { footprint += try LayerLimits.content(of: blob).footprint }
+            } catch {
+                let message = "\(error.message); split the layer"
+                problems.append(ProfileProblem(.revisionTooLarge, layer: layer.name, field: "spec.profiles", message))
+            }
+            return layer
+        }
+        if footprint > LayerLimits.footprint {
+            problems.append(ProfileProblem(.revisionTooLarge, field: "spec.profiles", LayerLimits.footprintMessage))
         }
         let size = revision.spec.encoded.count
         guard size > limit else { return problems }

@@ -131,8 +131,8 @@ public struct OCILayout: ContentSource {
             if header.type == "0" { members[header.name] = offset..<offset + header.size }
             if header.type == "x" {
                 let records = try await files.read(path, at: offset, count: Int(min(header.size, 4096)))
-                let match = String(decoding: records, as: UTF8.self).firstMatch(of: /\d size=(\d{1,16})\n/)
-                extendedSize = match.flatMap { Int64($0.output.1) }
+                let digits = TarHeader.value(of: "size", in: records[...]) ?? []
+                extendedSize = UInt64(String(decoding: digits, as: UTF8.self)).map { Int64(min($0, 1 << 56)) }
             }
             offset += header.size + Int64(header.padding)
         }

@@ -21,12 +21,13 @@ import Revisions
 /// client sends everything that is resolved, so the hub reads no Secret on its behalf.
 struct PlanningHandler: RequestHandler {
     private static let objectLimit = 2000
+    private static let footprintLimit = 64 << 20
 
     let resolver: HubResolver
     let authorizer: any Authorizer
     let describe: @Sendable (_ project: String) async throws -> HubDescription
     /// The objects that clients have sent, by user, namespace and digest.
-    let objects = SharedCache<[String], Unstructured>(limit: 64 << 20)
+    let objects = SharedCache<[String], Unstructured>(limit: 128 << 20)
 
     func handle(_ request: APIRequest) async -> APIResponse {
         do {
@@ -56,7 +57,7 @@ struct PlanningHandler: RequestHandler {
         case "objects":
             let bytes = body.encoded
             let key = [user.name, namespace, SHA256Digest.prefixed(of: bytes)]
-            objects.insert(Unstructured(json: body), bytes: bytes.count, for: key)
+            objects.insert(Unstructured(json: body), bytes: body.footprint, for: key)
             return [:]
         case "resolve":
             return try await withRequest(body, by: user, in: namespace) { try await resolve($0, by: user).json }
@@ -127,6 +128,13 @@ struct PlanningHandler: RequestHandler {
         let found = digests.map { objects[[user.name, namespace, $0]] }
         let missing = zip(digests, found).filter { $0.1 == nil }.map { $0.0 }
         guard missing.isEmpty else { return ["missing": JSONValue(missing)] }
+        // A request may name the same object many times.
+        var footprint = 0
+        for case let object? in found {
+            footprint += object.json.footprint
+            guard footprint > Self.footprintLimit else { continue }
+            throw StatusError(.requestEntityTooLarge, "objects: take more than \(Self.footprintLimit >> 20) MiB")
+        }
         let request = PlanRequest(
             cluster: EdgeCluster(json: body["cluster"] ?? [:]), objects: found.compactMap(\.self),
             newestKubernetes: body["newestKubernetes"]?.stringValue.flatMap { SemanticVersion($0) })

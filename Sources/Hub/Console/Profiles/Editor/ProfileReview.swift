@@ -38,7 +38,9 @@ struct ProfileReview: Sendable {
     /// The first duplicate key in each layer's values. The hub accepts these, as Helm does, since packs have them.
     private var duplicateKeys: [ProfileFinding] {
         result.layers.enumerated().compactMap { index, layer in
-            let documents = try? YAMLDocument.stream(parsing: layer.values.replacing(/\{\{.*?\}\}/, with: "macro"))
+            // The expression stops at the next brace, so that it reads no part of the text twice.
+            let masked = layer.values.replacing(/\{\{[^{}\n]*+\}\}/.matchingSemantics(.unicodeScalar), with: "macro")
+            let documents = try? YAMLDocument.stream(parsing: masked)
             return documents?.first?.duplicateKey.map {
                 ProfileFinding(
                     field: "spec.layers[\(index)].values", line: $0.line,
