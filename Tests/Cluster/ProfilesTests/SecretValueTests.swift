@@ -55,10 +55,10 @@ struct SecretValueTests {
     }
 
     @Test("What is derived from a sensitive variable is concealed", arguments: [true, false])
-    func concealsDerivedValues(acceptsOthers: Bool) throws {
+    func concealsDerivedValues(acceptsAnyLength: Bool) throws {
         let fixture = sensitive { password in
-            guard acceptsOthers || password == "hunter2" else { return "Error: not the password" }
-            let derived = acceptsOthers ? String(password.reversed()) : "u:\(password)"
+            guard acceptsAnyLength || password.count == 7 else { return "Error: the length is wrong" }
+            let derived = String(password.reversed())
             return StackFixture.object("v1", "ConfigMap", "c", "data: {a: '\(derived)', b: plain}")
         }.with {
             $0.manifest = StackFixture.object("v1", "ConfigMap", "m", "data: {a: '{{ .corbel.var.pw | upper }}'}")
@@ -66,7 +66,7 @@ struct SecretValueTests {
         let resolved = try #require(fixture.resolved, "\(fixture.problems)")
         let text = resolved.spec.encodedText.lowercased()
         #expect(!text.contains("hunter2") && !text.contains("2retnuh") && text.contains("plain"))
-        let expected: [JSONValue?] = [acceptsOthers ? "2retnuh" : "u:hunter2", "HUNTER2"]
+        let expected: [JSONValue?] = ["2retnuh", "HUNTER2"]
         #expect(filled(resolved).prefix(2).map { $0["data", "a"] } == expected)
     }
 
@@ -79,6 +79,36 @@ struct SecretValueTests {
     func masksProblems(objects: String) {
         let problems = sensitive { objects.replacing("PW", with: $0) }.problems
         #expect(!problems.isEmpty && !problems.contains { $0.contains("hunter2") }, "\(problems)")
+    }
+
+    @Test(
+        "Output that has no counterpart without the secret is refused, in whatever encoding",
+        arguments: [
+            ("data: {a: PW}", "Error: not a key"), ("data: {a: PW}", ""), ("data: {a: PW}", "data: {}"),
+            ("data: {PW: a}", "data: {}"), ("args: [a, PW]", "args: [a]"), ("Error: PW", "data: {}"),
+            ("Error: bad PW", "Error: bad PW"),
+        ])
+    func failsClosed(own: String, other: String) {
+        let problems = sensitive { password in
+            let text = (password.hasPrefix("hun") ? own : other).replacing("PW", with: String(password.reversed()))
+            return text.isEmpty || text.hasPrefix("Error") ? text : StackFixture.object("v1", "ConfigMap", "c", text)
+        }.problems
+        // The second is the altered value, from which the real one follows.
+        #expect(
+            !problems.isEmpty && !problems.contains { $0.contains("2retnuh") || $0.contains("3sfuovi") }, "\(problems)")
+    }
+
+    @Test("An error that does not depend on the secret is shown, and a secret's length is not")
+    func showsOnlyWhatIsIndependent() throws {
+        #expect(sensitive { _ in "Error: host is required" }.problems.contains { $0.contains("host is required") })
+        let fixture = sensitive { StackFixture.object("v1", "ConfigMap", "c", "data: {a: length-\($0.count)}") }
+        #expect(try #require(fixture.resolved).spec.encodedText.contains("length-") == false)
+    }
+
+    @Test("A random name does not carry a secret into the revision")
+    func refusesSecretInGeneratedName() {
+        let fixture = sensitive { "{apiVersion: v1, kind: Pod, metadata: {generateName: \($0)-}}" }
+        #expect(fixture.resolved?.spec.encodedText.contains("hunter2") != true)
     }
 
     /// Returns a chart that generates a password and certificates, which name their run.

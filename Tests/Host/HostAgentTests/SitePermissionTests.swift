@@ -29,15 +29,17 @@ struct SitePermissionTests {
         }
     }
 
-    @Test("Viewers read nodes, workloads and Corbel's kinds, but no Secrets, and write nothing")
+    @Test("Viewers read nodes and Corbel's kinds, but nothing with sensitive values, and write nothing")
     func viewersAreReadOnly() async throws {
         try await SiteRoles.write(to: try controlPlane.client())
         let viewer = try controlPlane.client(as: "vera", groups: ["corbel:viewers"])
-        for kind in [Node.groupKind, Pod.groupKind, EdgeCluster.groupKind, Machine.groupKind, HostMachine.groupKind] {
-            // Roles are aggregated, and take effect, shortly after they are written.
+        for kind in [Node.groupKind, EdgeCluster.groupKind, Machine.groupKind, HostMachine.groupKind] {
+            // Roles take effect shortly after they are written.
             try await until { try await isAllowed { try await viewer.list(kind, ListOptions()) } }
         }
-        #expect(try await !isAllowed { try await viewer.list(Secret.self, namespace: namespace) })
+        for kind in [Secret.groupKind, ConfigMap.groupKind, Pod.groupKind] {
+            #expect(try await !isAllowed { try await viewer.list(kind, ListOptions(namespace: namespace)) })
+        }
         #expect(try await !isAllowed { try await viewer.delete(EdgeCluster.key(namespace: namespace, name: "edge")) })
         let other = try controlPlane.client(as: "eve", groups: ["corbel:hosts"])
         #expect(try await !isAllowed { try await other.list(Node.self) })

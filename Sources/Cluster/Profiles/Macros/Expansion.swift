@@ -1,29 +1,23 @@
 import CorbelAPI
 import Revisions
 
-/// A tree with its macros expanded, in three forms that differ only where sensitive variables have an effect.
+/// A tree with its macros expanded, in four forms that differ only where sensitive variables have an effect.
 struct Expansion {
     /// The form with placeholders, which may be stored and shown.
     var masked: JSONValue
     /// The form with the values of the variables.
     var real: JSONValue
-    /// The form with other values of the same shape.
+    /// The form with a fixed text for each variable. Whatever is made from it may be shown.
+    var neutral: JSONValue
+    /// The form with other values of the same shape. It is as secret as ``real``.
     var altered: JSONValue
-    /// The values of all sensitive variables of the cluster.
-    var variableTexts: [String] = []
 
     var isSensitive: Bool { masked != real }
-
-    /// The strings that contain sensitive variables, and the variables' own values.
-    var sensitiveTexts: [String] {
-        guard isSensitive else { return [] }
-        return real.paths(differingFrom: masked).compactMap { real[at: $0]?.interpolated } + variableTexts
-    }
 
     /// Returns the object at a path, which is empty if there is none.
     func at(_ path: [String]) -> Expansion {
         let part = { (tree: JSONValue) in JSONValue.object(tree[path: path]?.objectValue ?? [:]) }
-        return Expansion(masked: part(masked), real: part(real), altered: part(altered), variableTexts: variableTexts)
+        return Expansion(masked: part(masked), real: part(real), neutral: part(neutral), altered: part(altered))
     }
 }
 
@@ -33,7 +27,11 @@ struct MacroExpander {
     var evaluator: MacroEvaluator
     private var real: MacroEvaluator
     private var altered: MacroEvaluator
-    private let variableTexts: [String]
+    private var neutral: MacroEvaluator
+    private let hasSecrets: Bool
+
+    /// Passes for a password, and is the base64 of a text.
+    private static let neutralText = "c3RhbmQtaW4gZm9yIGEgc2VjcmV0ISEh"
 
     /// Problems name macros and never their values. Some show only with real values, such as invalid base64.
     var problems: [ProfileProblem] { evaluator.problems.isEmpty ? real.problems.listed : evaluator.problems.listed }
@@ -42,20 +40,20 @@ struct MacroExpander {
         evaluator = MacroEvaluator(layers: layers, system: system)
         real = MacroEvaluator(layers: layers, system: system, reveal: { $0 })
         altered = MacroEvaluator(layers: layers, system: system, reveal: Self.altering)
-        let texts = layers.flatMap(\.profile.variables.values).compactMap { variable -> String? in
-            guard case .secret(_, let text) = variable else { return nil }
-            return text
+        neutral = MacroEvaluator(layers: layers, system: system) { $0.isEmpty ? "" : Self.neutralText }
+        hasSecrets = layers.flatMap(\.profile.variables.values).contains {
+            if case .secret = $0 { true } else { false }
         }
-        variableTexts = Set(texts).sorted()
     }
 
     mutating func expand(_ tree: JSONValue, at location: MacroEvaluator.Location) -> Expansion {
         let masked = evaluator.evaluate(tree, at: location)
-        var expansion = Expansion(masked: masked.value, real: masked.value, altered: masked.value)
-        guard !variableTexts.isEmpty, !masked.inputs.isEmpty else { return expansion }
+        var expansion = Expansion(
+            masked: masked.value, real: masked.value, neutral: masked.value, altered: masked.value)
+        guard hasSecrets, !masked.inputs.isEmpty else { return expansion }
         expansion.real = real.evaluate(tree, at: location).value
         expansion.altered = altered.evaluate(tree, at: location).value
-        expansion.variableTexts = variableTexts
+        expansion.neutral = neutral.evaluate(tree, at: location).value
         return expansion
     }
 
@@ -63,7 +61,9 @@ struct MacroExpander {
     /// that hexadecimal digits stay such.
     private static func altering(_ text: String) -> String {
         let ranges: [ClosedRange<UInt8>] = [48...57, 65...70, 71...90, 97...102, 103...122]
-        let bytes = text.utf8.map { byte -> UInt8 in
+        let bytes = text.unicodeScalars.map { scalar -> UInt8 in
+            guard scalar.isASCII else { return UInt8(ascii: "x") }
+            let byte = UInt8(scalar.value)
             guard let range = ranges.first(where: { $0.contains(byte) }) else { return byte }
             return byte == range.upperBound ? byte - 1 : byte + 1
         }

@@ -35,18 +35,20 @@ struct ChartRendering {
             namespace: settings.namespace ?? "default", kubernetesVersion: kubernetesVersion,
             apiVersions: apiVersions.sorted(), values: own.real)
         var source = ObjectSource(title: "chart \(chart.name)", field: layer.valuesField, objects: [], request: request)
-        source.sensitiveTexts = own.sensitiveTexts
+        var (second, neutral, altered) = (request, request, request)
+        (second.run, neutral.values, altered.values) = ("check", own.neutral, own.altered)
+        source.isSensitive = own.isSensitive
+        if own.isSensitive, case .failure(let message)? = results[.chart(neutral)] { source.neutralFailure = message }
         let objects = result(of: request, for: source, in: layer)
-        var (second, third) = (request, request)
-        (second.run, third.values) = ("check", own.altered)
         source.repeated = result(of: second, for: source, in: layer)
-        // A chart may reject the altered values, for example because it parses a key.
-        if own.isSensitive { source.altered = result(of: third, for: nil, in: layer) }
+        if own.isSensitive { source.altered = result(of: neutral, for: nil, in: layer) }
         guard let objects else {
             isBlocked = true
             return nil
         }
         source.objects = objects
+        // A chart may check the length of a value, or split it.
+        if !source.differsOnlyInStrings { source.altered = result(of: altered, for: nil, in: layer) }
         if case .objects(_, let messages)? = results[.chart(request)] {
             warnings += messages.map { layer.warning("UncheckedSchema", "chart \(chart.name): \($0)") }
         }
@@ -64,8 +66,7 @@ struct ChartRendering {
         case .objects(let objects, _)?: return ObjectSource.flattened(objects)
         case .failure(let message)?, .text(let message)?:
             guard let source else { return nil }
-            let masked = source.sensitiveForms.reduce(message) { $0.replacing($1, with: RevisionDiff.mask) }
-            problems.append(layer.problem(.chartFailed, path: source.title, masked))
+            problems.append(layer.problem(.chartFailed, path: source.title, source.publicPart(ofFailure: message)))
         case nil: requests.append(.chart(request))
         }
         return nil

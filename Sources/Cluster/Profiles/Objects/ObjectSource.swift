@@ -15,8 +15,10 @@ struct ObjectSource {
     var repeated: [Unstructured]?
     /// The objects with other values for the sensitive variables. What differs is derived from them.
     var altered: [Unstructured]?
-    /// The strings of the input that contain sensitive variables, and the variables' own values.
-    var sensitiveTexts: [String] = []
+    /// Whether the input contains sensitive variables.
+    var isSensitive = false
+    /// The error of the chart's run without sensitive values, if that has failed.
+    var neutralFailure = ""
 
     /// Returns the objects with each `List` replaced by its items, as kubectl and Helm do.
     static func flattened(_ objects: [Unstructured]) -> [Unstructured] {
@@ -33,6 +35,12 @@ struct ObjectSource {
             let prefix = objects[index].json["metadata", "generateName"]?.stringValue
             guard name != other || (name.isEmpty && prefix != nil) else { continue }
             let stem = name.isEmpty ? prefix ?? "" : Self.stem(of: name, and: other)
+            // The new name would hide that its stem comes from a sensitive variable.
+            if let counterpart = altered?.dropFirst(index).first {
+                let start =
+                    name.isEmpty ? counterpart.json["metadata", "generateName"]?.stringValue : counterpart.name + "-"
+                guard start?.hasPrefix(stem) == true else { continue }
+            }
             let suffix = String(StableHash.of("\(index) \(seed())".utf8), radix: 36).prefix(6)
             changeRuns { Self.rename(&$0, at: index, to: "\(stem.prefix(56))\(suffix)") }
         }

@@ -43,7 +43,7 @@ struct LayerRendering {
                 let objects = ObjectSource.flattened([Unstructured(json: tree.real)])
                 var source = ObjectSource(title: title, field: manifest.field, objects: objects)
                 source.altered = ObjectSource.flattened([Unstructured(json: tree.masked)])
-                source.sensitiveTexts = tree.sensitiveTexts
+                source.isSensitive = tree.isSensitive
                 charts.define(objects)
                 found.append(source)
             }

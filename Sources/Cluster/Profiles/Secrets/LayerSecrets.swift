@@ -43,7 +43,7 @@ struct LayerSecrets {
         if let request = source.request {
             source.stabilize { key(for: "\(request.archive.digest) \(request.values.encodedText)") }
         }
-        let sensitive = source.objects.indices.map { source.sensitivePaths(at: $0) }
+        guard let sensitive = concealablePaths(in: source) else { return }
         concealGenerated(in: &source, charts: &charts)
         for index in source.objects.indices {
             for path in Self.dataPaths(of: source.objects[index]) {
@@ -62,14 +62,43 @@ struct LayerSecrets {
         }
     }
 
+    /// Returns the paths that depend on sensitive variables; `nil`, with a problem, unless placeholders can hide all.
+    private mutating func concealablePaths(in source: ObjectSource) -> [[ValuePath]]? {
+        guard let sensitive = source.sensitivePaths else {
+            let message =
+                "with other values for its sensitive variables, this fails or has other objects, so the hub cannot "
+                + "tell which parts are secret; write what the chart checks outside of the variable, as in "
+                + "`sk_{{ .corbel.var.key }}`, or put the value into a Secret in a manifest and pass the Secret's name"
+            problems.append(layer.problem(.sensitiveValue, path: source.title, field: source.field, message))
+            return nil
+        }
+        for (index, object) in source.objects.enumerated() {
+            for path in sensitive[index] {
+                let value = object.json[at: path] ?? .null
+                let isText = value.isNull || value.stringValue != nil
+                if isText, !Self.identifyingPaths.contains(path.dotted),
+                    !Self.publicKinds.contains(where: object.hasKind)
+                {
+                    continue
+                }
+                refuse(path, in: source.altered?[index].kind == object.kind ? object.kind : "an object")
+            }
+        }
+        if refusedPlaces.isEmpty { return sensitive }
+        reportRefusedPlaces(in: source)
+        return nil
+    }
+
+    private mutating func refuse(_ path: ValuePath, in kind: String) {
+        let place = "\(kind), \(path)"
+        if !refusedPlaces.contains(place) { refusedPlaces.append(place) }
+    }
+
     private mutating func conceal(at path: ValuePath, of index: Int, in source: inout ObjectSource) {
         guard let value = source.objects[index].json[at: path], !value.isNull, value != "" else { return }
-        guard let text = value.stringValue, !Self.identifyingPaths.contains(path.dotted) else {
-            let place = "\(source.objects[index].kind), \(path)"
-            if !refusedPlaces.contains(place) { refusedPlaces.append(place) }
-            return
-        }
-        if SecretPlaceholder.variables(in: value).contains(where: { entries[$0] != nil }) { return }
+        guard let text = value.stringValue else { return refuse(path, in: source.objects[index].kind) }
+        let keys = SecretPlaceholder.variables(in: value)
+        if keys.contains(where: { entries[$0] != nil && SecretPlaceholder.text(for: $0) == text }) { return }
         source.objects[index].json[at: path] = placeholder(key(for: text), for: text)
     }
 
@@ -78,8 +107,8 @@ struct LayerSecrets {
         guard let first = refusedPlaces.first else { return }
         let more = refusedPlaces.count > 1 ? " (and \(refusedPlaces.count - 1) more)" : ""
         let message =
-            "\(first)\(more): a secret value must be a string, and cannot be a part of a name, a namespace or a key; "
-            + "quote it, or use a value that is not sensitive"
+            "\(first)\(more): a secret value must be a string, and cannot be a part of a name, a namespace or a key, "
+            + "or be in a Namespace or a Node; quote it, or use a value that is not sensitive"
         problems.append(layer.problem(.sensitiveValue, path: source.title, field: source.field, message))
         refusedPlaces = []
     }
@@ -90,6 +119,8 @@ struct LayerSecrets {
     }
 
     private static let identifyingPaths = ["apiVersion", "kind", "metadata.name", "metadata.namespace"]
+    /// The kinds that viewers read at a site.
+    private static let publicKinds = [Namespace.groupKind, Node.groupKind]
 
     private static func dataPaths(of object: Unstructured) -> [ValuePath] {
         guard object.hasKind(Secret.groupKind) else { return [] }
@@ -144,7 +175,8 @@ extension LayerSecrets {
             if key.namespace.isEmpty { key.namespace = source.request?.namespace ?? "" }
             for path in object.json.paths(differingFrom: repeated[index].json) {
                 let hook = object.hookEvents.isEmpty ? "" : " (hook)"
-                let name = "\(key)\(hook): \(Self.stableForm(of: path, in: object.json))"
+                let stable = Self.stableForm(of: path, in: object.json, and: source.altered?[index].json ?? object.json)
+                let name = "\(key)\(hook): \(stable)"
                 let strings = [object, repeated[index]].compactMap { $0.json[at: path]?.stringValue }
                 guard strings.count == 2 else {
                     reportUnstable(name, in: source)
@@ -158,10 +190,13 @@ extension LayerSecrets {
     }
 
     /// Returns the path with the names of list elements in place of their indices, which change more often.
-    private static func stableForm(of path: ValuePath, in tree: JSONValue) -> ValuePath {
+    ///
+    /// - Parameter altered: The tree with other sensitive values. A name that differs there is secret.
+    private static func stableForm(of path: ValuePath, in tree: JSONValue, and altered: JSONValue) -> ValuePath {
         let components = path.components.indices.map { index -> ValuePath.Component in
-            guard case .index = path.components[index],
-                let name = tree[at: ValuePath(Array(path.components[...index]))]?["name"]?.stringValue
+            let field = ValuePath(Array(path.components[...index])).field("name")
+            guard case .index = path.components[index], let name = tree[at: field]?.stringValue,
+                altered[at: field] == .string(name)
             else { return path.components[index] }
             return .field(name)
         }

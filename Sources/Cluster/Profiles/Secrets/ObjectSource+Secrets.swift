@@ -2,33 +2,37 @@ import CorbelAPI
 import Revisions
 
 extension ObjectSource {
-    /// The forms in which sensitive values may appear in objects and messages, the longest first.
-    var sensitiveForms: [String] {
-        let forms = sensitiveTexts.flatMap { text -> [String] in
-            let escaped = String(JSONValue.string(text).encodedText.dropFirst().dropLast())
-            return [text, text.base64Encoded, escaped] + text.split(separator: "\n").map(String.init)
+    /// For each object, the paths of everything that is not the same without the values of sensitive variables; `nil`
+    /// if there is nothing to compare the objects with.
+    var sensitivePaths: [[ValuePath]]? {
+        guard isSensitive else { return objects.map { _ in [] } }
+        guard let altered, altered.count == objects.count else { return nil }
+        return zip(objects, altered).map { object, counterpart in
+            object.json.paths(differingFrom: counterpart.json).filter { path in
+                // Some charts produce lists in random order.
+                guard let list = object.json[at: path]?.arrayValue, let other = counterpart.json[at: path]?.arrayValue
+                else { return true }
+                return list.count != other.count || Set(list) != Set(other)
+            }
         }
-        return Set(forms).filter { !$0.isEmpty }.sorted { ($1.utf8.count, $0) < ($0.utf8.count, $1) }
     }
 
-    /// Returns the paths of what an object derives from sensitive variables.
-    func sensitivePaths(at index: Int) -> [ValuePath] {
-        guard !sensitiveTexts.isEmpty else { return [] }
-        let tree = objects[index].json
-        let counterpart = altered?.count == objects.count ? altered?[index].json : nil
-        return tree.paths(differingFrom: counterpart ?? .null).flatMap { path -> [ValuePath] in
-            guard let part = tree[at: path], !part.isScalar else { return [path] }
-            if let names = part.objectValue?.keys, counterpart?[at: path]?.objectValue?.count == names.count {
-                return [path]
-            }
-            // There is nothing to compare with, so this looks for the values themselves and for checksums.
-            let forms = sensitiveForms
-            return part.paths { text in
-                let decoded = text.base64Decoded ?? ""
-                return forms.contains { text.contains($0) || decoded.contains($0) }
-                    || (text.utf8.count == 64 && text.allSatisfy(\.isHexDigit))
-            }.map { ValuePath(path.components + $0.components) }
+    /// Whether only strings depend on sensitive variables.
+    var differsOnlyInStrings: Bool {
+        guard let paths = sensitivePaths else { return false }
+        return zip(objects, paths).allSatisfy { object, paths in
+            paths.allSatisfy { object.json[at: $0]?.stringValue != nil }
         }
+    }
+
+    /// Returns as much of Helm's error as the run without sensitive values has reported too. A chart can put a value
+    /// into its error in any encoding.
+    func publicPart(ofFailure message: String) -> String {
+        guard isSensitive, message != neutralFailure else { return message }
+        let common = zip(message.split(separator: " "), neutralFailure.split(separator: " ")).prefix { $0.0 == $0.1 }
+        return common.map { "\($0.1) " }.joined()
+            + "\(RevisionDiff.mask): Helm's error depends on a sensitive variable; to read it, run `helm template` "
+            + "with the same values"
     }
 }
 

@@ -2,6 +2,9 @@ import CorbelAPI
 import ResourceClient
 
 /// The permissions at a site of users with a certificate from `corbel kubeconfig`.
+///
+/// Viewers do not get Kubernetes' role `view`: a chart may put a sensitive variable into any object, and from there it
+/// reaches pods, events and logs.
 enum SiteRoles {
     private static let viewers = CertificateSigningRequest.SiteRole.view.rawValue
     private static let reading = ["get", "list", "watch"]
@@ -10,12 +13,12 @@ enum SiteRoles {
 
     /// Only kubeadm binds the administrators' group itself, and only from 1.29 on.
     private static let bindings = [
-        binding(cluster.name, to: viewers), binding("view", to: viewers),
+        binding(cluster.name, to: viewers), binding(kinds.name, to: viewers),
         binding("cluster-admin", to: CertificateSigningRequest.SiteRole.admin.rawValue),
     ]
 
-    /// Read access to Corbel's kinds and Cluster API's, for everyone who may view workloads: Kubernetes aggregates
-    /// the role into `view`.
+    /// Read access to Corbel's kinds and Cluster API's, also for everyone who may view workloads: Kubernetes
+    /// aggregates the role into `view`.
     private static let kinds = {
         var role = ClusterRole(name: "corbel:view")
         role.labels["rbac.authorization.k8s.io/aggregate-to-view"] = "true"
@@ -30,14 +33,10 @@ enum SiteRoles {
         return role
     }()
 
-    /// Read access to cluster-scoped objects that contain no secrets.
+    /// Read access to the kinds in which the hub refuses sensitive variables.
     private static let cluster = {
         var role = ClusterRole(name: viewers)
-        role.rules = [
-            PolicyRule(reading, of: ["nodes", "namespaces", "persistentvolumes"], in: [APIGroup.core]),
-            PolicyRule(reading, of: ["storageclasses"], in: ["storage.k8s.io"]),
-            PolicyRule(reading, of: [CustomResourceDefinition.definition.plural], in: [APIGroup.extensions]),
-        ]
+        role.rules = [PolicyRule(reading, of: ["nodes", "namespaces"], in: [APIGroup.core])]
         return role
     }()
 
