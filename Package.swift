@@ -135,16 +135,17 @@ let package = Package(
 
         module("Content/Bundles", ["CorbelAPI", "Digests", "Effects", "PKI", "ContentStore", "ImageFormat", "OCI"]),
         module("Content/ContentStore", ["APICore", "Digests", "Effects", "OCI"]),
-        module("Content/Helm", ["CorbelAPI", "Effects", "EffectsLinux", "YAML", "OCI"]),
+        module("Content/Helm", ["CorbelAPI", "Effects", "EffectsLinux", "YAML", "OCI", "Workers"]),
         module(
             "Content/ImageFormat", ["CorbelAPI", "Digests", "Effects", "PKI", "ContentStore", "OCI"],
             settings: optimised),
+        module("Content/Workers", ["CorbelAPI", "Effects", "EffectsLinux"]),
         module("Content/OCI", ["APICore", "Digests"]),
         module(
             "Content/Packs",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "Networking", "YAML", "ContentStore", "Helm", "OCI",
-                "RegistryClient",
+                "RegistryClient", "Workers",
             ]),
         module(
             "Content/Registry",
@@ -258,7 +259,7 @@ let package = Package(
                 "CorbelAPI", "Digests", "Effects", "HTML", "PKI", "YAML", "APIMachinery", "APIServer", "KubeClient",
                 "ResourceClient", "WebUI", "Bundles", "ContentStore", "OCI", "Packs", "RegistryClient", "Snapshots",
                 "ClusterControllers", "Planning", "Profiles", "Reports", "Revisions", "CloudConfig", "Accounts",
-                "Administration", "Audit", "Diagnostics", "HostRegistration",
+                "Administration", "Audit", "Diagnostics", "HostRegistration", "Workers",
             ],
             resources: [
                 .embedInCode("Assets/audit.css"), .embedInCode("Assets/clusters.css"),
@@ -287,7 +288,7 @@ let package = Package(
                 "Registry", "Snapshots", "Alerts", "ClusterControllers", "EdgeClusterController", "FleetRollouts",
                 "HubSync", "ObjectChecks", "Planning", "Profiles", "Revisions", "Distributions", "ImageBuilder",
                 "Accounts", "Administration", "Audit", "Console", "HostRegistration", "Identity", "Providers",
-                "ImageFormat", "Provisioning", logging,
+                "ImageFormat", "Provisioning", "Workers", logging,
             ]),
         module(
             "Hub/Identity",
@@ -311,9 +312,8 @@ let package = Package(
                 "KubeClient", "ResourceClient", "Bundles", "ContentStore", "Helm", "ImageFormat", "OCI", "Packs",
                 "Registry", "RegistryClient", "Snapshots", "ClusterControllers", "Planning", "Profiles", "Reports",
                 "Revisions", "CloudConfig", "Distributions", "HostDisk", "ImageBuilder", "Accounts", "Administration",
-                "Audit",
-                "Diagnostics", "HostRegistration", "Hub", "Identity", "SimulationRunner", "Simulator", "Kubeconfig",
-                argumentParser, logging,
+                "Audit", "Diagnostics", "HostRegistration", "Hub", "Identity", "SimulationRunner", "Simulator",
+                "Kubeconfig", "Workers", argumentParser, logging,
             ]),
         module(
             "Programs/Kubeconfig",
@@ -394,7 +394,7 @@ let package = Package(
                 "CorbelAPI", "Effects", "EffectsLinux", "PKI", "Bundles", "ContentStore", "OCI", "Registry",
                 "TestSupport",
             ]),
-        tests("Content/HelmTests", ["CorbelAPI", "Effects", "EffectsLinux", "Helm", "TestSupport"]),
+        tests("Content/HelmTests", ["CorbelAPI", "Effects", "EffectsLinux", "Helm", "TestSupport", "Workers"]),
         tests(
             "Content/ImageFormatTests",
             ["CorbelAPI", "Effects", "EffectsLinux", "PKI", "ContentStore", "ImageFormat", "OCI", "TestSupport"]),
@@ -402,7 +402,7 @@ let package = Package(
             "Content/PacksTests",
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "YAML", "ContentStore", "Helm", "OCI", "Packs", "Registry",
-                "TestSupport", "Networking",
+                "TestSupport", "Workers", "Networking",
             ]),
         tests(
             "Content/RegistryClientTests",
@@ -489,7 +489,8 @@ let package = Package(
             [
                 "CorbelAPI", "Effects", "EffectsLinux", "HTML", "PKI", "APIServer", "ResourceClient", "ResourceStore",
                 "WebUI", "Bundles", "ContentStore", "Helm", "OCI", "Registry", "Profiles", "Reports", "Revisions",
-                "ImageBuilder", "Accounts", "Console", "HostRegistration", "Identity", "TestSupport", logging,
+                "ImageBuilder", "Accounts", "Console", "HostRegistration", "Identity", "TestSupport", "Workers",
+                logging,
             ]),
         tests(
             "Hub/HostRegistrationTests",
@@ -505,7 +506,7 @@ let package = Package(
                 "ControlLoop", "KubeClient", "ResourceClient", "ResourceStore", "StoreSQLite", "ContentStore", "OCI",
                 "Packs", "Registry", "RegistryClient", "Snapshots", "EdgeClusterController", "Revisions", "Accounts",
                 "Administration", "Audit", "HostRegistration", "Hub", "corbel", "ClientConformance", "TestKubernetes",
-                "Providers", "Provisioning", "TestSupport", "ClusterControllers", logging,
+                "Providers", "Provisioning", "TestSupport", "Workers", "ClusterControllers", logging,
             ]),
         tests(
             "Hub/IdentityTests",
@@ -536,7 +537,7 @@ let package = Package(
                 "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "APIMachinery", "APIServer", "HTTPServer",
                 "KubeClient", "ResourceClient", "ResourceStore", "StoreEtcd", "StoreSQLite", "ContentStore", "Helm",
                 "OCI", "RegistryClient", "HubSync", "Planning", "Revisions", "Audit", "HostRegistration", "corbel",
-                "TestKubernetes", "TestSupport", crypto, logging,
+                "TestKubernetes", "TestSupport", "Workers", crypto, logging,
             ]),
     ]
 )

@@ -72,7 +72,7 @@ extension Layering {
             shell("StoreSQLite", and: ["Foundation"]),
 
             pure("OCI"),
-            shell("Bundles"), shell("ContentStore"), shell("Packs"), shell("Helm"), shell("Registry"),
+            shell("Bundles"), shell("ContentStore"), shell("Packs"), shell("Helm"), shell("Workers"), shell("Registry"),
             shell("ImageFormat"), shell("RegistryClient"), shell("Snapshots"),
 
             pure("ClusterControllers"), pure("Disruption"), pure("EdgeClusterController"), pure("HubSync"),

@@ -2,6 +2,7 @@ public import CorbelAPI
 public import Effects
 import EffectsLinux
 import FoundationEssentials
+public import Workers
 import YAML
 
 /// Runs the program `helm` within limits of time, memory and output, and without network access (see
@@ -63,16 +64,37 @@ public struct Helm: Sendable {
             random: SystemRandom())
     }()
 
-    /// Returns the objects of a chart, in Helm's order. They include hooks, except tests, and the chart's `crds/`,
-    /// which are marked to be kept.
+    /// The jobs that ``render(_:archive:workers:)`` needs of its workers.
+    public static let jobs = [confining, reading]
+
+    private static let confining = WorkerJob("unpacking the chart") { input in
+        let commands = SubprocessRunner(createsProcessGroups: false)
+        let chart = try await ConfinedChart(package: input.blob, commands: commands)
+        return WorkerMessage(
+            JSONValue(Array(chart.omittedSchemas.prefix(100))),
+            blobs: [try await chart.archive.compressed(by: commands)])
+    }
+
+    private static let reading = WorkerJob("reading the chart's objects") { input in
+        let objects = JSONValue.array(try HelmOutput.objects(in: input.blob).map(\.json)).encoded
+        guard objects.count <= sizeLimit else {
+            throw StatusError(.invalid, "the chart renders more than \(sizeLimit >> 20) MiB")
+        }
+        return WorkerMessage(blobs: [objects])
+    }
+
+    /// Returns the objects of a chart as a JSON array, in Helm's order. They include hooks, except tests, and the
+    /// chart's `crds/`, which are marked to be kept.
     ///
-    /// - Parameter archive: The packaged chart.
+    /// - Parameters:
+    ///   - archive: The packaged chart.
+    ///   - workers: Unpack the archive, and parse Helm's output.
     /// - Returns: Also a warning for each schema that is skipped because it refers to a file or a URL.
     public func render(
-        _ release: Release, archive: [UInt8]
-    ) async throws -> (objects: [Unstructured], warnings: [String]) {
+        _ release: Release, archive: [UInt8], workers: Workers
+    ) async throws -> (objects: [UInt8], warnings: [String]) {
         let path = try await programPath()
-        let chart = try await ConfinedChart(package: archive, commands: sandbox.commands)
+        let chart = try await workers.run(Self.confining, WorkerMessage(blobs: [archive]))
         let options =
             [
                 "template", "--include-crds", "--skip-tests", "--values=-", "--namespace=\(release.namespace)",
@@ -80,13 +102,13 @@ public struct Helm: Sendable {
             ] + release.apiVersions.map { "--api-versions=\($0)" }
         // The values may be secret, so they are neither an argument nor a file.
         let values = Array(release.values.yamlLine.utf8)
-        let output = try await withFile(try await chart.archive.compressed(by: sandbox.commands)) { file in
+        let output = try await withFile(chart.blob) { file in
             try await sandbox.output(of: path, options + ["--", release.name, file], input: values)
         }
-        let warnings = chart.omittedSchemas.map {
+        let warnings = (chart.json.stringList ?? []).map {
             "the values are not checked against \($0), because it refers to other schemas or is not JSON"
         }
-        return (try HelmOutput.objects(in: output), warnings)
+        return (try await workers.run(Self.reading, WorkerMessage(blobs: [output])).blob, warnings)
     }
 
     /// Returns the archive of the chart in a directory, whose dependencies must be in its `charts/`.

@@ -1,7 +1,7 @@
 public import ContentStore
 import CorbelAPI
-public import Effects
 public import OCI
+public import Workers
 
 extension PackDraft {
     /// The largest total size of a pack's blobs, in bytes.
@@ -12,7 +12,7 @@ extension PackDraft {
     /// - Parameter version: A version, or the digest of the artifact.
     /// - Throws: `notFound`, or `invalid` if the artifact is neither a chart nor a pack.
     public static func pull(
-        _ version: String, of repository: Repository, from source: any ContentSource, commands: any CommandRunner
+        _ version: String, of repository: Repository, from source: any ContentSource, workers: Workers
     ) async throws -> PackDraft {
         guard let reference = ManifestReference(version: version),
             let artifact = try await source.manifest(reference, in: repository)
@@ -25,7 +25,7 @@ extension PackDraft {
             throw StatusError(.invalid, "\(repository):\(version) is neither a Helm chart nor a Corbel pack")
         }
         let bytes = try await source.bytes(ofBlob: layer.digest, in: repository, limit: Chart.sizeLimit)
-        return PackDraft(chart: try await Chart(package: bytes, commands: commands))
+        return try await PackDraft(archive: bytes, isChart: true, workers: workers)
     }
 
     /// Takes only the spec: another registry must not choose the labels, finalizers or owners of an object.

@@ -51,12 +51,14 @@ public struct SubprocessRunner: CommandRunner {
 }
 
 /// Runs the command. If the task is cancelled, kills its process group, or only the program if it leads none.
-private func execute(
-    _ command: Command, createsProcessGroup: Bool, sharesTerminal: Bool
+///
+/// - Parameter socket: The standard input in place of the command's. It is closed here.
+func execute(
+    _ command: Command, createsProcessGroup: Bool, sharesTerminal: Bool, socket: FileDescriptor? = nil
 ) async throws -> CommandResult {
     do {
         let readsTerminal = sharesTerminal && isatty(STDIN_FILENO) == 1
-        let input: FileDescriptor = try readsTerminal ? .standardInput : memoryFile(holding: command.input)
+        let input: FileDescriptor = try readsTerminal ? .standardInput : socket ?? memoryFile(holding: command.input)
         let ended = try await Subprocess.run(
             configuration(of: command, createsProcessGroup: createsProcessGroup),
             input: .fileDescriptor(input, closeAfterSpawningProcess: !readsTerminal),

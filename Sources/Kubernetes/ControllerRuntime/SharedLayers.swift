@@ -9,7 +9,15 @@ public final class SharedLayers: Sendable {
     /// The number of parts at which the table is cleared, so that parts of deleted revisions are released.
     private static let limit = 10_000
 
-    private let parts = Mutex<Set<JSONValue>>([])
+    /// The memory of the parts at which the table is cleared, in bytes.
+    private static let footprintLimit = 128 << 20
+
+    private struct Table {
+        var values: Set<JSONValue> = []
+        var footprint = 0
+    }
+
+    private let parts = Mutex(Table())
 
     public init() {}
 
@@ -26,11 +34,13 @@ public final class SharedLayers: Sendable {
     }
 
     /// Shares the fields of a layer one by one, and its manifests too: often only one of them names the cluster.
-    private static func sharing(_ layer: JSONValue, _ parts: inout Set<JSONValue>) -> JSONValue {
+    private static func sharing(_ layer: JSONValue, _ parts: inout Table) -> JSONValue {
         guard let fields = layer.objectValue else { return layer }
         func share(_ value: JSONValue) -> JSONValue {
-            if parts.count >= limit { parts = [] }
-            return parts.insert(value).memberAfterInsert
+            if parts.values.count >= limit || parts.footprint >= footprintLimit { parts = Table() }
+            let (isNew, member) = parts.values.insert(value)
+            if isNew { parts.footprint += value.footprint }
+            return member
         }
         return .object(
             fields.compactMapValues { _, field in

@@ -31,6 +31,6 @@ public enum CorbelCommands {
                 Serve.self, ConsoleAddress.self, BackupCommand.self, Restore.self, Migrate.self, AuditCommand.self,
                 RegistryCommand.self, SystemCommand.self, CertificateCommand.self,
             ]),
-        CommandGroup(name: "Other", subcommands: [SimCommand.self, Version.self, Rehearse.self]),
+        CommandGroup(name: "Other", subcommands: [SimCommand.self, Version.self, Rehearse.self, ContentWorker.self]),
     ]
 }

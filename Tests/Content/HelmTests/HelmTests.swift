@@ -4,6 +4,7 @@ import EffectsLinux
 import Helm
 import TestSupport
 import Testing
+import Workers
 
 @Suite("The real Helm") struct HelmTests {
     private let helm = Helm.installed
@@ -116,5 +117,29 @@ import Testing
         let error = await #expect(throws: StatusError.self) { try await missing.render(release, archive: []) }
         #expect(error?.reason == .serviceUnavailable)
         #expect(error?.message.contains("install bin/helm") == true)
+    }
+
+    @Test(
+        "Names and the number of files count towards the limits, also through subcharts",
+        arguments: [
+            (2 << 20, 10, 1), (600, 600, 1), (10, 10, 10_001),
+        ])
+    func boundsNames(outer: Int, inner: Int, files: Int) async throws {
+        let names = (0..<files).map { ("sub/\(String(repeating: "f", count: inner))\($0)", [UInt8]()) }
+        let subchart = try await TarArchive(files: Dictionary(names) { $1 }).compressed(by: SubprocessRunner())
+        let name = "till/charts/" + String(repeating: "s", count: outer)
+        let archive = try await TarArchive(files: ["\(name)1.tgz": subchart, "\(name)2.tgz": subchart])
+            .compressed(by: SubprocessRunner())
+        let error = await #expect(throws: StatusError.self) { try await helm.render(release, archive: archive) }
+        #expect(error?.reason == .invalid && error?.message.hasPrefix("the archive has") == true)
+    }
+}
+
+extension Helm {
+    fileprivate func render(
+        _ release: Release, archive: [UInt8]
+    ) async throws -> (objects: [Unstructured], warnings: [String]) {
+        let (objects, warnings) = try await render(release, archive: archive, workers: .inProcess)
+        return ((try JSONValue(parsing: objects).arrayValue ?? []).map { Unstructured(json: $0) }, warnings)
     }
 }

@@ -7,6 +7,7 @@ import OCI
 import Registry
 import TestSupport
 import Testing
+import Workers
 
 @testable import Packs
 
@@ -22,7 +23,7 @@ struct RegistryImporterTests {
     }
 
     private func importer(_ store: Registry, _ http: ScriptedHTTPClient) -> RegistryImporter {
-        RegistryImporter(store: store, commands: SubprocessRunner(), time: SystemClock()) { identity in
+        RegistryImporter(store: store, workers: .inProcess, time: SystemClock()) { identity in
             RemoteHTTPClient(identity, policy: .resolvingNames(to: "93.184.215.14")) { _ in http }
         }
     }

@@ -10,13 +10,14 @@ import ResourceClient
 import TestSupport
 import Testing
 import WebUI
+import Workers
 
 @testable import Console
 
 @Suite struct PackTests {
     private static func console(in directory: String) async throws -> TestConsole {
         let area = try await UploadArea(
-            directory: directory + "/uploads", files: LinuxFiles(), commands: SubprocessRunner())
+            directory: directory + "/uploads", files: LinuxFiles(), workers: .inProcess)
         let handler = RegistryHandler(
             registry: registry(in: directory + "/hub"), projects: { ["default"] }, authorize: { _, _ in })
         return try await TestConsole(

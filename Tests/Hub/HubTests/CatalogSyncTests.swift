@@ -7,6 +7,7 @@ import Registry
 import ResourceClient
 import TestSupport
 import Testing
+import Workers
 
 @testable import Hub
 
@@ -26,7 +27,7 @@ struct CatalogSyncTests {
         let key = try await client.create(registry, by: "test").key
         try await ScratchDirectory.with { directory in
             let store = Registry(directory: directory, files: LinuxFiles(), time: clock, random: SystemRandom())
-            let importer = RegistryImporter(store: store, commands: SubprocessRunner(), time: clock) { _ in http }
+            let importer = RegistryImporter(store: store, workers: .inProcess, time: clock) { _ in http }
             let sync = CatalogSync(client: client, importer: importer, time: clock, logger: quiet)
             func pass() async throws {
                 try await withThrowingDiscardingTaskGroup { try await sync.startSyncs(in: &$0) }
@@ -73,7 +74,7 @@ struct CatalogSyncTests {
             _ = try await client.create(registry, by: "test")
         }
         let store = Registry(directory: "/nonexistent", files: LinuxFiles(), time: clock, random: SystemRandom())
-        let importer = RegistryImporter(store: store, commands: SubprocessRunner(), time: clock) { _ in
+        let importer = RegistryImporter(store: store, workers: .inProcess, time: clock) { _ in
             throw EffectError(.ioError, "unexpected")
         }
         let sync = CatalogSync(client: client, importer: importer, time: clock, logger: quiet)

@@ -3,7 +3,7 @@ import CorbelAPI
 import Effects
 import OCI
 import RegistryClient
-import YAML
+import Workers
 
 /// Reads the Helm repository or the OCI registry that a PackRegistry describes.
 struct ExternalRegistry: Sendable {
@@ -14,21 +14,20 @@ struct ExternalRegistry: Sendable {
     private let names: [String]
     private let credentials: RegistryCredentials?
     private let http: any HTTPClient
-    private let commands: any CommandRunner
+    private let workers: Workers
 
-    init(_ registry: PackRegistry, credentials: RegistryCredentials?, http: any HTTPClient, commands: any CommandRunner)
-    {
+    init(_ registry: PackRegistry, credentials: RegistryCredentials?, http: any HTTPClient, workers: Workers) {
         url = registry.url.hasSuffix("/") ? String(registry.url.dropLast()) : registry.url
         names = registry.repositories
         self.credentials = credentials
         self.http = http
-        self.commands = commands
+        self.workers = workers
     }
 
     private var isOCI: Bool { url.hasPrefix("oci://") }
 
     func catalog() async throws -> PackCatalog {
-        guard isOCI else { return PackCatalog(try await index().filter { names.isEmpty || names.contains($0.name) }) }
+        guard isOCI else { return try await index(of: names) }
         var entries: [PackCatalog.Entry] = []
         for name in names {
             let (client, repository) = try self.repository(at: "\(url)/\(name)")
@@ -37,6 +36,7 @@ struct ExternalRegistry: Sendable {
             // Signatures and attestations have such tags.
             entries += tags.filter { !$0.hasPrefix("sha256-") }
                 .map { PackCatalog.Entry(name: name, version: $0.replacing("_", with: "+")) }
+            try PackCatalog.check(count: entries.count)
         }
         return PackCatalog(entries)
     }
@@ -45,7 +45,7 @@ struct ExternalRegistry: Sendable {
     func draft(of reference: PackReference, known: PackCatalog?) async throws -> PackDraft {
         if isOCI { return try await pull(reference.version, at: "\(url)/\(reference.name)") }
         if let entry = known?.entry(for: reference) { return try await download(entry) }
-        let current = PackCatalog(try await index().filter { $0.name == reference.name })
+        let current = try await index(of: [reference.name])
         if let entry = current.entry(for: reference) { return try await download(entry) }
         let newest = current.entries.prefix(5).map(\.version).joined(separator: ", ")
         throw StatusError(
@@ -58,7 +58,7 @@ struct ExternalRegistry: Sendable {
 
     private func pull(_ version: String, at address: String) async throws -> PackDraft {
         let (client, repository) = try self.repository(at: address)
-        return try await PackDraft.pull(version, of: repository, from: client, commands: commands)
+        return try await PackDraft.pull(version, of: repository, from: client, workers: workers)
     }
 
     private func repository(at address: String) throws -> (RegistryClient, Repository) {
@@ -76,23 +76,10 @@ struct ExternalRegistry: Sendable {
 
     // MARK: - Helm repositories
 
-    /// Source: Helm's "Chart Repository Guide".
-    private func index() async throws -> [PackCatalog.Entry] {
+    private func index(of names: [String]) async throws -> PackCatalog {
         let bytes = try await get("\(url)/index.yaml", limit: PackCatalog.sizeLimit)
-        let limits = YAMLLimits(bytes: PackCatalog.sizeLimit, values: 4_000_000)
-        let index = try? JSONValue(yaml: String(decoding: bytes, as: UTF8.self), limits: limits, isStrict: false)
-        guard let charts = index?["entries"]?.objectValue else {
-            throw StatusError(.invalid, "\(url)/index.yaml is not the index of a Helm repository; check spec.url")
-        }
-        return charts.flatMap { (chart: JSONObject.Element) -> [PackCatalog.Entry] in
-            let name = chart.key.dnsLabel
-            return (chart.value.arrayValue ?? []).compactMap { (entry: JSONValue) -> PackCatalog.Entry? in
-                guard let version = entry["version"], let package = entry["urls"]?.stringList?.first else { return nil }
-                return PackCatalog.Entry(
-                    name: name, version: version.stringValue ?? version.encodedText, url: package,
-                    digest: entry["digest"]?.stringValue)
-            }
-        }
+        let input = WorkerMessage(["url": .string(url), "names": JSONValue(names)], blobs: [bytes])
+        return PackCatalog(json: try await workers.run(PackCatalog.indexing, input).json)
     }
 
     private func download(_ entry: PackCatalog.Entry) async throws -> PackDraft {
@@ -104,7 +91,7 @@ struct ExternalRegistry: Sendable {
         if let listed = entry.digest, listed.count == 64, listed != Digest(of: bytes).hexadecimal {
             throw StatusError(.invalid, "\(entry.name) \(entry.version) differs from its digest in the index of \(url)")
         }
-        return PackDraft(chart: try await Chart(package: bytes, commands: commands))
+        return try await PackDraft(archive: bytes, isChart: true, workers: workers)
     }
 
     /// Follows redirects. Errors name no path, because the URL of a redirect may be a credential.

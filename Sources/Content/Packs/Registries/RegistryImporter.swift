@@ -1,35 +1,35 @@
 public import ContentStore
 public import CorbelAPI
 public import Effects
-import EffectsLinux
 import Networking
 import OCI
 import RegistryClient
+public import Workers
 
 /// Brings packs and catalogues from Helm repositories and OCI registries into the hub's registry.
 public struct RegistryImporter: PackImporter {
     private static let timeout = Duration.seconds(180)
 
     private let store: any ContentStore
-    private let commands: any CommandRunner
+    private let workers: Workers
     private let time: any TimeSource
     private let httpClient: @Sendable (ClientIdentity) throws -> any HTTPClient
     /// Indexes and charts are held in memory, so only a few are read at a time.
     private let transfers = FairSemaphore(width: 6, clientWidth: 2, capacity: .max)
 
-    public init(store: any ContentStore, policy: DestinationPolicy, time: any TimeSource) {
-        self.init(store: store, commands: SubprocessRunner(), time: time) {
+    public init(store: any ContentStore, workers: Workers, policy: DestinationPolicy, time: any TimeSource) {
+        self.init(store: store, workers: workers, time: time) {
             RemoteHTTPClient($0, policy: policy)
         }
     }
 
     /// - Parameter httpClient: Returns a client with the CAs and the proxy of a registry.
     public init(
-        store: any ContentStore, commands: any CommandRunner, time: any TimeSource,
+        store: any ContentStore, workers: Workers, time: any TimeSource,
         httpClient: @escaping @Sendable (ClientIdentity) throws -> any HTTPClient
     ) {
         self.store = store
-        self.commands = commands
+        self.workers = workers
         self.time = time
         self.httpClient = httpClient
     }
@@ -72,7 +72,7 @@ public struct RegistryImporter: PackImporter {
     ) async throws -> Value {
         let external = ExternalRegistry(
             registry, credentials: try Self.credentials(of: registry, in: secret),
-            http: try httpClient(try Self.identity(of: registry)), commands: commands)
+            http: try httpClient(try Self.identity(of: registry)), workers: workers.serving(registry.namespace))
         let tenant = TenantName(ofProject: registry.namespace).rawValue
         _ = await transfers.enter(tenant)
         defer { transfers.leave(tenant) }

@@ -34,7 +34,7 @@ enum PackUpload {
         let form = context.form
         let (project, upload, area) = try await context.acceptUpload()
         return Submission([]) { _ in
-            var draft = try await area.pack(from: upload)
+            var draft = try await area.pack(from: upload, for: project)
             let layer = LayerType(rawValue: form["layer"])
             draft.override(name: form.nonEmpty("name"), version: form.nonEmpty("version"), layer: layer)
             let errors = Pack.definition.schema.validate(draft.pack.json, old: nil, at: "")

@@ -4,6 +4,7 @@ import Packs
 import Reports
 import Revisions
 import WebUI
+public import Workers
 
 /// Where the hub keeps uploads while it reads them. A bundle has to be verified before any of it is stored, and may
 /// be larger than the memory, so it goes to a file first.
@@ -15,28 +16,24 @@ public struct UploadArea: Sendable {
 
     let files: any FileStore
     private let directory: String
-    private let commands: any CommandRunner
-    /// A chart is unpacked in memory, where it may take 100 MiB.
-    private let unpacking = AsyncSemaphore(width: 1)
+    private let workers: Workers
 
     /// Removes what an earlier process has left in the directory.
     ///
     /// - Parameters:
     ///   - directory: An absolute path that nothing else uses. It is created when it is needed.
-    ///   - commands: Runs `gzip`.
-    public init(directory: String, files: any FileStore, commands: any CommandRunner) async throws {
+    ///   - workers: Unpack archives.
+    public init(directory: String, files: any FileStore, workers: Workers) async throws {
         if try await files.exists(directory) { try await files.remove(directory) }
         self.directory = directory
         self.files = files
-        self.commands = commands
+        self.workers = workers
     }
 
     /// Reads a chart or a Palette pack.
-    func pack(from upload: Upload) async throws -> PackDraft {
+    func pack(from upload: Upload, for project: String) async throws -> PackDraft {
         let bytes = try await upload.bytes(limit: Chart.sizeLimit)
-        await unpacking.enter()
-        defer { unpacking.leave() }
-        return try await PackDraft(archive: bytes, commands: commands)
+        return try await PackDraft(archive: bytes, workers: workers.serving(project))
     }
 
     /// Writes an upload to a file, calls `body` with its path, and removes it.

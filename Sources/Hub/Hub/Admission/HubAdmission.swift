@@ -20,7 +20,7 @@ enum HubAdmission {
             NamespaceTenantAdmission(client: client, authorizer: access.authorizer), TenantAdmission(usage: usage),
             access.admission, access.identities.admission,
             SiteAccessAdmission(authorizer: access.authorizer),
-            ProfileAdmission(), PackRegistryAdmission(authorizer: access.authorizer),
+            ProfileAdmission(workers: environment.workers), PackRegistryAdmission(authorizer: access.authorizer),
             AlertReceiverAdmission(client: client, authorizer: access.authorizer),
             ClusterAdmission(), TimeZoneAdmission(files: files), PoolAdmission(), NetworkAdmission(),
             FIPSAdmission(),

@@ -1,9 +1,9 @@
 import Console
-import EffectsLinux
+import Workers
 
 extension DataDirectory {
     /// Returns the place for the console's uploads, without those that a crash has left behind.
-    func uploadArea() async throws -> UploadArea {
-        try await UploadArea(directory: path + "/uploads", files: files, commands: SubprocessRunner())
+    func uploadArea(workers: Workers) async throws -> UploadArea {
+        try await UploadArea(directory: path + "/uploads", files: files, workers: workers)
     }
 }

@@ -9,7 +9,6 @@ import Synchronization
 final class BackgroundResolver: RevisionResolver {
     /// How often failed work is repeated, and outcomes that depend on a registry are checked.
     private static let retryInterval = Duration.seconds(15)
-    private static let width = 8
     /// After a start, all hosts reconnect, and resolving a running cluster nearly always confirms its revision. Beyond
     /// this number of clusters, that waits for the end of ``startPeriod``, or for a change of the cluster's input.
     private static let startLimit = 200
@@ -18,7 +17,7 @@ final class BackgroundResolver: RevisionResolver {
     /// The tags of an outcome. Most clusters of a project have the same.
     private struct Tags: Hashable {
         var project: String
-        var results: [ResolutionRequest: ResolutionResult]
+        var results: [ResolutionRequest: EncodedResult]
     }
 
     private struct Job: Hashable {
@@ -39,7 +38,7 @@ final class BackgroundResolver: RevisionResolver {
         var outcomes: [Job.Kind: HubResolver.Outcome] = [:]
         /// The revisions to embed.
         var revisions: [Job.Kind: ClusterRevision] = [:]
-        /// The revisions of which the registry lacks a blob.
+        /// The revisions of which the registry lacks a blob, or has one that is not a layer.
         var incomplete: Set<Job.Kind> = []
         var errors: [Job.Kind: String] = [:]
         /// The jobs that are queued or running.
@@ -122,11 +121,16 @@ final class BackgroundResolver: RevisionResolver {
     }
 
     private func performJobs() async {
-        await withTaskGroup(of: Void.self) { group in
-            var running = 0
+        // The clusters of one tenant, however slow, leave room for the others.
+        let permits = FairSemaphore(width: 12, clientWidth: 4, capacity: .max)
+        await withDiscardingTaskGroup { group in
             for await job in jobs.stream {
-                if running == Self.width { _ = await group.next() } else { running += 1 }
-                group.addTask { await self.perform(job) }
+                group.addTask {
+                    let tenant = TenantName(ofProject: job.cluster.namespace).rawValue
+                    guard await permits.enter(tenant) else { return }
+                    defer { permits.leave(tenant) }
+                    if !Task.isCancelled { await self.perform(job) }
+                }
             }
         }
     }
@@ -201,7 +205,9 @@ final class BackgroundResolver: RevisionResolver {
             work.hasResolved = true
             return work.outcomes.updateValue(outcome, forKey: kind) != outcome
         }
-        let isIncomplete = work.revisions[kind] != nil && (failure as? StatusError)?.reason == .notFound
+        let reason = (failure as? StatusError)?.reason
+        let isIncomplete =
+            work.revisions[kind] != nil && [.notFound, .invalid, .requestEntityTooLarge].contains(reason)
         if let failure, !isIncomplete {
             work.errors[kind] = "\(failure)"
             return work.errors[kind] != before

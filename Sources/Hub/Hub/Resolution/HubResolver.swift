@@ -8,20 +8,19 @@ import HostRegistration
 import OCI
 import Packs
 import Planning
-import Profiles
 import Provisioning
 import ResourceClient
 import Revisions
-import YAML
+import Workers
 
-/// Resolves clusters, for controllers and plans alike: imports missing packs, repeats the pure resolver until it
-/// requests nothing more, and moves the objects of the layers into the registry.
+/// Resolves clusters, for controllers and plans alike: imports missing packs, has a worker repeat the pure resolver
+/// until it requests nothing more, and moves the objects of the layers into the registry.
 struct HubResolver: PlanningService {
     /// A resolution that is not pending.
     struct Outcome: Sendable, Equatable {
         var resolution: Resolution
         /// What the tags of system images referred to.
-        var tags: [ResolutionRequest: ResolutionResult] = [:]
+        var tags: [ResolutionRequest: EncodedResult] = [:]
         /// Whether the same input may have another outcome later, even if no tag moves.
         var isVolatile = false
     }
@@ -34,9 +33,7 @@ struct HubResolver: PlanningService {
     private let importer: any PackImporter
     private let fulfiller: RequestFulfiller
     private let secret: [UInt8]
-    private let resolver = ProfileResolver(parse: TemplateCache().template)
-    /// Keeps threads free for requests while large clusters are resolved.
-    private let computations = AsyncSemaphore(width: 1)
+    private let workers: Workers
     private let sharedLayers = SharedLayers()
     /// The valid outcomes of plans, by the digest of their input. ``BackgroundResolver`` keeps those of clusters.
     private let outcomes = SharedCache<String, Outcome>(limit: 64 << 20)
@@ -46,18 +43,20 @@ struct HubResolver: PlanningService {
     ///   values gets a new revision.
     init(
         client: any ResourceClient, registry: any ContentStore, importer: any PackImporter, helm: Helm,
+        workers: Workers,
         secret: [UInt8], dryRuns: SiteDryRuns, providers: ProviderAccess, time: any TimeSource
     ) {
         self.client = client
         self.registry = registry
         self.importer = importer
+        self.workers = workers
         self.secret = secret
         self.providers = providers
         layers = LayerContentCache(source: registry)
         checker = ContentChecker(
             client: client, layers: layers, registry: registry, dryRuns: dryRuns,
             software: SoftwareChecker(client: client, registry: registry))
-        fulfiller = RequestFulfiller(registry: registry, helm: helm, time: time)
+        fulfiller = RequestFulfiller(registry: registry, helm: helm, workers: workers, time: time)
     }
 
     // MARK: Plans
@@ -120,7 +119,7 @@ struct HubResolver: PlanningService {
     }
 
     /// Returns whether the tags of an outcome still refer to the same images.
-    func areCurrent(_ tags: [ResolutionRequest: ResolutionResult], in project: String) async throws -> Bool {
+    func areCurrent(_ tags: [ResolutionRequest: EncodedResult], in project: String) async throws -> Bool {
         try await fulfiller.results(of: Set(tags.keys), in: project) == tags
     }
 
@@ -156,7 +155,7 @@ struct HubResolver: PlanningService {
             do {
                 return try await imports.value(for: key) {
                     let pack = try await importer.pack(reference, from: source, credentials: credentials)
-                    return (pack, pack.json.encoded.count)
+                    return (pack, pack.json.footprint)
                 }
             } catch let error as StatusError where error.reason == .notFound {
                 continue
@@ -176,7 +175,7 @@ struct HubResolver: PlanningService {
         let outcome = try await compute(input)
         if case .resolved(let resolved) = outcome.resolution {
             let secretBytes = resolved.layerSecrets.values.flatMap(\.values).reduce(0) { $0 + $1.utf8.count }
-            outcomes.insert(outcome, bytes: resolved.spec.encoded.count + secretBytes, for: key)
+            outcomes.insert(outcome, bytes: resolved.spec.footprint + secretBytes, for: key)
         }
         return outcome
     }
@@ -190,36 +189,33 @@ struct HubResolver: PlanningService {
         let project = input.cluster.namespace
         var input = input
         input.fingerprintKey = fingerprintKey(of: project)
+        var results: [ResolutionRequest: EncodedResult] = [:]
         while true {
-            try Task.checkCancellation()
-            await computations.enter()
-            let (resolution, blobs) = detachingLayers(of: resolver.resolve(input))
-            computations.leave()
+            let (resolution, blobs) = try await workers.resolve(input, with: results)
             guard case .pending(let requests) = resolution else {
                 for blob in blobs { try await registry.writeBlob(blob, as: .layerContent, in: .content(of: project)) }
-                return Self.outcome(resolution, of: input)
+                return outcome(resolution, of: input, results)
             }
-            let new = Set(requests).filter { input.results[$0] == nil }
+            let new = Set(requests).filter { results[$0] == nil }
             guard !new.isEmpty else { throw StatusError(.internalError, "the resolution makes no progress") }
-            input.results.merge(try await fulfiller.results(of: new, in: project)) { $1 }
+            guard let all = try await fulfiller.results(of: new, addedTo: results, in: project) else {
+                let limit = "\(Workers.sizeLimit >> 20) MiB"
+                return Outcome(resolution: .exceeding("the charts and manifests yield more than \(limit): use fewer"))
+            }
+            results = all
         }
     }
 
-    private static func outcome(_ resolution: Resolution, of input: ResolutionInput) -> Outcome {
-        let tags = input.results.filter { $0.key.resolvesTag }
-        let hasFailure = input.results.values.contains { if case .failure = $0 { true } else { false } }
-        return Outcome(
-            resolution: resolution, tags: tags, isVolatile: hasFailure || !input.missingPacks.isEmpty)
-    }
-
-    /// Returns the resolution with layers that refer to blobs, and these blobs.
-    private func detachingLayers(of resolution: Resolution) -> (Resolution, blobs: [[UInt8]]) {
-        guard case .resolved(var resolved) = resolution else { return (resolution, []) }
-        var revision = ClusterRevision(json: ["spec": resolved.spec])
-        let detached = revision.layers.map(\.detachingContent)
-        revision.layers = detached.map { $0.layer }
-        resolved.spec = sharedLayers.sharing(Unstructured(revision)).spec
-        return (.resolved(resolved), detached.compactMap { $0.blob })
+    private func outcome(
+        _ resolution: Resolution, of input: ResolutionInput, _ results: [ResolutionRequest: EncodedResult]
+    ) -> Outcome {
+        let tags = results.filter { $0.key.resolvesTag }
+        guard case .resolved(var resolved) = resolution else {
+            let isVolatile = results.values.contains(where: \.isFailure) || !input.missingPacks.isEmpty
+            return Outcome(resolution: resolution, tags: tags, isVolatile: isVolatile)
+        }
+        resolved.spec = sharedLayers.sharing(Unstructured(ClusterRevision(json: ["spec": resolved.spec]))).spec
+        return Outcome(resolution: .resolved(resolved), tags: tags)
     }
 
     /// Returns whether no tag has moved since, and no blob has been collected.

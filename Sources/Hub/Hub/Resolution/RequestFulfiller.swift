@@ -5,6 +5,7 @@ import Helm
 import OCI
 import Planning
 import Revisions
+import Workers
 
 /// Gets what the pure resolver requests from Helm and the registry.
 struct RequestFulfiller: Sendable {
@@ -17,42 +18,56 @@ struct RequestFulfiller: Sendable {
     }
 
     private struct Rendering {
-        var result: ResolutionResult
+        var result: EncodedResult
         /// The uptime from which the result no longer counts.
         var expiry: Duration?
     }
 
     private let registry: any ContentSource
     private let helm: Helm
+    private let workers: Workers
     private let time: any TimeSource
     /// Only in memory, because values and objects may contain secrets.
     private let renderings = SharedCache<ChartKey, Rendering>(limit: 128 << 20)
-    private let helmRuns = AsyncSemaphore(width: 2)
+    /// One tenant's slow charts leave a run for the others.
+    private let helmRuns = FairSemaphore(width: 3, clientWidth: 2, capacity: .max)
 
-    init(registry: any ContentSource, helm: Helm, time: any TimeSource) {
+    init(registry: any ContentSource, helm: Helm, workers: Workers, time: any TimeSource) {
         self.registry = registry
         self.helm = helm
+        self.workers = workers
         self.time = time
     }
 
-    /// Returns the results of `requests`. Throws if one of them may succeed when it is repeated.
+    /// Returns the results of `requests` together with `known` ones; `nil` if they are too large for a worker. Throws
+    /// if a request may succeed when it is repeated.
     func results(
-        of requests: Set<ResolutionRequest>, in project: String
-    ) async throws -> [ResolutionRequest: ResolutionResult] {
-        try await withThrowingTaskGroup(of: (ResolutionRequest, ResolutionResult).self) { group in
-            for request in requests { group.addTask { (request, try await result(of: request, in: project)) } }
-            var results: [ResolutionRequest: ResolutionResult] = [:]
-            for try await (request, result) in group { results[request] = result }
+        of requests: Set<ResolutionRequest>, addedTo known: [ResolutionRequest: EncodedResult] = [:], in project: String
+    ) async throws -> [ResolutionRequest: EncodedResult]? {
+        try await withThrowingTaskGroup(of: (ResolutionRequest, EncodedResult).self) { group in
+            var (results, waiting) = (known, Array(requests))
+            var size = known.values.reduce(0) { $0 + $1.bytes.count }
+            func startNext() {
+                guard let request = waiting.popLast() else { return }
+                group.addTask { (request, try await result(of: request, in: project)) }
+            }
+            for _ in 0..<2 { startNext() }
+            while let (request, result) = try await group.next() {
+                results[request] = result
+                size += result.bytes.count
+                guard size <= Workers.sizeLimit else { return nil }
+                startNext()
+            }
             return results
         }
     }
 
-    private func result(of request: ResolutionRequest, in project: String) async throws -> ResolutionResult {
+    private func result(of request: ResolutionRequest, in project: String) async throws -> EncodedResult {
         do {
             switch request {
             case .chart(let chart): return try await render(ChartKey(project: project, request: chart))
             case .manifest(let blob):
-                return .text(String(decoding: try await registry.bytes(of: blob, in: project), as: UTF8.self))
+                return .text(try await registry.bytes(of: blob, in: project))
             case .systemImageDigest(let reference): return try await digest(of: reference, .systemImage, in: project)
             case .kubernetesImageDigest(let reference):
                 return try await digest(of: reference, .kubernetesImage, in: project)
@@ -62,21 +77,22 @@ struct RequestFulfiller: Sendable {
         }
     }
 
-    private func render(_ key: ChartKey) async throws -> ResolutionResult {
+    private func render(_ key: ChartKey) async throws -> EncodedResult {
         if let expiry = renderings[key]?.expiry, expiry < time.uptime { renderings.remove(key) }
         let chart = key.request
         let release = Helm.Release(
             name: chart.releaseName, namespace: chart.namespace, kubernetesVersion: chart.kubernetesVersion,
             apiVersions: chart.apiVersions, values: chart.values)
         let rendering = try await renderings.value(for: key) {
-            await helmRuns.enter()
-            defer { helmRuns.leave() }
+            let tenant = TenantName(ofProject: key.project).rawValue
+            _ = await helmRuns.enter(tenant)
+            defer { helmRuns.leave(tenant) }
             let archive = try await registry.bytes(of: chart.archive, in: key.project)
-            let keyBytes = chart.values.encoded.count
+            let keyBytes = chart.values.footprint
             do {
-                let (objects, warnings) = try await helm.render(release, archive: archive)
-                let bytes = objects.reduce(keyBytes) { $0 + $1.json.encoded.count }
-                return (Rendering(result: .objects(objects, warnings: warnings)), bytes)
+                let (objects, warnings) = try await helm.render(
+                    release, archive: archive, workers: workers.serving(key.project))
+                return (Rendering(result: .objects(objects, warnings: warnings)), keyBytes + objects.count)
             } catch let error as StatusError where error.reason == .invalid || error.reason == .timeout {
                 let expiry = error.reason == .timeout ? time.uptime + Self.timeoutMemory : nil
                 return (Rendering(result: .failure(error.message), expiry: expiry), keyBytes)
@@ -85,12 +101,12 @@ struct RequestFulfiller: Sendable {
         return rendering.result
     }
 
-    private func digest(of reference: String, _ type: MediaType, in project: String) async throws -> ResolutionResult {
+    private func digest(of reference: String, _ type: MediaType, in project: String) async throws -> EncodedResult {
         guard let image = ImageReference(reference) else { return .failure("\(reference) is not the name of an image") }
         guard let digest = try await registry.imageFile(image, of: type, in: project) else {
             let noun = type == .systemImage ? "system image" : "Kubernetes image"
             return .failure("the project \(project) has no \(noun) \(reference): add it with `corbel image push`")
         }
-        return .text(digest.description)
+        return .text(Array(digest.description.utf8))
     }
 }

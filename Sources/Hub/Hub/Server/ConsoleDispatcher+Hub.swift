@@ -15,7 +15,7 @@ extension ConsoleDispatcher {
             fleet: fleet, time: environment.time, random: environment.random)
         services.endpoint = { try await environment.directory.endpoint() }
         services.media = HostMedia(hub.identity, port: environment.configuration.port)
-        services.uploads = try await environment.directory.uploadArea()
+        services.uploads = try await environment.directory.uploadArea(workers: environment.workers)
         // The API records what a form has changed. Of the browser's own requests, only the denied ones add anything.
         let console = AuditHandler(
             ConsoleHandler(api: api, services: services), log: hub.audit, time: environment.time,

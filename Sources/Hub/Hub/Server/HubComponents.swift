@@ -62,10 +62,11 @@ struct HubComponents: Sendable {
             client: client, time: time, random: environment.random, logger: environment.logger,
             clients: { try peerClients.client(of: $0, pool: $1) })
         messenger = SiteMessenger(sessions: sessions, peers: peers, time: time)
-        importer = RegistryImporter(store: registry, policy: environment.configuration.destinations, time: time)
+        importer = RegistryImporter(
+            store: registry, workers: environment.workers, policy: environment.configuration.destinations, time: time)
         // Unlike the signing keys, the CA's key lasts as long as the hub. Its backups and its peers have it too.
         resolver = HubResolver(
-            client: client, registry: registry, importer: importer, helm: Helm.installed,
+            client: client, registry: registry, importer: importer, helm: Helm.installed, workers: environment.workers,
             secret: try keys.ca.privateKey.bytes, dryRuns: SiteDryRuns(messenger), providers: environment.providers,
             time: time)
     }

@@ -3,6 +3,7 @@ import Effects
 import Identity
 import Logging
 import Provisioning
+import Workers
 
 /// What a ``HubServer`` is given: its settings, and its access to the world outside its store.
 struct HubEnvironment: Sendable {
@@ -17,6 +18,8 @@ struct HubEnvironment: Sendable {
     let logger: Logger
     /// The providers of virtual machines.
     var providers: ProviderAccess
+    /// Unpack and resolve the content of tenants.
+    var workers = Workers.inProcess
 
     var directory: DataDirectory {
         DataDirectory(path: configuration.dataDirectory, files: files, random: random, time: time)

@@ -7,6 +7,7 @@ public import Logging
 import Networking
 import StoreEtcd
 import StoreSQLite
+import Workers
 
 /// Runs a ``HubServer`` with real files, clock and randomness, on the configured store.
 public struct HubProcess: Sendable {
@@ -29,7 +30,7 @@ public struct HubProcess: Sendable {
 
     /// Serves until the process receives a termination signal. Only one process at a time can use the data directory.
     ///
-    /// The running executable must be `corbel`, whose command `rehearse` makes the forecasts.
+    /// The running executable must be `corbel`, which the hub starts again for rehearsals and as its workers.
     public func run() async throws {
         OpenFileLimit.raise()
         async let _: Void = Watchdog.run(check: EventLoops.ping)
@@ -37,10 +38,11 @@ public struct HubProcess: Sendable {
         try await files.makeDirectory(configuration.dataDirectory, mode: 0o700)
         let provider = try await configuration.oidc?.provider(files: files, time: time, logger: logger)
         let rehearser = ProgramRehearser(program: try CurrentExecutable.path(), commands: SubprocessRunner())
-        let server = HubServer(
+        var server = HubServer(
             configuration, files: files, time: time, random: random, rehearser: rehearser, provider: provider,
             logger: logger)
-        try await FileLock(directory: configuration.dataDirectory).hold {
+        server.environment.workers = Workers(commandLine: [rehearser.program, HubWorker.command])
+        try await FileLock(directory: configuration.dataDirectory).hold { [server] in
             try await server.prepare()
             if let etcd = configuration.etcd {
                 try await SignalCancellation.run { try await serve(server, from: etcd) }

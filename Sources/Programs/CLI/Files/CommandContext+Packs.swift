@@ -10,6 +10,7 @@ import Packs
 import Planning
 import RegistryClient
 import Reports
+import Workers
 
 extension CommandContext {
     /// Makes a pack of whatever `source` is.
@@ -26,7 +27,7 @@ extension CommandContext {
         }
         if source.hasSuffix(".tgz") || source.hasSuffix(".tar.gz") {
             let package = try await files.read(path, limit: Chart.sizeLimit)
-            return try await PackDraft(archive: package, commands: commands)
+            return try await PackDraft(archive: package, workers: .inProcess)
         }
         let names = Set(((try? await files.list(path)) ?? []).map(\.name))
         if names.contains(PalettePack.marker) {
@@ -53,7 +54,7 @@ extension CommandContext {
         defer { progress.end() }
         func pull(from source: any ContentSource) async throws -> PackDraft {
             try await PackDraft.pull(
-                image.manifest.description, of: image.repository, from: source, commands: SubprocessRunner())
+                image.manifest.description, of: image.repository, from: source, workers: .inProcess)
         }
         guard let server = try? await kubeconfigs.load(hub.kubeconfig).context(hub.context).server,
             image.isServed(by: server)
