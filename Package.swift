@@ -288,7 +288,7 @@ let package = Package(
                 "Registry", "Snapshots", "Alerts", "ClusterControllers", "EdgeClusterController", "FleetRollouts",
                 "HubSync", "ObjectChecks", "Planning", "Profiles", "Revisions", "Distributions", "ImageBuilder",
                 "Accounts", "Administration", "Audit", "Console", "HostRegistration", "Identity", "Providers",
-                "ImageFormat", "Provisioning", "Workers", logging,
+                "ImageFormat", "Provisioning", "Workers", "Bundles", logging,
             ]),
         module(
             "Hub/Identity",
@@ -490,7 +490,7 @@ let package = Package(
                 "CorbelAPI", "Effects", "EffectsLinux", "HTML", "PKI", "APIServer", "ResourceClient", "ResourceStore",
                 "WebUI", "Bundles", "ContentStore", "Helm", "OCI", "Registry", "Profiles", "Reports", "Revisions",
                 "ImageBuilder", "Accounts", "Console", "HostRegistration", "Identity", "TestSupport", "Workers",
-                logging,
+                "Administration", logging,
             ]),
         tests(
             "Hub/HostRegistrationTests",
@@ -537,7 +537,7 @@ let package = Package(
                 "CorbelAPI", "Effects", "EffectsLinux", "Networking", "PKI", "APIMachinery", "APIServer", "HTTPServer",
                 "KubeClient", "ResourceClient", "ResourceStore", "StoreEtcd", "StoreSQLite", "ContentStore", "Helm",
                 "OCI", "RegistryClient", "HubSync", "Planning", "Revisions", "Audit", "HostRegistration", "corbel",
-                "TestKubernetes", "TestSupport", "Workers", crypto, logging,
+                "TestKubernetes", "TestSupport", "Workers", "Packs", crypto, logging,
             ]),
     ]
 )

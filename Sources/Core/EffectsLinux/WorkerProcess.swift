@@ -59,7 +59,7 @@ public final class WorkerProcess: Sendable {
 
     /// The child's side: responds to requests until the parent has gone, or has sent none for `idleTime`.
     ///
-    /// - Parameter processorTime: What each request may use. Unlike a timeout, it does not depend on the machine's load.
+    /// - Parameter processorTime: What each request may use. Unlike a timeout, it does not depend on the load.
     public static func serve(
         processorTime: Duration, idleTime: Duration, _ respond: ([[UInt8]]) async -> [[UInt8]]
     ) async throws {
