@@ -18,6 +18,8 @@ extension Registry {
 
     /// How long an upload is kept after its last byte.
     static let uploadLifetime = Duration.seconds(24 * 3600)
+    /// How exactly the last use of a manifest is recorded.
+    private static let manifestUsePrecision = Duration.seconds(24 * 3600)
     /// How exactly the last use of a blob is recorded.
     private static let usePrecision = Duration.seconds(60)
 
@@ -49,19 +51,61 @@ extension Registry {
         try await storage.files(below: StorageKey.blobs).reduce(into: [:]) { $0[$1.project, default: 0] += $1.size }
     }
 
+    /// Removes the manifests of a project, with their tags, that have been neither used nor pushed for some time.
+    ///
+    /// - Parameter keepsTag: Whether a tag in a repository counts as used although no root names it.
+    /// - Returns: The manifests that were removed, or that would be in a dry run.
+    public func collectManifests(
+        in project: String, keeping roots: ContentRoots, retention: Duration, isDryRun: Bool,
+        keepsTag: (Repository, _ isImageFile: Bool) -> Bool
+    ) async throws -> Set<Digest> {
+        let graph = try await ContentGraph(of: project, in: self)
+        var roots = roots
+        for (tag, digest) in graph.tags where keepsTag(tag.repository, graph.imageFiles.contains(digest)) {
+            roots.digests[digest] = ""
+        }
+        let used = graph.users(from: roots)
+        for entry in graph.manifests where max(.zero, time.now - entry.written) < retention {
+            roots.digests[entry.digest] = ""
+        }
+        let kept = graph.users(from: roots)
+        let unused = Set(graph.manifests.map(\.digest).filter { kept[$0] == nil })
+        if isDryRun { return unused }
+        var removed = unused
+        for (repository, digest, written) in graph.manifests {
+            let key = StorageKey.manifest(digest, in: repository)
+            if unused.contains(digest) {
+                guard try await storage.file(key)?.modified == written else {
+                    removed.remove(digest)
+                    continue
+                }
+                try await removeManifest(.digest(digest), in: repository)
+            } else if used[digest] != nil, time.now - written > Self.manifestUsePrecision,
+                let bytes = try await storage.bytes(key)
+            {
+                // The time of the file records the last use. A full disk must not keep blobs from being collected.
+                try? await storage.write(key, bytes)
+            }
+        }
+        return removed
+    }
+
     /// Removes the blobs of a project that neither `roots` nor a manifest refers to, and abandoned uploads.
     ///
-    /// - Parameter gracePeriod: How long a blob is kept after it was last written, because what refers to it is written
-    ///   later. It has to be longer than the time since `roots` were read.
+    /// - Parameters:
+    ///   - removed: The manifests that a dry run would have removed.
+    ///   - gracePeriod: How long a blob is kept after it was last written, because what refers to it is written later.
+    ///     It has to be longer than the time since `roots` were read.
     /// - Returns: The blobs that were removed, or that would be in a dry run.
     @discardableResult
     public func collectGarbage(
-        in project: String, keeping roots: Set<Digest>, gracePeriod: Duration, isDryRun: Bool = false
+        in project: String, keeping roots: Set<Digest>, ignoring removed: Set<Digest> = [], gracePeriod: Duration,
+        isDryRun: Bool = false
     ) async throws -> [Garbage] {
         let (now, repository) = (time.now, Repository.content(of: project))
         let files = try await storage.files(below: "\(StorageKey.blobs)/\(project)")
         var used = roots
-        for (repository, digest) in try await manifests(in: project) {
+        for (repository, digest) in try await manifests(in: project) where !isDryRun || !removed.contains(digest) {
             used.formUnion(try await manifest(.digest(digest), in: repository)?.blobs.map(\.digest) ?? [])
         }
         var garbage: [Garbage] = []

@@ -68,7 +68,7 @@ public struct Registry: ContentStore {
         return manifest
     }
 
-    private func digest(of reference: ManifestReference, in repository: Repository) async throws -> Digest? {
+    func digest(of reference: ManifestReference, in repository: Repository) async throws -> Digest? {
         switch reference {
         case .digest(let digest): return digest
         case .tag(let tag):
@@ -121,8 +121,8 @@ public struct Registry: ContentStore {
 
     /// Removes the manifests of a removed index that no tag and no other index refers to. No client could find them
     /// again, so their blobs would stay forever.
-    func removeManifests(of index: ImageManifest, in repository: Repository) async throws {
-        var unused = Set(index.manifests.map(\.digest))
+    func removeManifests(of index: ImageManifest, in repository: Repository, keeping used: Set<Digest>) async throws {
+        var unused = Set(index.manifests.map(\.digest)).subtracting(used)
         guard !unused.isEmpty else { return }
         for tag in try await tags(in: repository) {
             if let tagged = try await digest(of: .tag(tag), in: repository) { unused.remove(tagged) }

@@ -67,4 +67,30 @@ struct RegistryTests {
             #expect(try await registry.projects().isEmpty)
         }
     }
+
+    @Test("The retention of an image starts with its last use, not with its push")
+    func retainsImagesAfterUse() async throws {
+        try await ScratchDirectory.with { directory in
+            let registry = Registry(
+                directory: directory, files: LinuxFiles(), time: SystemClock(), random: SystemRandom())
+            for tag in ["used", "unused"] {
+                let blob = try await registry.writeBlob(Array(tag.utf8), as: .bytes, in: repository)
+                let manifest = try ImageManifest(artifactType: .pack, configuration: blob, layers: [])
+                try await registry.writeManifest(manifest, tag: tag, in: repository)
+            }
+            func tags(keeping roots: ContentRoots) async throws -> Set<String> {
+                _ = try await registry.collectManifests(
+                    in: "shop", keeping: roots, retention: .seconds(86_400), isDryRun: false
+                ) { _, _ in false }
+                return Set(try await registry.tags(in: repository))
+            }
+            var roots = ContentRoots()
+            roots.tags[.init("used", in: repository)] = "Pack web"
+            #expect(try await tags(keeping: roots) == ["used", "unused"])
+            let age = Command("find", [directory, "-exec", "touch", "--date=2 days ago", "{}", "+"])
+            try #require(try await SubprocessRunner().run(age).isSuccess)
+            #expect(try await tags(keeping: roots) == ["used"])
+            #expect(try await tags(keeping: ContentRoots()) == ["used"])
+        }
+    }
 }

@@ -16,6 +16,8 @@ public struct RegistryHandler: RequestHandler {
     let registry: Registry?
     let projects: @Sendable () async throws -> [String]
     let authorize: Authorization
+    /// Without a policy, whoever is authorized may push and delete anything.
+    public var policy: (any RegistryPolicy)?
 
     /// Creates a handler that serves the blobs, manifests and tags of `source`, and refuses everything else.
     public init(source: any ContentSource, authorize: @escaping Authorization) {
@@ -75,7 +77,7 @@ public struct RegistryHandler: RequestHandler {
         guard isRead || !request.isCrossOrigin else {
             throw StatusError(.forbidden, "pages of other sites may not change the registry")
         }
-        let writer = RegistryWriter(registry: registry, request: request)
+        let writer = RegistryWriter(registry: registry, request: request, policy: policy)
         switch route {
         case .catalog: return try await catalog(of: registry, request)
         case .referrers(let digest, let repository):

@@ -11,6 +11,7 @@ struct RegistryWriter {
 
     let registry: Registry
     let request: APIRequest
+    let policy: (any RegistryPolicy)?
 
     private var body: ByteStream {
         if let read = request.streamedBody { return ByteStream(unfolding: read) }
@@ -72,6 +73,7 @@ struct RegistryWriter {
                 .tooManyRequests, "the registry receives \(Self.uploadLimit) uploads already", retryAfter: .seconds(5))
         }
         let key = StorageKey.upload(id, in: repository)
+        if let digest { try await policy?.admit(digest, tag: nil, to: repository) }
         let progress = try await registry.append(body, toUpload: key, at: offset)
         guard let digest else {
             return RegistryHandler.response(202, fields(ofUpload: id, in: repository, size: progress.count))
@@ -112,6 +114,7 @@ struct RegistryWriter {
                 throw RegistryError(
                     400, .digestInvalid, "the manifest has the digest \(manifest.digest), not \(digest)")
             }
+            try await policy?.admit(manifest.digest, tag: tag, to: repository)
             try await registry.writeManifest(manifest, tag: tag, in: repository)
         } catch let error as StatusError where [.badRequest, .notFound].contains(error.reason) {
             throw RegistryError(400, error.reason == .notFound ? .manifestBlobUnknown : .manifestInvalid, error.message)
@@ -141,8 +144,9 @@ struct RegistryWriter {
         guard let manifest = try await registry.manifest(reference, in: repository) else {
             throw RegistryError.unknownManifest(reference, in: repository)
         }
+        let used = try await confirmDeletion(of: reference, in: repository)
         try await registry.removeManifest(reference, in: repository)
-        if case .digest = reference { try await registry.removeManifests(of: manifest, in: repository) }
+        if case .digest = reference { try await registry.removeManifests(of: manifest, in: repository, keeping: used) }
         return RegistryHandler.response(202)
     }
 
@@ -150,7 +154,26 @@ struct RegistryWriter {
         guard try await registry.size(ofBlob: digest, in: repository) != nil else {
             throw RegistryError.unknownBlob(digest, in: repository)
         }
+        _ = try await confirmDeletion(of: .digest(digest), in: repository)
         try await registry.removeBlob(digest, in: repository)
         return RegistryHandler.response(202)
+    }
+
+    /// Throws if the content is in use, unless the parameter `confirm` names it. Returns all that is in use.
+    private func confirmDeletion(of reference: ManifestReference, in repository: Repository) async throws -> Set<Digest>
+    {
+        guard let roots = try await policy?.roots(in: repository.project) else { return [] }
+        let users = try await ContentGraph(of: repository.project, in: registry).users(from: roots)
+        let user =
+            switch reference {
+            case .digest(let digest): users[digest]
+            case .tag(let tag):
+                roots.tags[.init(tag, in: repository)] ?? AttachmentTag(tag).flatMap { users[$0.subject] }
+            }
+        guard let user, request.parameter("confirm") != reference.description else { return Set(users.keys) }
+        throw RegistryError(
+            409, .denied,
+            "the \(user) needs \(reference), and this may be the last copy; to delete it anyway, run "
+                + "`kubectl delete --raw '\(request.path)?confirm=\(reference)'`")
     }
 }

@@ -57,9 +57,14 @@ extension StoredFile {
     var digest: Digest? { Digest("sha256:\(name)") }
 
     /// The repository of a manifest; `nil` for any other file.
-    var repositoryOfManifest: Repository? {
+    var repositoryOfManifest: Repository? { repository(ofDirectory: "_manifests") }
+
+    /// The repository of a tag; `nil` for any other file.
+    var repositoryOfTag: Repository? { repository(ofDirectory: "_tags") }
+
+    private func repository(ofDirectory directory: Substring) -> Repository? {
         let components = key.split(separator: "/")
-        guard components.dropLast().last == "_manifests", !isTemporary else { return nil }
+        guard components.dropLast().last == directory, !isTemporary else { return nil }
         return Repository(components.dropFirst().dropLast(2).joined(separator: "/"))
     }
 }
