@@ -1,5 +1,5 @@
 public import ContentStore
-import CorbelAPI
+public import CorbelAPI
 public import Effects
 public import OCI
 public import PKI
@@ -28,6 +28,9 @@ public struct AirGapBundle: Sendable {
     public let digest: Digest
     public let contents: BundleContents
     public let images: [Image]
+    /// What a hub needs for a ``BundleReceipt``: the `index`, its `signature` and the `documents` below it, in base64,
+    /// and the `key` that the signature was checked with here, if any.
+    public let signedPart: JSONValue
     private let layout: OCILayout
 
     /// Reads the index and the manifests of a bundle, but not its blobs.
@@ -47,14 +50,24 @@ public struct AirGapBundle: Sendable {
             throw EffectError(.corrupt, "\(path) was not signed with this key, or was changed after it was signed")
         }
         let index = try ImageManifest(bytes: bytes)
-        let contents = try await Self.contents(of: index, in: layout)
+        let (contents, own) = try await Self.contents(of: index, in: layout)
+        var (documents, size) = (own, own.reduce(bytes.count) { $0 + $1.count })
         var images: [Image] = []
         for entry in index.manifests {
             guard let name = ImageMirror.name(of: entry) else { continue }
             let root = try await layout.manifest(entry)
             let manifests = try await layout.manifests(from: root, in: .unnamed, platforms: contents.platforms)
             images.append(Image(name: name, root: root, blobs: manifests.flatMap(\.blobs)))
+            documents += manifests.map(\.bytes)
+            size += manifests.reduce(0) { $0 + $1.bytes.count }
+            guard size > BundleReceipt.documentLimit else { continue }
+            let limit = "\(BundleReceipt.documentLimit >> 20) MiB"
+            throw EffectError(.invalid, "\(path) has more than \(limit) of manifests, packs and profiles: split it")
         }
+        signedPart = [
+            "index": .string(Base64.encode(bytes)), "signature": .string(Base64.encode(signature)),
+            "documents": JSONValue(documents.map { Base64.encode($0) }), "key": .string(try verifier?.pem.text ?? ""),
+        ]
         digest = index.digest
         self.contents = contents
         self.images = images
@@ -140,14 +153,16 @@ public struct AirGapBundle: Sendable {
         }
     }
 
-    private static func contents(of index: ImageManifest, in layout: OCILayout) async throws -> BundleContents {
+    private static func contents(
+        of index: ImageManifest, in layout: OCILayout
+    ) async throws -> (BundleContents, documents: [[UInt8]]) {
         guard let entry = index.manifests.first(where: { $0.artifactType == BundleContents.mediaType }),
-            let configuration = try await layout.manifest(entry).configuration
+            case let manifest = try await layout.manifest(entry), let configuration = manifest.configuration
         else { throw EffectError(.invalid, "\(layout.path) is a bundle of another format: use a newer corbel") }
         do {
             let bytes = try await layout.bytes(
                 ofBlob: configuration.digest, in: .unnamed, limit: BundleContents.sizeLimit)
-            return BundleContents(json: try JSONValue(parsing: bytes))
+            return (BundleContents(json: try JSONValue(parsing: bytes)), [manifest.bytes, bytes])
         } catch is StatusError {
             throw layout.damaged("its profiles and packs are missing or have changed")
         }

@@ -13,7 +13,7 @@ extension ContentSource {
     public func manifests(
         from root: ImageManifest, in repository: Repository, platforms: [String] = []
     ) async throws -> [ImageManifest] {
-        var (found, next) = ([root], 0)
+        var (found, next, size) = ([root], 0, 0)
         while next < found.count {
             let index = found[next]
             next += 1
@@ -21,11 +21,13 @@ extension ContentSource {
             for child in index.manifests where child.isFor(platforms) {
                 if let manifest = try await manifest(.digest(child.digest), in: repository) {
                     found.append(manifest)
+                    size += manifest.bytes.count
                 } else if !platforms.isEmpty {
                     throw StatusError(.notFound, "\(repository) lacks the manifest \(child.digest) of its index")
                 }
-                guard found.count <= 1024 else {
-                    throw StatusError(.requestEntityTooLarge, "an index of \(repository) has over 1024 manifests")
+                guard found.count <= 1024, size <= 16 << 20 else {
+                    throw StatusError(
+                        .requestEntityTooLarge, "an index of \(repository) has over 1024 manifests, or 16 MiB of them")
                 }
             }
             guard index.manifests.isEmpty || found.count > count else {

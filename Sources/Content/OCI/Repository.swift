@@ -22,6 +22,9 @@ public struct Repository: Sendable, Hashable, Comparable, LosslessStringConverti
     /// The repository of a project's installers, whose names are its tags.
     public static func installers(of project: String) -> Repository { Repository(valid: "\(project)/installers") }
 
+    /// The repository in which the hub records the bundles that it has verified for a project.
+    public static func bundles(of project: String) -> Repository { Repository(valid: "\(project)/corbel-bundles") }
+
     /// The repository through which the archive of an EtcdSnapshot is read. For a host, the name selects the
     /// permission.
     public static func snapshot(_ name: String, of project: String) -> Repository {

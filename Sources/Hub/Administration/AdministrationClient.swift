@@ -11,6 +11,8 @@ public import Effects
 ///     GET, POST        /admin/v1/backups[?verify=NAME] BackupStatus; POST starts a job
 public struct AdministrationClient: Sendable {
     public static let pathPrefix = "/admin/v1/"
+    /// Where a POST request submits the signed part of a bundle. Its parameter is `project`.
+    public static let bundlePath = "/v2/_corbel/bundles"
     /// The cluster-scoped resource by which roles grant all but the search, with the last segment as the subresource.
     public static let resource = GroupResource(APIGroup.corbel, "hubs")
 
@@ -32,18 +34,40 @@ public struct AdministrationClient: Sendable {
 
     public func storage() async throws -> StorageUsage { StorageUsage(json: try await send("GET", "storage")) }
 
-    /// Removes the blobs that nothing refers to, and returns them.
+    /// Removes the images and blobs that nothing uses, and returns the blobs.
     ///
-    /// - Parameter project: `nil` for all projects.
+    /// - Parameters:
+    ///   - project: `nil` for all projects.
+    ///   - imageRetention: How long an image is kept after its last use; `nil` for the hub's setting.
     public func collectGarbage(
-        in project: String?, gracePeriod: Duration = Garbage.gracePeriod, isDryRun: Bool
+        in project: String?, gracePeriod: Duration = Garbage.gracePeriod, imageRetention: Duration? = nil,
+        isDryRun: Bool
     ) async throws -> Garbage {
         let query = FormEncoding.encode([
             ("project", project ?? ""), ("dryRun", isDryRun ? "All" : ""),
             ("gracePeriodSeconds", "\(gracePeriod.components.seconds)"),
+            ("imageRetentionSeconds", imageRetention.map { "\($0.components.seconds)" } ?? ""),
         ])
         let request = HTTPRequest("POST", "\(server)\(Garbage.path)?\(query)", timeout: .seconds(3600))
         return Garbage(json: try await send(request))
+    }
+
+    /// Returns the content that clusters, snapshots and packs need, and that the registry lacks.
+    ///
+    /// - Parameter project: `nil` for all projects.
+    public func lostContent(in project: String?) async throws -> [LostContent] {
+        let query = FormEncoding.encode([("project", project ?? "")])
+        let json = try await send(HTTPRequest("GET", "\(server)\(LostContent.path)?\(query)", timeout: .seconds(600)))
+        return (json["items"]?.arrayValue ?? []).map { LostContent(json: $0) }
+    }
+
+    /// Has the hub verify the signature of a bundle, after which the project accepts the bundle's content.
+    ///
+    /// - Throws: `forbidden` if no key that the project trusts has signed it.
+    public func verifyBundle(_ signedPart: JSONValue, for project: String) async throws {
+        let url = "\(server)\(Self.bundlePath)?\(FormEncoding.encode([("project", project)]))"
+        let headers = [HTTPRequest.Header("Content-Type", "application/json")]
+        _ = try await send(HTTPRequest("POST", url, headers: headers, body: signedPart.encoded, timeout: .seconds(600)))
     }
 
     public func certificates() async throws -> ServingCertificates {
@@ -83,7 +107,8 @@ public struct AdministrationClient: Sendable {
     private func send(_ request: HTTPRequest) async throws -> JSONValue {
         let response = try await http.send(request, limit: 256 << 20)
         guard let json = try? JSONValue(parsing: response.body) else {
-            throw StatusError(.internalError, "the server responded with status \(response.status); is it a hub?")
+            let reason: StatusError.Reason = response.status == 404 ? .notFound : .internalError
+            throw StatusError(reason, "the server responded with status \(response.status); is it a hub?")
         }
         // The registry reports rejected credentials in its own format.
         if let message = json["errors"]?.arrayValue?.first?["message"]?.stringValue {

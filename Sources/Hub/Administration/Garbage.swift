@@ -10,10 +10,13 @@ public struct Garbage: NestedObject {
     public var json: JSONValue
     public init(json: JSONValue) { self.json = json }
 
-    /// Where a POST request starts a collection. Its parameters are `project`, `gracePeriodSeconds` and `dryRun`.
+    /// Where a POST request starts a collection. Its parameters are `project`, `gracePeriodSeconds`,
+    /// `imageRetentionSeconds` and `dryRun`.
     public static let path = "/v2/_corbel/gc"
     /// How long a blob is kept after it was pushed. Pushing a bundle over a slow link takes hours.
     public static let gracePeriod = Duration.seconds(24 * 3600)
+    /// How long an image is kept by default after it was last used or pushed.
+    public static let imageRetention = Duration.seconds(30 * 24 * 3600)
 
     /// The size of all blobs in bytes.
     public var size: Int64 { self.blobs.reduce(0) { $0 + $1.size } }

@@ -1,4 +1,5 @@
 import APIServer
+import Administration
 import Bundles
 import CorbelAPI
 import Effects
@@ -15,13 +16,24 @@ import Workers
 @testable import Console
 
 @Suite struct PackTests {
+    /// A hub whose project has no keys of its own.
+    private struct BundleVerdict: RequestHandler {
+        func handle(_ request: APIRequest) async -> APIResponse {
+            guard (try? JSONValue(parsing: request.body))?["key"] == "" else {
+                return .document(.init(body: Array("{}".utf8)))
+            }
+            return .failure(StatusError(.badRequest, "the project trusts no key"))
+        }
+    }
+
     private static func console(in directory: String) async throws -> TestConsole {
         let area = try await UploadArea(
             directory: directory + "/uploads", files: LinuxFiles(), workers: .inProcess)
         let handler = RegistryHandler(
             registry: registry(in: directory + "/hub"), projects: { ["default"] }, authorize: { _, _ in })
         return try await TestConsole(
-            authorizer: ProjectViewers(), handlers: { _ in [RegistryHandler.pathPrefix: handler] },
+            authorizer: ProjectViewers(),
+            handlers: { _ in [RegistryHandler.pathPrefix: handler, AdministrationClient.bundlePath: BundleVerdict()] },
             configure: { services, _ in services.uploads = area })
     }
 
@@ -80,6 +92,8 @@ import Workers
             }
 
             #expect(try await upload(by: Signer()).main.contains("shop.tar was not signed with this key"))
+            let withoutKey = await console.upload("/packs/bundle", ["project": "default"], file: file)
+            #expect(withoutKey.main.contains("trusts no key"))
             #expect(try await console.client.list(Pack.self).isEmpty)
             #expect(try await upload(by: signer).main.contains("Bundle imported"))
             #expect(try await console.client.list(Pack.self).map(\.name) == ["till-1.0.0"])

@@ -1,5 +1,6 @@
 import APIMachinery
 import APIServer
+import Administration
 import ContentStore
 import ControlLoop
 import CorbelAPI
@@ -23,12 +24,14 @@ struct RegistryAccessTests {
     private static func digest(_ image: Int) -> String { Digest(of: [UInt8(image)]).description }
 
     /// Returns the status code of the response to a request below `/v2/`.
-    private func status(_ method: String, _ path: String, _ user: UserInfo) async -> Int {
+    private func status(_ method: String, _ path: String, _ user: UserInfo, confirm: String = "") async -> Int {
         let handler = HubRegistryHandler(
             registry: registry, bandwidth: ImageBandwidth(total: nil, perSite: nil, time: SystemClock()),
             client: client,
             authorizer: MastersAuthorizer())
-        switch await handler.handle(APIRequest(method: method, path: "/v2/" + path, user: user)) {
+        switch await handler.handle(
+            APIRequest(method: method, path: "/v2/" + path, query: [("confirm", confirm)], user: user))
+        {
         case .document(let document): return document.status
         case .content, .stream: return 200
         }
@@ -123,6 +126,49 @@ struct RegistryAccessTests {
             .collect(in: nil, gracePeriod: .zero, isDryRun: false)
         #expect(
             garbage.map { "\($0.project) \($0.digest)" } == ["default \(Self.digest(8))", "gone \(Self.digest(1))"])
+    }
+
+    @Test("What a revision needs is deleted only if the request names it again, and is then reported as lost")
+    func deletionHonoursRoots() async throws {
+        _ = try await createShop()
+        let admin = HubServer.systemUser
+        let blobs = [1, 10].map { "default/content/blobs/\(Self.digest($0))" }
+        for path in try await pushImage(tag: "1", layer: 21) + blobs {
+            #expect(await status("DELETE", path, admin) == 409, "\(path)")
+            #expect(await status("DELETE", path, admin, confirm: "true") == 409)
+            #expect(await status("GET", path, admin) == 200)
+        }
+        for path in try await pushImage(tag: "2", layer: 22).suffix(3).reversed() {
+            #expect(await status("DELETE", path, admin) == 202, "\(path)")
+        }
+        #expect(try await LostContentSearch(in: "default", client: client, registry: registry).found.isEmpty)
+        for path in blobs { #expect(await status("DELETE", path, admin, confirm: "\(path.suffix(71))") == 202) }
+        let lost = try await LostContentSearch(in: "default", client: client, registry: registry).found
+        #expect(lost.map(\.content) == ["the image os@\(Self.digest(1))", "the layer web (\(Self.digest(10)))"])
+    }
+
+    @Test("Images that nothing uses are collected, unless a profile may need them")
+    func collectsUnusedImages() async throws {
+        _ = try await createShop()
+        let (replaced, used) = (try await pushImage(tag: "1", layer: 20), try await pushImage(tag: "1", layer: 21))
+        let signature = try await pushImage(tag: "sha256-\(used[1].suffix(64)).sig", layer: 22)
+        let unused = try await pushImage(tag: "2", layer: 23)
+        func remaining(isDryRun: Bool = false) async throws -> [Bool] {
+            _ = try await BlobCollector(registry: registry, client: client, imageRetention: .zero)
+                .collect(in: "default", gracePeriod: .zero, isDryRun: isDryRun)
+            var exists: [Bool] = []
+            for image in [used, signature, unused, replaced] {
+                exists.append(await status("GET", image[3], HubServer.systemUser) == 200)
+            }
+            return exists
+        }
+        #expect(try await remaining(isDryRun: true) == [true, true, true, true])
+        var profile = ClusterProfile(namespace: "default", name: "new")
+        profile.spec = ["type": "add-on", "version": "1.0.0", "layers": [["name": "web", "type": "addon"]]]
+        _ = try await client.create(profile, by: "test")
+        #expect(try await remaining() == [true, true, true, false])
+        _ = try await client.delete(profile.key)
+        #expect(try await remaining() == [true, true, false, false])
     }
 
     @Test("A new project does not inherit content; a dry run, or creating an existing one, removes nothing")

@@ -93,6 +93,31 @@ struct BundleCommandTests {
         #expect(!forced.progress.contains("uploading"))
     }
 
+    /// Pushes a bundle that `a.key` has signed, and leaves the check of its signature to the hub.
+    private static func pushWithTrustedKeys(_ file: String, from source: String, to hub: TestHub) async throws {
+        func trust(_ keys: String...) async throws {
+            var text: [UInt8] = []
+            for key in keys { text += try await LinuxFiles().read("\(source)/\(key)", limit: 4096) }
+            var project = try #require(try await hub.client.find(Namespace.self, name: "default"))
+            project.annotations["corbel.dev/bundle-keys"] = String(decoding: text, as: UTF8.self)
+            _ = try await hub.client.update(project, by: "test")
+        }
+        #expect(try await hub.corbel("bundle", "push", file).progress.contains("trusts no key"))
+        await #expect(throws: StatusError.self) { try await trust("a.key") }
+        try await trust("b.pub")
+        let untrusted = try await hub.corbel("bundle", "push", file, "--public-key", "\(source)/a.pub")
+        #expect(untrusted.progress.contains("was not signed with a key in the annotation"), "\(untrusted.progress)")
+        #expect(try await hub.client.list(Pack.self).isEmpty)
+        try await trust("b.pub", "a.pub")
+        #expect(try await hub.corbel("image", "push", "\(source)/image", "registry.example/web:stable").code == 1)
+        try await succeeds(hub.corbel("bundle", "push", file))
+        let renamed = try await hub.corbel("image", "push", "\(source)/image", "registry.example/web:other")
+        #expect(renamed.progress.contains("only the content of signed bundles"), "\(renamed.progress)")
+        // No cluster uses the profiles yet, but their content stays.
+        let collected = try await hub.corbel("registry", "gc", "--grace-period", "0s", "--image-retention", "0s")
+        #expect(collected.results.hasPrefix("unused blobs removed: 0"), "\(collected.results)\(collected.progress)")
+    }
+
     private static func succeeds(_ run: CommandLineRun) async throws { try #require(run.code == 0, "\(run.progress)") }
 
     @Test("A bundle carries profiles, packs and images to another hub, which accepts only its key")
@@ -125,8 +150,7 @@ struct BundleCommandTests {
             try await TestHub.run { target in
                 let (file, keys) = ("\(source.directory)/1.tar", source.directory)
                 #expect(try await target.corbel("bundle", "push", file, "--public-key", "\(keys)/b.pub").code == 1)
-                #expect(try await target.client.list(Pack.self).isEmpty)
-                try await Self.succeeds(target.corbel("bundle", "push", file, "--public-key", "\(keys)/a.pub"))
+                try await Self.pushWithTrustedKeys(file, from: keys, to: target)
                 // The same bundle can be made there, so nothing is missing or changed.
                 let again = try await target.corbel(
                     "bundle", "create", "2.tar", "--key", "\(keys)/a.key", "--profile", "base", "--profile", "shop",

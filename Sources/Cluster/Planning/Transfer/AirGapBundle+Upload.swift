@@ -1,4 +1,5 @@
 public import Bundles
+public import CorbelAPI
 import Reports
 
 extension AirGapBundle {
@@ -8,10 +9,13 @@ extension AirGapBundle {
     ///   - file: The bundle's name in messages.
     ///   - applier: Selects the project, and whether to take over fields that other managers own.
     ///   - replacesPacks: Whether to replace versions of packs that exist with other content.
+    ///   - submit: Has the hub verify ``signedPart``.
     /// - Returns: The Packs and profiles, which the caller applies next.
     public func upload(
-        file: String, to mirror: ImageMirror, applier: ObjectApplier, replacesPacks: Bool
+        file: String, to mirror: ImageMirror, applier: ObjectApplier, replacesPacks: Bool,
+        submit: (JSONValue) async throws -> Void
     ) async throws -> [Manifest] {
+        try await submit(signedPart)
         for pack in contents.packs {
             try await applier.client.checkReplacement(by: pack, in: applier.namespace, isForced: replacesPacks)
         }

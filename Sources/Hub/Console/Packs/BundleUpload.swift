@@ -1,3 +1,4 @@
+import Administration
 import Bundles
 import CorbelAPI
 import Effects
@@ -17,8 +18,9 @@ enum BundleUpload {
         let fields = HTML([
             form.select("project", "Project", projects, value: context.project ?? ""),
             form.textArea(
-                "key", "Public key", rows: 4, hint: "The Ed25519 key that must have signed the bundle, as PEM.",
-                placeholder: "-----BEGIN PUBLIC KEY-----", isRequired: true),
+                "key", "Public key", rows: 4,
+                hint: "The signer's Ed25519 key, as PEM. Optional if the project has trusted keys.",
+                placeholder: "-----BEGIN PUBLIC KEY-----"),
             form.checkbox(
                 "replace", "Replace versions of packs that exist with other content",
                 hint: "All clusters that use them get an update."),
@@ -34,7 +36,8 @@ enum BundleUpload {
     }
 
     static func submit(_ context: PageContext) async throws -> Submission {
-        guard let verifier = try? SignatureVerifier(pem: PEM(text: context.form["key"])) else {
+        let verifier = try? SignatureVerifier(pem: PEM(text: context.form["key"]))
+        guard verifier != nil || context.form["key"].isEmpty else {
             let problem = "This is not an Ed25519 public key. `openssl pkey -in bundle.key -pubout` prints one."
             throw FormError(problem, field: "key")
         }
@@ -57,7 +60,8 @@ enum BundleUpload {
         let manifests = try await FormError.offeringOverride {
             try await bundle.upload(
                 file: file, to: ImageMirror(store: context.registry, project: project), applier: applier,
-                replacesPacks: context.form.isChecked("replace"))
+                replacesPacks: context.form.isChecked("replace")
+            ) { try await context.administration.verifyBundle($0, for: project) }
         }
         var report = ApplyReport()
         try await applier.apply(manifests, of: nil, into: &report) { _ in }

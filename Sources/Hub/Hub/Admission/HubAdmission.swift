@@ -23,7 +23,7 @@ enum HubAdmission {
             ProfileAdmission(workers: environment.workers), PackRegistryAdmission(authorizer: access.authorizer),
             AlertReceiverAdmission(client: client, authorizer: access.authorizer),
             ClusterAdmission(), TimeZoneAdmission(files: files), PoolAdmission(), NetworkAdmission(),
-            FIPSAdmission(),
+            FIPSAdmission(), BundleKeyAdmission(),
             EndpointAdmission(client: client), SitePropertiesAdmission(client: client, authorizer: access.authorizer),
             SecretReferenceAdmission(authorizer: access.authorizer),
             HostNameAdmission(), ProviderAdmission(client: client), HostKeyAdmission(client: client),

@@ -8,17 +8,14 @@ import OCI
 import Registry
 import ResourceClient
 
-/// Removes the blobs that no manifest and no object refers to, and the content of deleted projects.
+/// Removes the images and blobs that no object uses, and the content of deleted projects.
 struct BlobCollector: Sendable {
     private static let interval = Duration.seconds(3600)
-    /// The kinds whose objects refer to blobs.
-    private static let kinds = [
-        Pack.groupKind, PackRegistry.groupKind, ClusterProfile.groupKind, ClusterRevision.groupKind,
-        EtcdSnapshot.groupKind,
-    ]
 
     let registry: Registry
     let client: any ResourceClient
+    /// How long an image is kept after it was last used or pushed.
+    var imageRetention = Garbage.imageRetention
 
     /// Collects every hour until it is cancelled.
     func run(time: any TimeSource, logger: Logger) async throws {
@@ -53,30 +50,14 @@ struct BlobCollector: Sendable {
                 if EdgeCluster(cluster).isRestored { isRestored = true }
             }
             if isRestored { continue }
+            let use = try await ContentUse(in: name, client: client, registry: registry)
+            let removed = try await registry.collectManifests(
+                in: name, keeping: use.roots, retention: max(imageRetention, gracePeriod), isDryRun: isDryRun,
+                keepsTag: use.keepsTag)
             garbage += try await registry.collectGarbage(
-                in: name, keeping: try await roots(in: name), gracePeriod: gracePeriod, isDryRun: isDryRun)
+                in: name, keeping: Set(use.roots.digests.keys), ignoring: removed, gracePeriod: gracePeriod,
+                isDryRun: isDryRun)
         }
         return garbage
-    }
-
-    private func roots(in project: String) async throws -> Set<Digest> {
-        var roots: Set<Digest> = []
-        try await client.forEachObject(of: EdgeHost.groupKind, namespace: project) { host in
-            // Hosts write their own status, so only the spec counts.
-            if let system = EdgeHost(host).system { roots.formUnion(Self.digests(in: system.json)) }
-        }
-        for kind in Self.kinds {
-            try await client.forEachObject(of: kind, namespace: project) { roots.formUnion(Self.digests(in: $0.json)) }
-        }
-        return roots
-    }
-
-    /// Returns every digest that a string in `json` is or ends with, so that a new field cannot lose its blobs.
-    private static func digests(in json: JSONValue) -> [Digest] {
-        if let text = json.stringValue { return Digest(ImageDigest.of(reference: text) ?? text).map { [$0] } ?? [] }
-        if let elements = json.arrayValue { return elements.flatMap(digests(in:)) }
-        var found: [Digest] = []
-        for (_, value) in json.objectValue ?? [:] { found += digests(in: value) }
-        return found
     }
 }

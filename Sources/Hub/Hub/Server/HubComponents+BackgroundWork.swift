@@ -64,7 +64,11 @@ extension HubComponents {
             tenants: TenantController(
                 client: client, usage: TenantUsage(store: store, client: client, storage: quotas), time: time,
                 logger: logger),
-            blobs: { try await BlobCollector(registry: registry, client: client).run(time: time, logger: logger) },
+            blobs: {
+                try await BlobCollector(
+                    registry: registry, client: client, imageRetention: environment.configuration.imageRetention
+                ).run(time: time, logger: logger)
+            },
             archives: { try await ArchiveChecker(registry: registry, client: client, logger: logger).run(time: time) })
     }
 }

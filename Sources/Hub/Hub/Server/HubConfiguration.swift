@@ -1,3 +1,4 @@
+import Administration
 public import CorbelAPI
 public import Effects
 import EffectsLinux
@@ -34,6 +35,8 @@ public struct HubConfiguration: Sendable {
     public var passwordCost = PasswordHash.Cost.recommended
     /// The limit for sending content to all hosts together, in megabits per second; `nil` for no limit.
     public var imageRate: Double?
+    /// How long the registry keeps an image after it was last used or pushed.
+    public var imageRetention = Garbage.imageRetention
     /// The limit for sending content to the hosts of one cluster, in megabits per second.
     public var imageRatePerSite: Double?
     /// The networks that the hub connects to for tenants, in addition to all public addresses.

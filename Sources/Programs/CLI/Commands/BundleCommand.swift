@@ -1,3 +1,4 @@
+import Administration
 import ArgumentParser
 import Bundles
 import CorbelAPI
@@ -139,8 +140,11 @@ struct BundleCommand: ParsableCommand {
         @Argument(help: "The bundle.", completion: .file())
         var file: String
 
-        @Option(help: ArgumentHelp("The key that must have signed the bundle.", valueName: "file"), completion: .file())
-        var publicKey: String
+        @Option(
+            help: ArgumentHelp(
+                "The key that must have signed the bundle. Optional if the project has trusted keys.", valueName: "file"
+            ), completion: .file())
+        var publicKey: String?
 
         @Flag(name: .customLong("force-conflicts"), help: "Take over fields that other managers own.")
         var forcesConflicts = false
@@ -153,7 +157,9 @@ struct BundleCommand: ParsableCommand {
             return try await context.connected(options) { connection in
                 let applier = try await connection.applier(force: forcesConflicts)
                 let manifests = try await context.withMirror(of: connection) { mirror in
-                    try await bundle.upload(file: file, to: mirror, applier: applier, replacesPacks: forces)
+                    try await bundle.upload(file: file, to: mirror, applier: applier, replacesPacks: forces) {
+                        try await connection.administration.verifyBundle($0, for: connection.namespace)
+                    }
                 }
                 var report = ApplyReport()
                 try await applier.apply(manifests, of: nil, into: &report) { outcome in

@@ -1,3 +1,4 @@
+import Administration
 import ArgumentParser
 import CorbelAPI
 import Effects
@@ -55,12 +56,31 @@ struct Check: TerminalCommand {
                     try await pre
                     ? checker.prerequisites(ofCluster: cluster, in: namespace)
                     : checker.clusters(named: cluster, in: allNamespaces ? nil : namespace)
-                return CheckReport(groups: [server] + fleet)
+                return CheckReport(groups: [server] + fleet + (try await lostContent(connection)))
             }
         } catch let failure as UserFacingError where failure.isAboutConnection {
             let check = CheckResult.failure("the server responds", failure.message, hint: failure.hint)
             return CheckReport(groups: [CheckGroup(name: "server", checks: [check])])
         }
+    }
+
+    /// Returns a group if the hub reports lost content.
+    private func lostContent(_ connection: Connection) async throws -> [CheckGroup] {
+        let lost: [LostContent]
+        do {
+            lost = try await connection.administration.lostContent(in: allNamespaces ? nil : connection.namespace)
+        } catch let error as StatusError {
+            // A site has no registry, and a user may be allowed to see clusters but not to pull.
+            if [.forbidden, .notFound].contains(error.reason) { return [] }
+            let check = CheckResult.warning("the registry has all content", error.message, hint: "see the hub's log")
+            return [CheckGroup(name: "content", checks: [check])]
+        }
+        let checks = lost.filter { cluster == nil || $0.cluster == nil || $0.cluster == cluster }.map { item in
+            let result = item.isImage ? CheckResult.warning : CheckResult.failure
+            return result(
+                "\(item.user) in \(item.project) has its content", "the hub lacks \(item.content)", item.remedy)
+        }
+        return checks.isEmpty ? [] : [CheckGroup(name: "content", checks: checks)]
     }
 
     private func server(_ connection: Connection, now: Timestamp) async throws -> CheckGroup {

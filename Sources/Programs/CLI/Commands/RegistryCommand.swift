@@ -13,9 +13,9 @@ struct RegistryCommand: ParsableCommand {
 
     struct Collect: TerminalCommand {
         static let configuration = CommandConfiguration(
-            commandName: "gc", abstract: "Remove the blobs that nothing refers to.",
+            commandName: "gc", abstract: "Remove the images and blobs that nothing uses.",
             discussion: """
-                A blob is kept while a manifest, a pack, a profile or a revision of its project refers to it. The hub \
+                Content is kept while a pack, a profile, a revision or a snapshot of its project uses it. The hub \
                 collects garbage every hour by itself.
 
                   corbel registry gc --dry-run
@@ -38,10 +38,19 @@ struct RegistryCommand: ParsableCommand {
             transform: { try DurationArgument($0) })
         var gracePeriod = DurationArgument(Garbage.gracePeriod)
 
+        @Option(
+            name: .customLong("image-retention"),
+            help: ArgumentHelp(
+                "Keep images that were used or pushed within this time. (default: the hub's setting)",
+                valueName: "duration"),
+            transform: { try DurationArgument($0) })
+        var imageRetention: DurationArgument?
+
         func run(in context: CommandContext) async throws -> Int32 {
             let garbage = try await context.connected(options) {
                 try await $0.administration.collectGarbage(
-                    in: isForAllProjects ? nil : $0.namespace, gracePeriod: gracePeriod.duration, isDryRun: isDryRun)
+                    in: isForAllProjects ? nil : $0.namespace, gracePeriod: gracePeriod.duration,
+                    imageRetention: imageRetention?.duration, isDryRun: isDryRun)
             }
             let lines = garbage.blobs.map { "\($0.project)  \($0.digest)  \(ByteCount.text($0.size))\n" }
             let total = ByteCount.text(garbage.size)

@@ -1,3 +1,4 @@
+import Administration
 import ArgumentParser
 import CorbelAPI
 import Daemon
@@ -91,6 +92,14 @@ struct Serve: AsyncParsableCommand, Sendable {
     var imageRate: Double?
 
     @Option(
+        name: .customLong("image-retention"),
+        help: ArgumentHelp(
+            "How long the registry keeps an image that no profile or revision uses; at least 48h. "
+                + "(default: \(Garbage.imageRetention.goNotation))", valueName: "duration"),
+        transform: { try DurationArgument($0) })
+    var imageRetention = DurationArgument(Garbage.imageRetention)
+
+    @Option(
         name: .customLong("image-rate-per-site"),
         help: ArgumentHelp(
             "The bandwidth for sending images to the hosts of each cluster, in Mbit/s. (default: no limit)",
@@ -145,6 +154,9 @@ struct Serve: AsyncParsableCommand, Sendable {
     func validate() throws {
         guard Self.heartbeatTimeouts.contains(heartbeatTimeout.duration) else {
             throw ValidationError("--heartbeat-timeout: \(heartbeatTimeout) is not between 1s and 7d")
+        }
+        guard imageRetention.duration >= Garbage.gracePeriod * 2 else {
+            throw ValidationError("--image-retention: \(imageRetention) is less than 48h")
         }
         for (option, rate) in [("--image-rate", imageRate), ("--image-rate-per-site", imageRatePerSite)] {
             guard let rate, !Self.imageRates.contains(rate) else { continue }
@@ -203,6 +215,7 @@ struct Serve: AsyncParsableCommand, Sendable {
         configuration.allowedNetworks = allowedNetworks.compactMap { IPAddressRange($0) }
         configuration.runsControllers = !omitsControllers
         configuration.imageRate = imageRate
+        configuration.imageRetention = imageRetention.duration
         configuration.imageRatePerSite = imageRatePerSite
         return configuration
     }

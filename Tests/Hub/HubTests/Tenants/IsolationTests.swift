@@ -128,6 +128,7 @@ struct IsolationTests {
             Probe(path: "/v2/\(project)/content/blobs/\(blob.digest)", findsVictim: true),
             Probe(method: "POST", path: "/v2/\(repository)/blobs/uploads/"),
             Probe(method: "DELETE", path: "/v2/\(repository)/manifests/2"),
+            Probe(method: "GET", path: "/v2/_corbel/lost?project=\(project)"),
             Probe(method: "POST", path: "/v2/_corbel/gc?dryRun=All&project=\(project)"),
             Probe(method: "POST", path: "/v2/_corbel/gc?dryRun=All", isClusterScoped: true),
             Probe(method: "POST", path: "/plan/v1/namespaces/\(project)/objects", body: [:]),
