@@ -10,6 +10,16 @@ enum AgeHeader {
     static let macLength = 44
 
     private static let version = "age-encryption.org/v1"
+    /// The length of all lines of a stanza's body but the last, which is shorter.
+    private static let bodyColumns = 64
+    private static let malformed = StatusError(.invalid, "the file's age header is malformed")
+
+    private struct Stanza {
+        let arguments: [ArraySlice<UInt8>]
+        let body: [UInt8]
+
+        func has(type: String) -> Bool { arguments[0].elementsEqual(type.utf8) }
+    }
 
     static func make(wrapping fileKey: [UInt8], for recipient: AgeRecipient) throws -> [UInt8] {
         let ephemeral = AgeIdentity()
@@ -24,19 +34,23 @@ enum AgeHeader {
 
     /// Returns the file's key, once it has authenticated the header.
     static func fileKey(in header: [UInt8], with key: AgeKey) throws -> [UInt8] {
-        let lines = String(decoding: header, as: UTF8.self).split(separator: "\n").map { String($0) }
-        guard lines.first == version else { throw StatusError(.invalid, "the file is not in the age format") }
+        let lines = header.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+        guard lines.first?.elementsEqual(version.utf8) == true else {
+            throw StatusError(.invalid, "the file is not in the age format")
+        }
+        guard lines.last?.isEmpty == true else { throw malformed }
+        let stanzas = try stanzas(in: lines.dropFirst().dropLast(2))
+        let mac = try decode(header.suffix(macLength).dropLast())
         let fileKey: [UInt8]
         switch key {
         case .fileKey(let known): fileKey = known
         case .identity(let identity):
-            let keys = zip(lines, lines.dropFirst()).compactMap { try? unwrap($0.0, body: $0.1, with: identity) }
+            let keys = try stanzas.compactMap { try unwrap($0, with: identity) }
             guard let first = keys.first else {
                 throw StatusError(.invalid, "the file is not encrypted to \(identity.recipient): use another key")
             }
             fileKey = first
         }
-        let mac = decode(lines.last?.dropFirst(4) ?? "")
         let text = Array(header.dropLast(macLength + 1))
         let macKey = derive(fileKey, salt: [], "header")
         guard HMAC<SHA256>.isValidAuthenticationCode(mac, authenticating: text, using: macKey) else {
@@ -45,15 +59,33 @@ enum AgeHeader {
         return fileKey
     }
 
-    /// Returns the key in a stanza; `nil` if the line starts no stanza of the type X25519.
-    private static func unwrap(_ line: String, body: String, with identity: AgeIdentity) throws -> [UInt8]? {
-        let words = line.split(separator: " ")
-        let wrapped = decode(body[...])
-        guard words.count == 3, words[0] == "->", words[1] == "X25519", wrapped.count == 32 else { return nil }
-        let share = decode(words[2])
-        let key = try wrappingKey(identity, share, salt: share + identity.recipient.bytes)
-        let box = try ChaChaPoly.SealedBox(combined: [UInt8](repeating: 0, count: 12) + wrapped)
-        return Array(try ChaChaPoly.open(box, using: key))
+    /// Parses the lines between the version and the MAC.
+    private static func stanzas(in lines: ArraySlice<ArraySlice<UInt8>>) throws -> [Stanza] {
+        var (rest, stanzas) = (lines, [Stanza]())
+        while let line = rest.popFirst() {
+            let words = line.split(separator: UInt8(ascii: " "), omittingEmptySubsequences: false)
+            guard words.count > 1, words[0].elementsEqual("->".utf8), !words.contains(where: \.isEmpty),
+                line.allSatisfy({ (0x20...0x7E).contains($0) }),
+                let last = rest.firstIndex(where: { $0.count != bodyColumns }), rest[last].count < bodyColumns
+            else { throw malformed }
+            stanzas.append(Stanza(arguments: Array(words.dropFirst()), body: try rest[...last].flatMap(decode)))
+            rest = rest[(last + 1)...]
+        }
+        // Only a file with a passphrase has this stanza, and then no other.
+        guard stanzas.count == 1 || !stanzas.contains(where: { $0.has(type: "scrypt") }) else { throw malformed }
+        return stanzas
+    }
+
+    /// Returns the key in a stanza; `nil` if it is for another recipient.
+    private static func unwrap(_ stanza: Stanza, with identity: AgeIdentity) throws -> [UInt8]? {
+        guard stanza.has(type: "X25519") else { return nil }
+        guard stanza.arguments.count == 2, stanza.body.count == 32 else { throw malformed }
+        let share = try decode(stanza.arguments[1])
+        guard let key = try? wrappingKey(identity, share, salt: share + identity.recipient.bytes) else {
+            throw malformed
+        }
+        let box = try ChaChaPoly.SealedBox(combined: [UInt8](repeating: 0, count: 12) + stanza.body)
+        return try? Array(ChaChaPoly.open(box, using: key))
     }
 
     private static func wrappingKey(_ own: AgeIdentity, _ other: [UInt8], salt: [UInt8]) throws -> SymmetricKey {
@@ -70,8 +102,12 @@ enum AgeHeader {
 
     private static func encode(_ bytes: [UInt8]) -> String { Base64.encode(bytes).filter { $0 != "=" } }
 
-    /// Returns no bytes for a text that is not base64.
-    private static func decode(_ text: Substring) -> [UInt8] {
-        Base64.decode(String(text) + String(repeating: "=", count: -text.utf8.count & 3)) ?? []
+    /// Accepts only what ``encode(_:)`` returns, so that a header has one spelling.
+    private static func decode(_ text: ArraySlice<UInt8>) throws -> [UInt8] {
+        let padded = Array(text) + [UInt8](repeating: UInt8(ascii: "="), count: -text.count & 3)
+        guard text.allSatisfy({ $0 < 0x80 }), let bytes = Base64.decode(String(decoding: padded, as: UTF8.self)),
+            encode(bytes).utf8.elementsEqual(text)
+        else { throw malformed }
+        return bytes
     }
 }

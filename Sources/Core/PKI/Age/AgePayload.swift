@@ -42,7 +42,10 @@ struct AgePayload {
             let box = try ChaChaPoly.seal(chunk, using: key, nonce: .init(data: nonce))
             return Array(box.combined.dropFirst(nonce.count))
         }
-        guard let plain = try? ChaChaPoly.open(ChaChaPoly.SealedBox(combined: nonce + chunk), using: key) else {
+        // Only an empty file has an empty chunk.
+        guard chunk.count > Self.tagSize || counter == 1,
+            let plain = try? ChaChaPoly.open(ChaChaPoly.SealedBox(combined: nonce + chunk), using: key)
+        else {
             throw StatusError(.invalid, "the file is damaged or incomplete in chunk \(counter)")
         }
         return Array(plain)
