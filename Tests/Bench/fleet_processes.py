@@ -125,7 +125,8 @@ class Servers(contextlib.ExitStack):
 
     def start_hubs(self, count: int) -> None:
         for index in range(len(self.hubs), count):
-            self.hubs.append(Hub(self.corbel, self.directory / f"hub-{index + 1}", self.options, console.PORT + index))
+            options = [*self.options, *(f"--recovery-key={first.data}/pki/recovery.key" for first in self.hubs[:1])]
+            self.hubs.append(Hub(self.corbel, self.directory / f"hub-{index + 1}", options, console.PORT + index))
             self.hubs[-1].start()
 
     def start_etcd(self) -> None:

@@ -7,6 +7,7 @@ public struct StoreWatch: AsyncSequence, Sendable {
     public typealias Element = StoreEvent
 
     private let cursor: WatchCursor
+    private var transform: @Sendable (StoreEvent) -> StoreEvent = { $0 }
 
     init(_ cursor: WatchCursor) { self.cursor = cursor }
 
@@ -18,14 +19,28 @@ public struct StoreWatch: AsyncSequence, Sendable {
     /// watch is gone.
     public var ending: @Sendable () -> Void { { [weak cursor] in cursor?.end() } }
 
-    public func makeAsyncIterator() -> AsyncIterator { AsyncIterator(cursor: cursor) }
+    /// Returns this watch, with `change` applied to the entries of its events.
+    public func mapEntries(_ change: @escaping @Sendable (StoreEntry) -> StoreEntry) -> StoreWatch {
+        var mapped = self
+        mapped.transform = { [transform] event in
+            switch transform(event) {
+            case .put(let entry, let previous): .put(change(entry), previous: previous.map(change))
+            case .delete(let revision, let last): .delete(revision: revision, last: change(last))
+            case .progress: event
+            }
+        }
+        return mapped
+    }
+
+    public func makeAsyncIterator() -> AsyncIterator { AsyncIterator(cursor: cursor, transform: transform) }
 
     public struct AsyncIterator: AsyncIteratorProtocol {
         let cursor: WatchCursor
+        let transform: @Sendable (StoreEvent) -> StoreEvent
 
-        public func next() async throws -> StoreEvent? { try await cursor.next() }
+        public func next() async throws -> StoreEvent? { transform(try await cursor.next()) }
 
         /// Returns the next change if it has already arrived.
-        public func nextIfAvailable() -> StoreEvent? { cursor.nextIfAvailable() }
+        public func nextIfAvailable() -> StoreEvent? { cursor.nextIfAvailable().map(transform) }
     }
 }

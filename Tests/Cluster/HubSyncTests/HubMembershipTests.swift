@@ -74,6 +74,7 @@ struct HubMembershipTests {
     @Test(arguments: transitions) func noResponseDiscardsOrDuplicatesTheStore(roles: [HubPlacement.Role]) {
         var response = HubPlacement(role: roles[1])
         response.storeCAKey = "secret"
+        response.recoveryKey = "secret"
         #expect(HubPlacement(role: roles[0]).following(response) == HubPlacement(role: roles[2]))
     }
 }

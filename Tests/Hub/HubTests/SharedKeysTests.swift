@@ -1,5 +1,6 @@
 import CorbelAPI
 import EffectsLinux
+import PKI
 import ResourceStore
 import TestSupport
 import Testing
@@ -10,9 +11,14 @@ import Testing
 struct SharedKeysTests {
     private let store = MemoryStore()
     private let files = MemoryFiles()
+    private let key = RecoveryKey()
 
-    private func membership(of directory: String) -> SharedStore {
-        SharedStore("etcd://test", dataDirectory: directory, files: files, time: SystemClock(), random: SystemRandom())
+    private func directory(_ path: String, key: RecoveryKey?) -> DataDirectory {
+        DataDirectory(path: path, files: files, random: SystemRandom(), time: SystemClock(), givenRecoveryKey: key)
+    }
+
+    private func membership(of path: String) -> SharedStore {
+        SharedStore("etcd://test", directory: directory(path, key: key))
     }
 
     private func join(from directory: String) async throws -> HubRecord.Stored {
@@ -64,5 +70,25 @@ struct SharedKeysTests {
         }
         #expect(error?.message.contains("revisions.key is missing") == true)
         #expect(try await target.count("/") == 0)
+    }
+
+    @Test(
+        "The store has no readable private key, and a hub joins only with the recovery key", arguments: [true, false])
+    func requiresRecoveryKey(hasOtherKey: Bool) async throws {
+        _ = try await join(from: "/one")
+        let stored = String(decoding: try #require(try await store.get(HubRecord.key)).value, as: UTF8.self)
+        #expect(stored.contains("CERTIFICATE") && !stored.contains("PRIVATE KEY"))
+        let other = SharedStore("etcd://test", directory: directory("/two", key: hasOtherKey ? RecoveryKey() : nil))
+        let error = await #expect(throws: StatusError.self) { try await other.join(store) }
+        #expect(error?.message.contains("--recovery-key") == true && files.texts["/two/pki/ca.pem"] == nil)
+    }
+
+    @Test("A hub replaces neither a lost recovery key, nor its own by another")
+    func keepsRecoveryKey() async throws {
+        try await directory("/one", key: key).recordUse(of: key)
+        for given in [nil, RecoveryKey()] {
+            await #expect(throws: StatusError.self) { try await directory("/one", key: given).ensureRecoveryKey() }
+        }
+        #expect(files.texts["/one/pki/recovery.key"] == nil)
     }
 }

@@ -25,7 +25,7 @@ struct HubForwardingTests {
             try await ScratchDirectory.with { directory in
                 let options = ["--store", etcd.address]
                 _ = try await ServeProcess.run(in: directory + "/one", options: options) { first in
-                    try await ServeProcess.run(in: directory + "/two", options: options) { second in
+                    try await ServeProcess.run(in: directory + "/two", options: options + [first.keyOption]) { second in
                         let host = try await createHost(at: first)
                         try await runTogether([{ try await runHost(host, at: first.url) }, { try await use(second) }])
                         first.send(SIGKILL)

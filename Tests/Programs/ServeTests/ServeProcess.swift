@@ -13,6 +13,9 @@ struct ServeProcess: Sendable {
     let url: String
     let pid: Int32
 
+    /// The option that gives another process this hub's recovery key.
+    var keyOption: String { "--recovery-key=\(dataDirectory)/pki/recovery.key" }
+
     /// How long a server on a busy machine may take to accept a connection.
     static let startTimeout = Duration.seconds(60)
 

@@ -22,7 +22,7 @@ struct SharedStoreTests {
                 let (one, two) = (directory + "/one", directory + "/two")
                 let options = ["--store", etcd.address]
                 try await ServeProcess.run(in: one, options: options) { first in
-                    try await ServeProcess.run(in: two, options: options) { second in
+                    try await ServeProcess.run(in: two, options: options + [first.keyOption]) { second in
                         _ = try await first.client().create(ConfigMap(namespace: "default", name: "a"), by: "test")
                         first.send(SIGKILL)
                         // With the certificate of the first hub, at the address of the second.
@@ -77,7 +77,7 @@ struct SharedStoreTests {
                         try await first.client().find(Lease.self, namespace: "kube-system", name: Self.lease.name)?
                             .holder
                     }
-                    try await ServeProcess.run(in: directory + "/two", options: options) { second in
+                    try await ServeProcess.run(in: directory + "/two", options: options + [first.keyOption]) { second in
                         try await Self.balancing([first, second]) { url in
                             let load = ClientLoad(try await first.client(at: url))
                             try await load.run {

@@ -37,6 +37,8 @@ public struct HubPlacement: Sendable, Hashable {
     public var initialCluster: String?
     /// The certificate and the key of etcd's CA in PEM, for the same learner.
     public var storeCA: String?, storeCAKey: String?
+    /// The hub's recovery key, without which a new member cannot read the store. It comes with etcd's CA.
+    public var recoveryKey: String?
     /// What the replication is waiting for.
     public var wait: String?
 
@@ -51,13 +53,14 @@ public struct HubPlacement: Sendable, Hashable {
         initialCluster = json["initialCluster"]?.stringValue
         storeCA = json["storeCA"]?.stringValue
         storeCAKey = json["storeCAKey"]?.stringValue
+        recoveryKey = json["recoveryKey"]?.stringValue
         wait = json["wait"]?.stringValue
     }
 
     public var json: JSONValue {
         let texts: [String: String?] = [
             "role": role.rawValue, "endpoint": endpoint, "initialCluster": initialCluster, "storeCA": storeCA,
-            "storeCAKey": storeCAKey, "wait": wait,
+            "storeCAKey": storeCAKey, "recoveryKey": recoveryKey, "wait": wait,
         ]
         var json = JSONValue(texts.compactMapValues { $0 })
         json["hubs"] = JSONValue(hubs)

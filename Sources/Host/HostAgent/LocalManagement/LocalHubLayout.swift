@@ -1,6 +1,7 @@
 import CorbelAPI
 import Effects
 import HubSync
+import PKI
 
 /// The files of a local hub on one host, and the arguments of its programs.
 ///
@@ -22,6 +23,7 @@ struct LocalHubLayout: Sendable {
     var directory: String { host.dataDirectory + "/local" }
     var placement: String { directory + "/placement.json" }
     var hub: String { directory + "/hub" }
+    var recoveryKey: String { "\(hub)/\(RecoveryKey.path)" }
     var store: String { directory + "/store" }
     var storeData: String { store + "/data" }
 

@@ -125,6 +125,10 @@ final class PlacementFollower: Sendable {
             try await hub.installStoreCA(
                 CertificateAuthority(certificate: PEM(text: certificate), privateKey: PEM(text: key)))
         }
+        if placement.role != .learner, let key = response.recoveryKey {
+            try await files.makeDirectory(hub.layout.hub + "/pki", mode: 0o700)
+            try await files.writeDurably(hub.layout.recoveryKey, Array(key.utf8), mode: 0o600)
+        }
         return placement.following(response)
     }
 

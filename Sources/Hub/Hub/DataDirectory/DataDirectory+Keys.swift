@@ -13,7 +13,8 @@ extension DataDirectory {
         return HubKeys(files: found)
     }
 
-    /// Returns the existing keys, and new ones for those that are missing. The new ones are not written yet.
+    /// Returns the existing keys, and new ones for those that are missing, encrypted for a shared store. The new ones
+    /// are not written yet.
     ///
     /// - Throws: `invalid` if a hub has served from the directory, and a CA or the revision key is missing.
     func completeKeys() async throws -> HubKeys {
@@ -28,7 +29,7 @@ extension DataDirectory {
         }
         if keys.files["revisions.key"] == nil, try await hasServed() { throw missingRevisionKey }
         try keys.complete()
-        return keys
+        return try keys.encrypted(with: try await ensureRecoveryKey())
     }
 
     /// Throws if the host CA is partly missing, so that it is not replaced by a new one. If both files are missing, the
@@ -41,7 +42,8 @@ extension DataDirectory {
     /// Writes the shared keys of `store` that the directory lacks.
     ///
     /// - Throws: `conflict`, before anything is written, if a key in the directory differs from the shared one.
-    func adopt(_ keys: HubKeys, of store: String) async throws {
+    func adopt(_ encrypted: HubKeys, of store: String) async throws {
+        let keys = try encrypted.decrypted(with: try await recoveryKey(), of: store)
         let present = try await self.keys()
         for name in HubKeys.names {
             // A key that only the directory has is no conflict: `SharedStore.join` adds it to the store.

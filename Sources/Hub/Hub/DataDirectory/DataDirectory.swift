@@ -13,12 +13,14 @@ import YAML
 ///     pki/admin.pem .key
 ///     pki/revisions.pem .key   the key that signs revisions
 ///     pki/tokens.pem .key      the key that signs bearer tokens
+///     pki/recovery.key .id     the key that encrypts Secrets and backups, unless it is kept elsewhere; its ID
 ///     admin.kubeconfig
 ///     store.sqlite       unless the store is shared
 ///     audit/             the audit log
 ///     registry/          OCI content, unless it is in a bucket
 ///     uploads/           bundles that the console is receiving
-///     last-backup        when `corbel backup` last succeeded
+///     last-backup        when a backup last succeeded
+///     backup-scratch/    while a backup is created or verified
 ///
 /// Missing files are created, existing ones are kept. Private keys have mode 0600, in a directory of mode 0700.
 struct DataDirectory: Sendable {
@@ -30,6 +32,8 @@ struct DataDirectory: Sendable {
     let files: any FileStore
     let random: any RandomSource
     let time: any TimeSource
+    /// Takes the place of `pki/recovery.key`.
+    var givenRecoveryKey: RecoveryKey?
 
     var storePath: String { path + "/store.sqlite" }
     var auditPath: String { path + "/audit" }
@@ -102,7 +106,7 @@ struct DataDirectory: Sendable {
         StatusError(
             .invalid,
             "\(path)/pki/\(name).pem or \(name).key is missing, and registered hosts depend on this CA: "
-                + "restore both files, or remove \(path)/pki to start with a new one")
+                + "restore both files, or remove \(path)/pki, except for recovery.key, to start with a new one")
     }
 
     /// Whether a hub has completed a start from this directory. `server.pem` is created after the store and the CAs.

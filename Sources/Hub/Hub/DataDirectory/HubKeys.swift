@@ -37,6 +37,30 @@ struct HubKeys: Sendable, Hashable, CustomStringConvertible {
         HubKeys(files: files.merging(others.files) { _, other in other })
     }
 
+    /// Returns the keys as a shared store has them: the private ones encrypted, in base64.
+    func encrypted(with key: RecoveryKey) throws -> HubKeys {
+        try mapPrivateKeys { Array(Base64.encode(try key.encrypt($1, named: $0)).utf8) }
+    }
+
+    /// - Throws: `conflict` if the hubs of `store` use another recovery key.
+    func decrypted(with key: RecoveryKey, of store: String) throws -> HubKeys {
+        try mapPrivateKeys { name, text in
+            if let plain = key.decrypt(Base64.decode(String(decoding: text, as: UTF8.self)) ?? [], named: name) {
+                return plain
+            }
+            throw StatusError(
+                .conflict, "\(key) belongs to a different hub than \(store): pass that hub's key with --recovery-key")
+        }
+    }
+
+    private func mapPrivateKeys(_ change: (String, [UInt8]) throws -> [UInt8]) rethrows -> HubKeys {
+        var keys = self
+        for name in Self.names where name.hasSuffix(".key") {
+            keys.files[name] = try files[name].map { try change(name, $0) }
+        }
+        return keys
+    }
+
     /// Creates the missing signing keys.
     mutating func complete() throws {
         for name in ["revisions", "tokens"] where files["\(name).key"] == nil {

@@ -4,6 +4,7 @@ import Effects
 import HostRegistration
 import HubSync
 import Logging
+import PKI
 import Registry
 import ResourceClient
 
@@ -50,6 +51,7 @@ struct PlacementHandler: RequestHandler {
         if placement.initialCluster != nil {
             placement.storeCA = try await text(of: replica.environment.configuration.etcd?.caFile)
             placement.storeCAKey = try await text(of: replica.environment.configuration.storeCAKeyFile)
+            placement.recoveryKey = try await replica.environment.directory.recoveryKey().text
         }
         return placement
     }

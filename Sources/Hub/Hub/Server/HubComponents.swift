@@ -35,7 +35,9 @@ struct HubComponents: Sendable {
     let resolver: HubResolver
 
     /// Opens the keys, the registry and the audit log, and creates the objects and roles that every hub has.
-    init(opening store: any ResourceStore, in environment: HubEnvironment) async throws {
+    init(opening base: any ResourceStore, in environment: HubEnvironment) async throws {
+        let store = try await EncryptedStore(base, key: try await environment.directory.ensureRecoveryKey())
+        try await environment.directory.recordUse(of: store.recoveryKey)
         let time = environment.time
         self.environment = environment
         self.store = store
@@ -43,7 +45,7 @@ struct HubComponents: Sendable {
         access = try environment.accessControl(for: store, keys)
         handshakes = HandshakeQueue(time: time, logger: environment.logger)
         let peerClients = PeerClients(ca: keys.ca, time: time, random: environment.random)
-        replica = HubReplica(store, clients: peerClients, in: environment)
+        replica = HubReplica(base, clients: peerClients, in: environment)
         quotas = QuotaStorage(
             of: try await environment.openRegistry(of: replica), time: time,
             tenant: { [access] in try await access.reader.find(Tenant.self, name: $0.rawValue) },

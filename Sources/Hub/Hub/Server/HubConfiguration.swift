@@ -25,7 +25,9 @@ public struct HubConfiguration: Sendable {
     public var ownHost: String?
     /// The PEM file with the key of etcd's CA, which such a hub passes to the hosts that join it.
     public var storeCAKeyFile: String?
-    /// Where the hub lists and creates backups on request; `nil` if it does not.
+    /// The key that encrypts Secrets and backups; `nil` for the one in the data directory.
+    public var recoveryKey: RecoveryKey?
+    /// Where the hub keeps its backups, unless their policy has a bucket.
     public var backupDirectory: String?
     /// The bucket of the registry; `nil` for the data directory.
     public var bucket: BucketConfiguration?

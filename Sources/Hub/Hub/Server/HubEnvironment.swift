@@ -22,6 +22,8 @@ struct HubEnvironment: Sendable {
     var workers = Workers.inProcess
 
     var directory: DataDirectory {
-        DataDirectory(path: configuration.dataDirectory, files: files, random: random, time: time)
+        DataDirectory(
+            path: configuration.dataDirectory, files: files, random: random, time: time,
+            givenRecoveryKey: configuration.recoveryKey)
     }
 }

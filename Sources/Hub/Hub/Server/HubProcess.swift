@@ -63,8 +63,7 @@ public struct HubProcess: Sendable {
     /// Serves until the store is migrated away, the hubs' shared record changes, or etcd is restored from a snapshot.
     private func serve(_ server: HubServer, from etcd: EtcdConfiguration) async throws {
         try await etcd.connect(files: files, time: time) { cluster in
-            let membership = SharedStore(
-                etcd.address.text, dataDirectory: configuration.dataDirectory, files: files, time: time, random: random)
+            let membership = SharedStore(etcd.address.text, directory: server.environment.directory)
             let record = try await membership.join(try await cluster.store())
             let store = try await cluster.store(joinedBy: record)
             let services: [NamedService?] = [

@@ -8,8 +8,8 @@ import ResourceStore
 ///     importing -> serving     that migration completes
 ///     serving   -> moved       a migration out of the store closes it
 ///
-/// A shared store always has a record, which contains the keys of its hubs. An SQLite store has one only after a
-/// migration, and its keys are in the data directory.
+/// A shared store always has a record, which contains the encrypted keys of its hubs. An SQLite store has one only
+/// after a migration, and its keys are in the data directory.
 struct HubRecord: Sendable, Hashable {
     enum State: Sendable, Hashable {
         case serving

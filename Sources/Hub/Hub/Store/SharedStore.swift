@@ -8,11 +8,9 @@ struct SharedStore: Sendable {
     /// The name of the store, for display.
     private let name: String
 
-    init(
-        _ name: String, dataDirectory: String, files: any FileStore, time: any TimeSource, random: any RandomSource
-    ) {
+    init(_ name: String, directory: DataDirectory) {
         self.name = name
-        directory = DataDirectory(path: dataDirectory, files: files, random: random, time: time)
+        self.directory = directory
     }
 
     /// Copies the shared keys from the store into the data directory. The first hub instead stores the keys of its own

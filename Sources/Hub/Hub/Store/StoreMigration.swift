@@ -1,5 +1,6 @@
 import CorbelAPI
 public import Effects
+public import PKI
 import ResourceStore
 
 /// Moves a hub from SQLite to etcd, or back.
@@ -35,6 +36,8 @@ public struct StoreMigration: Sendable {
     /// other than a hub writes to a store.
     private static let attempts = 5
 
+    /// The hub's recovery key; `nil` for the one in the data directory.
+    public var recoveryKey: RecoveryKey?
     let files: any FileStore
     let time: any TimeSource
     private let random: any RandomSource
@@ -92,8 +95,9 @@ public struct StoreMigration: Sendable {
         }
         // Throws if a key is missing. The first hub on the target would replace it with one that hosts do not trust.
         _ = try await directory(path).completeKeys()
+        let encrypted = try keys.encrypted(with: try await directory(path).recoveryKey())
         return HubRecord(
-            state: record?.state ?? .serving, migration: record?.migration ?? "", keys: keys, ahead: 0)
+            state: record?.state ?? .serving, migration: record?.migration ?? "", keys: encrypted, ahead: 0)
     }
 
     /// Marks the source as moved. No hub can start from it any more, and running hubs can no longer write to it.
@@ -161,7 +165,7 @@ public struct StoreMigration: Sendable {
     }
 
     private func directory(_ path: String) -> DataDirectory {
-        DataDirectory(path: path, files: files, random: random, time: time)
+        DataDirectory(path: path, files: files, random: random, time: time, givenRecoveryKey: recoveryKey)
     }
 }
 

@@ -13,9 +13,10 @@ struct Migrate: TerminalCommand {
 
               corbel migrate --from sqlite:/var/lib/corbel --to etcd://127.0.0.1:2379
               corbel serve --data-dir /var/lib/corbel --store etcd://127.0.0.1:2379
-              corbel migrate --from etcd://127.0.0.1:2379 --to sqlite:/var/lib/corbel-2
+              corbel migrate --from etcd://127.0.0.1:2379 --to sqlite:/var/lib/corbel-2 \\
+                --recovery-key corbel-recovery.key
 
-            The hub's CA and keys move with the objects. The registry and the audit log stay \
+            The hub's CA and keys move with the objects. The recovery key, the registry and the audit log stay \
             where they are.
             """)
 
@@ -30,6 +31,7 @@ struct Migrate: TerminalCommand {
     var target: StoreAddress
 
     @OptionGroup var etcd: EtcdOptions
+    @OptionGroup var recoveryKey: RecoveryKeyOption
 
     @Option(name: [.short, .long], help: "The output format.")
     var output = OutputFormat.table
@@ -52,9 +54,10 @@ struct Migrate: TerminalCommand {
     }
 
     private func migrate(in context: CommandContext) async throws -> StoreMigration.Summary {
-        let migration = StoreMigration(files: context.files, time: context.time, random: context.random) {
+        var migration = StoreMigration(files: context.files, time: context.time, random: context.random) {
             context.progress.event($0)
         }
+        migration.recoveryKey = try await recoveryKey.read(in: context)
         switch (source, target) {
         case (.sqlite(let path), .etcd(let address)):
             return try await migration.run(

@@ -6,6 +6,7 @@ import Effects
 import EffectsLinux
 import Hub
 import Logging
+import PKI
 import Reports
 
 /// `corbel serve`: the management plane.
@@ -21,12 +22,13 @@ struct Serve: AsyncParsableCommand, Sendable {
               kubectl --kubeconfig /var/lib/corbel/admin.kubeconfig get edgehosts
 
             With --store, several hubs share the objects in an etcd cluster, and with --registry-bucket the \
-            registry. Each has its own data directory:
+            registry. Each has its own data directory, and all need the recovery key of the first:
 
               corbel serve --data-dir /var/lib/corbel --listen 0.0.0.0:7443 \\
                 --tls-san hub.example.com --registry-bucket https://s3.example.com/corbel \\
                 --store etcd://10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379 \\
-                --store-ca etcd-ca.pem --store-cert corbel.pem --store-key corbel.key
+                --store-ca etcd-ca.pem --store-cert corbel.pem --store-key corbel.key \\
+                --recovery-key corbel-recovery.key
             """)
 
     @Option(name: .customLong("data-dir"), help: "The directory for all files of the hub.", completion: .directory)
@@ -55,13 +57,14 @@ struct Serve: AsyncParsableCommand, Sendable {
     var storeCAKey: String?
 
     @OptionGroup var etcd: EtcdOptions
+    @OptionGroup var recoveryKey: RecoveryKeyOption
 
     @OptionGroup var bucket: BucketOptions
 
     @Option(
         name: .customLong("backup-dir"),
         help: ArgumentHelp(
-            "The directory in which the console and the API list, create and verify backups.", valueName: "directory"),
+            "The directory for the hub's own backups, unless their policy has a bucket.", valueName: "directory"),
         completion: .directory)
     var backupDirectory: String?
 
@@ -169,9 +172,6 @@ struct Serve: AsyncParsableCommand, Sendable {
         _ = try level
         _ = try advertisedEndpoint()
         _ = try ListenAddress(listen)
-        guard store == nil || backupDirectory == nil else {
-            throw ValidationError("--backup-dir: cannot be used with --store; run `corbel backup --store`")
-        }
         guard (storeCAKey != nil) == (ownHost != nil && store != nil) else {
             throw ValidationError("--store-ca-key: is required with both --on-host and --store, and only then")
         }
@@ -187,7 +187,9 @@ struct Serve: AsyncParsableCommand, Sendable {
         logFormat.bootstrap()
         var logger = Logger(label: "corbel")
         logger.logLevel = try level
-        let hub = HubProcess(try hubConfiguration(in: .process), logger: logger) { [logger] in announce($0, logger) }
+        var configuration = try hubConfiguration(in: .process)
+        configuration.recoveryKey = try await recoveryKey.read(in: .process)
+        let hub = HubProcess(configuration, logger: logger) { [logger] in announce($0, logger) }
         do {
             try await hub.run()
         } catch let error where logFormat == .json {
@@ -237,9 +239,15 @@ struct Serve: AsyncParsableCommand, Sendable {
 
     func banner(url: String, kubeconfigPath: String, setupCode: String? = nil) -> String {
         let warning = lacksPublicName(url: url) ? Self.publicNameWarning + "\n" : ""
-        let console = setupCode.map { ConsoleAddress.instructions(url, $0) } ?? ""
+        let console = setupCode.map { ConsoleAddress.instructions(url, $0) + recoveryKeyAdvice } ?? ""
         return "serving on \(url)\n" + warning + console
             + "try: kubectl --kubeconfig \(kubeconfigPath) get namespaces\n"
+    }
+
+    /// Names only the file, since the banner may end up in a log.
+    private var recoveryKeyAdvice: String {
+        guard recoveryKey.file == nil else { return "" }
+        return "keep a copy of \(dataDirectory)/\(RecoveryKey.path) elsewhere: no backup can be restored without it\n"
     }
 
     private static let publicNameWarning =

@@ -26,7 +26,7 @@ struct EtcdOptions: ParsableArguments {
         }
     }
 
-    /// - Throws: A `ValidationError` if the hub's keys would cross a network unencrypted.
+    /// - Throws: A `ValidationError` if the hub's objects would cross a network unencrypted.
     func validate(_ address: EtcdAddress, option: String) throws {
         guard usesTLS || address.isLocal else {
             throw ValidationError(
