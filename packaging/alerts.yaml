@@ -124,4 +124,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The hub {{ $labels.instance }} has not been backed up for two days.
-          command: systemctl start corbel-backup
+          command: corbel system backups

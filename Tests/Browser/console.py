@@ -187,6 +187,8 @@ class Console:
         code = re.search(r"one-time code (\S+)", hub_output)[1]
         self.submit({"One-time code": code, "Password": PASSWORD, "Repeat the password": PASSWORD}, "Set the password")
         assert self.user == "admin", self.text()
+        self.see("Save the recovery key")
+        self.click("Continue")
 
     # Looking
 

@@ -1,4 +1,4 @@
-"""The registry in a bucket of SeaweedFS, which checks signatures, shared by two hubs."""
+"""The registry in a bucket of SeaweedFS, which checks signatures, shared by two hubs; and backups there."""
 
 import hashlib
 import http.client
@@ -7,6 +7,7 @@ import os
 import socket
 import ssl
 import subprocess
+import time
 
 import pytest
 
@@ -81,3 +82,41 @@ def test_wrong_key_stops_the_start(bucket, tmp_path):
     result = subprocess.run([hub.program, "serve", "--data-dir", hub.data, "--listen", "127.0.0.1:0", *hub.options],
                             capture_output=True, text=True, timeout=60)
     assert result.returncode == 1 and "SignatureDoesNotMatch" in result.stderr
+
+
+def corbel(*arguments, status: int = 0) -> str:
+    result = subprocess.run([serving.program(), *arguments], capture_output=True, text=True)
+    assert result.returncode == status, result.stderr
+    return result.stdout
+
+
+def test_a_scheduled_backup_in_a_bucket_and_the_key_restore_the_hub(hubs, bucket, tmp_path):
+    hub, blob = hubs[0], os.urandom(9 << 20)
+    digest = "sha256:" + hashlib.sha256(blob).hexdigest()
+    upload = send(hub, "POST", "/v2/default/app/blobs/uploads/", status=202).headers["Location"]
+    send(hub, "PUT", f"{upload}?digest={digest}", blob, 201)
+    admin, credentials = f"--kubeconfig={hub.kubeconfig}", f"--bucket-credentials={tmp_path}/one/key"
+    key = tmp_path / "recovery.key"
+    key.write_text(corbel("system", "recovery-key", admin))
+
+    seaweedfs.hub_options(bucket, tmp_path, "wrong")
+    policy = ["system", "backup-policy", admin, "--every=24h", f"--bucket={bucket}/backups"]
+    corbel(*policy, f"--bucket-credentials={tmp_path}/key", status=1)
+    corbel(*policy, credentials)
+    deadline = time.monotonic() + 300
+    while "endTime" not in (first := json.loads(corbel("system", "backups", admin, "--output=json")))["job"]:
+        assert time.monotonic() < deadline, first
+        time.sleep(1)
+    assert len(first["backups"]) == 1 and seaweedfs.SECRET not in str(first), first
+    corbel("system", "backup-policy", admin, "--keep=1")
+    [last] = json.loads(corbel("system", "backups", admin, "--create", "--output=json"))["backups"]
+    assert last not in first["backups"]
+
+    hub.kill()
+    (tmp_path / "new").mkdir()
+    new = serving.Hub(serving.program(), tmp_path / "new")
+    source = [f"{bucket}/backups/{last['name']}", credentials, f"--recovery-key={key}"]
+    corbel("backup", "verify", *source)
+    corbel("restore", f"--data-dir={new.data}", "--from", *source)
+    hubs.append(new.start())
+    assert send(new, "GET", f"/v2/default/app/blobs/{digest}").body == blob

@@ -9,6 +9,8 @@ public import Effects
 ///     GET              /admin/v1/storage               StorageUsage
 ///     GET, PUT, DELETE /admin/v1/certificate           ServingCertificates; PUT takes {"chain", "key"}
 ///     GET, POST        /admin/v1/backups[?verify=NAME] BackupStatus; POST starts a job
+///     PUT              /admin/v1/backups               BackupStatus; takes a HubBackupPolicy
+///     POST             /admin/v1/recoverykey           {"key"}
 public struct AdministrationClient: Sendable {
     public static let pathPrefix = "/admin/v1/"
     /// Where a POST request submits the signed part of a bundle. Its parameter is `project`.
@@ -97,6 +99,16 @@ public struct AdministrationClient: Sendable {
     /// - Throws: `conflict` while another job runs, or if the hub cannot make backups.
     public func startBackupJob(verifying name: String? = nil) async throws -> BackupStatus {
         BackupStatus(json: try await send("POST", "backups?" + FormEncoding.encode([("verify", name ?? "")])))
+    }
+
+    /// Replaces the policy, once the hub has written to its destination.
+    public func setBackupPolicy(_ policy: HubBackupPolicy) async throws -> BackupStatus {
+        BackupStatus(json: try await send("PUT", "backups", policy.json.encoded))
+    }
+
+    /// Returns the file with the key that opens the hub's backups. The hub records that the key has been saved.
+    public func downloadRecoveryKey() async throws -> String {
+        try await send("POST", "recoverykey")["key"]?.stringValue ?? ""
     }
 
     private func send(_ method: String, _ path: String, _ body: [UInt8] = []) async throws -> JSONValue {

@@ -5,9 +5,12 @@ public struct BackupStatus: NestedObject {
     public final class Fields: Sendable {
         public let lastBackupTime = Field<Timestamp?>(
             "lastBackupTime", "When the last backup succeeded, whoever made it.")
-        public let directory = Field<String>("directory", "The value of `corbel serve --backup-dir`.")
+        public let destination = Field<String>("destination", "The bucket or the directory of the backups.")
+        public let policy = Field<HubBackupPolicy>("policy", "The schedule and the bucket, without its credentials.")
+        public let recoveryKeyID = Field<String>("recoveryKeyID", "The ID of the key that opens the backups.")
+        public let isRecoveryKeySaved = Field<Bool>("recoveryKeySaved", "Whether anybody has downloaded that key.")
         public let problem = Field<String?>("problem", "Why the hub cannot list or create backups, and what to do.")
-        public let backups = Field<[BackupSummary]>("backups", "The newest backups in the directory, newest first.")
+        public let backups = Field<[BackupSummary]>("backups", "The newest backups there, newest first.")
         public let job = Field<BackupJob?>("job", "The running job, or else the last one since the hub started.")
     }
 
@@ -19,7 +22,7 @@ public struct BackupStatus: NestedObject {
 /// A complete backup.
 public struct BackupSummary: NestedObject {
     public final class Fields: Sendable {
-        public let name = Field<String>("name", "The name of its directory.")
+        public let name = Field<String>("name", "The name of its file.")
         public let time = Field<Timestamp?>("time", "When it was made.")
         public let version = Field<String>("version", "The version of Corbel that made it.")
         public let objects = Field<Int>("objects", "The number of objects in its store.")
@@ -38,7 +41,8 @@ public struct BackupJob: NestedObject {
         public let isVerification = Field<Bool>("isVerification", "Whether an existing backup is verified.")
         public let startTime = Field<Timestamp?>("startTime", "When the job started.")
         public let endTime = Field<Timestamp?>("endTime", "When the job ended.")
-        public let progress = Field<String>("progress", "The last step that has been completed.")
+        public let progress = Field<String>("progress", "The current step.")
+        public let warning = Field<String?>("warning", "What was already damaged at the hub.")
         public let failure = Field<String?>("failure", "Why the job failed.")
     }
 
@@ -52,7 +56,8 @@ public struct BackupJob: NestedObject {
     public var summary: String {
         let activity = "\(self.isVerification ? "verifying" : "creating") \(self.backup)"
         if let failure = self.failure { return "\(activity) failed: \(failure)" }
-        if isRunning { return self.progress.isEmpty ? activity : "\(activity); copied \(self.progress)" }
-        return self.isVerification ? "\(self.backup) is intact" : "\(self.backup) was created and verified"
+        if isRunning { return self.progress.isEmpty ? activity : "\(activity): \(self.progress)" }
+        let result = self.isVerification ? "can be restored" : "was created and verified"
+        return "\(self.backup) \(result)" + (self.warning.map { ", but \($0)" } ?? "")
     }
 }

@@ -69,7 +69,7 @@ struct SignInTests {
             #expect(reply.status >= 400 && reply.text.contains("\(field)-notes\" aria-invalid"))
             #expect(SessionCookie.token(in: reply.cookies) == nil && !reply.text.contains(Self.password))
         }
-        #expect(await console.post("/setup", fields, as: .anonymous).location == "/")
+        #expect(await console.post("/setup", fields, as: .anonymous).location == "/system/backups/recovery-key")
 
         let wrong = await console.post("/session", ["user": "admin", "password": "guess"], as: .anonymous)
         #expect(wrong.status == 403 && wrong.text.contains("value=\"admin\"") && !wrong.text.contains("guess"))

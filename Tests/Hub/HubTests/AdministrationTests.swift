@@ -103,7 +103,10 @@ struct AdministrationTests {
             #expect(try await client.search(AuditQuery()).entries.contains { $0.name == "unrelated" })
             #expect(try await client.status().isReady)
             #expect(try await client.storage().auditLog > 0)
-            for page in ["audit", "system", "system/storage", "system/certificate", "system/backups"] {
+            for page in [
+                "audit", "system", "system/storage", "system/certificate", "system/backups", "system/backups/policy",
+                "system/backups/recovery-key",
+            ] {
                 let response = try await hub.curl("/\(page)", ["-H", "Accept: text/html"])
                 #expect(response.head.hasPrefix("200"), "\(page): \(response.body)")
             }
@@ -116,14 +119,18 @@ struct AdministrationTests {
             let directory = DataDirectory(
                 path: root + "/data", files: files, random: SystemRandom(), time: SystemClock())
             try await directory.prepare()
-            try await files.makeDirectory(root + "/backup", mode: 0o700)
+            _ = try await (ServingKeys(in: directory), directory.ensureRecoveryKey())
             let store = try SQLiteStore(directory: directory.path)
             defer { try? store.close() }
             var configuration = HubConfiguration(dataDirectory: directory.path, host: "", port: 0, version: "1")
             configuration.backupDirectory = root + "/backup"
-            let service = BackupService(configuration, directory: directory, logger: quiet)
+            let service = BackupService(configuration, directory: directory, store: store, logger: quiet)
 
-            try await service.start(verifying: nil)
+            // A schedule starts its first backup at once, and only at one of the hubs of a store.
+            try await service.setPolicy(HubBackupPolicy(json: ["intervalMinutes": 60]))
+            let other = BackupService(configuration, directory: directory, store: store, logger: quiet)
+            try await other.startIfDue()
+            #expect(try await other.status().job == nil)
             await #expect(throws: StatusError.self) { try await service.start(verifying: nil) }
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask { try await service.run() }
@@ -133,11 +140,34 @@ struct AdministrationTests {
                 #expect(created.job?.failure == nil && created.lastBackupTime != nil)
                 await #expect(throws: StatusError.self) { try await service.start(verifying: "../data") }
 
-                try await files.writeDurably("\(root)/backup/\(name)/VERSION", [0x32], mode: 0o600)
                 try await service.start(verifying: name)
-                #expect(try await finished(service).job?.failure?.contains("VERSION") == true)
+                #expect(try await finished(service).job?.summary == "\(name) can be restored")
+                try await files.append("\(root)/backup/\(name)", [0x32], mode: 0o600)
+                try await service.start(verifying: name)
+                #expect(try await finished(service).job?.failure?.contains("damaged") == true)
             }
         }
+    }
+
+    @Test(
+        "A daily backup is due after a day, an hour after a failure, and after the clock was set back",
+        arguments: [
+            (1439, 1439, false), (1440, 1440, true), (1500, 59, false), (1500, 60, true), (-1, -1, false),
+            (-9999, -9999, true),
+        ])
+    func followsSchedule(minutesSinceSuccess: Int, minutesSinceAttempt: Int, isDue: Bool) {
+        var record = BackupRecord(json: ["policy": ["intervalMinutes": 1440]])
+        record.lastSuccess = ManualClock.start + .seconds(-60 * minutesSinceSuccess)
+        record.lastAttempt = ManualClock.start + .seconds(-60 * minutesSinceAttempt)
+        #expect(record.isDue(at: ManualClock.start) == isDue)
+    }
+
+    @Test(
+        "A backup policy is refused unless all of it has an effect",
+        arguments: [["keep": 0], ["keep": "1"], ["intervalMinutes": .integer(.max)], ["kept": 1], ["ca": "a"], []]
+            as [JSONValue])
+    func refusesPolicy(json: JSONValue) {
+        #expect(throws: StatusError.self) { try HubBackupPolicy(validating: json.encoded) }
     }
 
     private func finished(_ service: BackupService) async throws -> BackupStatus {

@@ -165,9 +165,9 @@ struct FleetMetricsTests {
         let backup = "corbel_backup_last_success_timestamp_seconds"
         let free = "corbel_disk_free_bytes 5000"
         #expect(lines(await metrics(files).0.gauges()) == [end, "\(backup) 0", free])
+        #expect(lines(await metrics(files, hasOwnStore: false).0.gauges()) == [end, free], "etcd has its own backups")
         try await files.writeDurably("/data/last-backup", Array("\(Self.now.rfc3339)\n".utf8), mode: 0o644)
         #expect(lines(await metrics(files).0.gauges()) == [end, "\(backup) \(Self.seconds)", free])
-        #expect(lines(await metrics(files, hasOwnStore: false).0.gauges()) == [end, free], "etcd has its own backups")
     }
 
     @Test("Rollouts are listed until they complete, and quarantines until their release")

@@ -57,6 +57,11 @@ struct AdministrationCommandTests {
             #expect(storage.results.contains("registry of default"), "\(storage)")
             let backups = try await hub.corbel("system", "backups", "--create")
             #expect(backups.code == 1 && backups.progress.contains("--backup-dir"), "\(backups)")
+            let schedule = try await hub.corbel("system", "backup-policy", "--every", "24h")
+            #expect(schedule.code == 1 && schedule.progress.contains("--backup-dir"), "\(schedule)")
+            #expect(try await hub.corbel("system", "backup-policy").progress.contains("recovery-key"))
+            #expect(try await hub.corbel("system", "recovery-key").results.contains("AGE-SECRET-KEY-1"))
+            #expect(try await !hub.corbel("system", "backup-policy").progress.contains("recovery-key"))
         }
     }
 }

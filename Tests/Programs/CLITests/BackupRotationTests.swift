@@ -1,5 +1,7 @@
 import Effects
 import EffectsLinux
+import PKI
+import ResourceStore
 import TestSupport
 import Testing
 
@@ -10,13 +12,15 @@ import Testing
 struct BackupRotationTests {
     private let files = LinuxFiles()
     private let clock = ManualClock()
+    private let key = RecoveryKey()
 
     /// Creates the data directory of a hub with an empty store.
     private func makeHub(_ directory: String) async throws {
-        try await files.makeDirectory(directory + "/pki", mode: 0o700)
+        let data = DataDirectory(path: directory, files: files, random: SystemRandom(), time: clock)
+        try await data.prepare()
+        try await data.save(key)
+        _ = try await ServingKeys(in: data)
         try await StoreArchive().resetHistory(storeOf: directory) { _ in }
-        try await files.writeDurably(directory + "/VERSION", Array("1\n".utf8), mode: 0o600)
-        try await files.writeDurably(directory + "/pki/ca.pem", Array(directory.utf8), mode: 0o600)
     }
 
     private func backUp(
@@ -27,24 +31,30 @@ struct BackupRotationTests {
         return try await CommandLineRun(words, in: directory, time: clock)
     }
 
+    private func verify(_ backup: String, in directory: String) async throws -> CommandLineRun {
+        let options = ["--recovery-key=ours/pki/recovery.key", "--scratch-dir=\(directory)"]
+        return try await CommandLineRun(["backup", "verify", backup] + options, in: directory)
+    }
+
     private func pass(days: Int) { clock.jump(by: .seconds(86_400 * days)) }
 
     private func backups(in directory: String) async throws -> [String] {
         try await files.list(directory + "/backup").map(\.name)
     }
 
-    @Test("Rotation keeps the hub's newest backups and all unrelated directories")
+    @Test("Rotation keeps the hub's newest backups and all unrelated files")
     func keepsNewestAndUnrelatedBackups() async throws {
         try await ScratchDirectory.with { directory in
             for hub in ["ours", "other"] { try await makeHub("\(directory)/\(hub)") }
-            let incomplete = "corbel-2026-01-01T00-00-00Z"
-            try await files.makeDirectory("\(directory)/backup/\(incomplete)", mode: 0o700)
+            let incomplete = "corbel-2026-01-01T00-00-00Z.tar.age"
+            try await files.makeDirectory(directory + "/backup", mode: 0o700)
+            try await files.writeDurably("\(directory)/backup/\(incomplete)", [], mode: 0o600)
             let others = [
                 try await backUp("other", to: "backup", keeping: 1, in: directory),
                 try await backUp("ours", to: "backup/before-upgrade", in: directory),
             ]
             for run in others { #expect(run.code == 0, "\(run.progress)") }
-            let unrelated = ["before-upgrade", incomplete, "corbel-2027-01-15T08-00-00Z"]
+            let unrelated = ["before-upgrade", incomplete, "corbel-2027-01-15T08-00-00Z.tar.age"]
             #expect(try await backups(in: directory) == unrelated)
 
             for _ in 0..<3 {
@@ -52,15 +62,15 @@ struct BackupRotationTests {
                 let run = try await backUp("ours", to: "backup", keeping: 2, in: directory)
                 #expect(run.code == 0 && run.progress.contains("/\(incomplete): "), "\(run.progress)")
             }
-            let latest = ["corbel-2027-01-17T08-00-00Z", "corbel-2027-01-18T08-00-00Z"]
+            let latest = ["corbel-2027-01-17T08-00-00Z.tar.age", "corbel-2027-01-18T08-00-00Z.tar.age"]
             #expect(try await backups(in: directory) == unrelated + latest)
 
             // A clock that was set back makes the new backup look like the oldest.
             pass(days: -10)
             _ = try await backUp("ours", to: "backup", keeping: 1, in: directory)
-            let early = "corbel-2027-01-08T08-00-00Z"
+            let early = "corbel-2027-01-08T08-00-00Z.tar.age"
             #expect(try await backups(in: directory) == (unrelated + [early]).sorted())
-            let verified = try await CommandLineRun(["backup", "verify", "backup/\(early)"], in: directory)
+            let verified = try await verify("backup/\(early)", in: directory)
             #expect(verified.code == 0, "\(verified.progress)")
         }
     }
@@ -74,7 +84,7 @@ struct BackupRotationTests {
                 let run = try await backUp("ours", to: "backup", keeping: 2, in: directory)
                 #expect(run.code == 0, "\(run.progress)")
             }
-            let latest = ["corbel-2027-01-16T08-00-00Z", "corbel-2027-01-17T08-00-00Z"]
+            let latest = ["corbel-2027-01-16T08-00-00Z.tar.age", "corbel-2027-01-17T08-00-00Z.tar.age"]
             #expect(try await backups(in: directory) == latest)
         }
     }
@@ -93,6 +103,33 @@ struct BackupRotationTests {
             let run = try await backUp("ours", to: "backup", keeping: 1, in: directory)
             #expect(run.code == 1 && run.progress.contains("ours/registry/blobs"), "\(run.progress)")
             #expect(try await backups(in: directory) == before)
+        }
+    }
+
+    @Test("Backups of a damaged hub never displace the last good one", arguments: [true, false])
+    func keepsLastGoodBackup(isBlobDamaged: Bool) async throws {
+        try await ScratchDirectory.with { directory in
+            try await makeHub(directory + "/ours")
+            _ = try await backUp("ours", to: "backup", keeping: 1, in: directory)
+            if isBlobDamaged {
+                try await files.makeDirectory(directory + "/ours/registry/blobs/a", mode: 0o700)
+                try await files.writeDurably(directory + "/ours/registry/blobs/a/0bad", [1], mode: 0o600)
+            } else {
+                try await StoreArchive().resetHistory(storeOf: directory + "/ours") {
+                    _ = try await $0.put("/default/core/secrets/a/0bad", [1], expecting: .absent)
+                }
+            }
+            for _ in 0..<2 {
+                pass(days: 1)
+                let run = try await backUp("ours", to: "backup", keeping: 1, in: directory)
+                #expect(run.code == 0 && run.progress.contains("a/0bad"), "\(run.progress)")
+            }
+            let partial = "corbel-2027-01-17T08-00-00Z-partial.tar.age"
+            #expect(try await backups(in: directory) == ["corbel-2027-01-15T08-00-00Z.tar.age", partial])
+            let verified = try await verify("backup/\(partial)", in: directory)
+            #expect(verified.code == 1 && verified.results.contains("can be restored"), "\(verified)")
+            #expect(try await files.list(directory).map(\.name) == ["backup", "ours"])
+            #expect(try await backUp("ours", to: "backup/\(partial)", in: directory).progress.contains("exists"))
         }
     }
 }

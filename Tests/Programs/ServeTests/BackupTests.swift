@@ -1,8 +1,10 @@
+import APIServer
 import CorbelAPI
 import Effects
 import EffectsLinux
 import Glibc
 import KubeClient
+import PKI
 import ResourceClient
 import ResourceStore
 import StoreSQLite
@@ -13,6 +15,14 @@ import Testing
 @Suite("Backup and restore", .timeLimit(.minutes(4)))
 struct BackupTests {
     private static let restoredAnnotation = "corbel.dev/restored"
+    private static let key = "--recovery-key=data/pki/recovery.key"
+
+    /// Long names, with the sizes at which blocks and chunks end.
+    private static let registryFiles = Dictionary(
+        uniqueKeysWithValues: [0, 512, 1 << 20, 2_500_001].map {
+            ("\(tags)/\(String(repeating: "t", count: 120))\($0)", $0)
+        })
+    private static let tags = "registry/repositories/unused/app/_tags"
 
     /// The acknowledged objects: `saved` before the backup started, `before` were requested before it finished, and
     /// `after` later.
@@ -40,15 +50,20 @@ struct BackupTests {
             let ledger = Ledger()
             try await ServeProcess.run(in: data) { server in
                 try await makeCluster(server)
+                try await LinuxFiles().makeDirectory("\(data)/\(Self.tags)", mode: 0o700)
+                for (name, size) in Self.registryFiles {
+                    try await LinuxFiles().writeDurably(
+                        "\(data)/\(name)", .init(repeating: 7, count: size), mode: 0o600)
+                }
                 try await backUpUnderLoad(ledger, server, backup, in: directory)
                 server.send(SIGTERM)
             }
-            let verified = try await Corbel.run(["backup", "verify", backup, "-o", "json"], in: directory)
+            let verified = try await Corbel.run(["backup", "verify", Self.key, backup, "-o", "json"], in: directory)
             #expect(verified.termination == .exited(0), "\(verified.errors)")
             let recorded = String(
                 decoding: try await LinuxFiles().read(data + "/last-backup", limit: 64), as: UTF8.self)
             #expect(try JSONValue(parsing: Array(verified.output.utf8))["time"] == .string(String(recorded.dropLast())))
-            let restore = ["restore", "--from", backup, "--data-dir", new]
+            let restore = ["restore", Self.key, "--from", backup, "--data-dir", new]
             let restored = try await Corbel.run(restore, in: directory)
             #expect(restored.termination == .exited(0), "\(restored.errors)")
             try await compare(backup, with: new, in: directory)
@@ -118,8 +133,10 @@ struct BackupTests {
         let files = LinuxFiles()
         let copy = directory + "/copy"
         try await files.makeDirectory(copy, mode: 0o700)
-        try await files.writeDurably(
-            copy + "/store.sqlite", try await files.read(backup + "/store.sqlite", limit: 1 << 28), mode: 0o600)
+        let script = #"set -o pipefail; age --decrypt --identity "$0" "$1" | tar --extract --directory "$2""#
+        let unpacked = try await SubprocessRunner().run(
+            Command("/bin/bash", ["-c", script, directory + "/data/pki/recovery.key", backup, copy]))
+        #expect(unpacked.isSuccess, "\(unpacked.failureReason)")
         let (old, new) = (try await entries(of: copy), try await entries(of: restored))
         #expect(old.count > 100 && old.map(\.key) == new.map(\.key))
         var marked = 0
@@ -139,10 +156,10 @@ struct BackupTests {
             marked += 1
         }
         #expect(marked == 2)
-        for name in ["VERSION", "pki/ca.key", "pki/tokens.key", "pki/revisions.key"] {
+        for name in ["VERSION", "pki/ca.key", "pki/tokens.key", "pki/revisions.key"] + Self.registryFiles.keys {
             let (one, other) = (
-                try await files.read("\(backup)/\(name)", limit: 1 << 16),
-                try await files.read("\(restored)/\(name)", limit: 1 << 16)
+                try await files.read("\(copy)/\(name)", limit: 4 << 20),
+                try await files.read("\(restored)/\(name)", limit: 4 << 20)
             )
             #expect(one == other)
             #expect(try await files.entry(at: "\(restored)/\(name)")?.mode == 0o600)
@@ -173,23 +190,67 @@ struct BackupTests {
         #expect((Int(written.resourceVersion) ?? 0) > (Int(await ledger.revision) ?? .max))
     }
 
-    @Test(
-        "A backup with a missing or damaged file is refused", arguments: ["backup.json", "pki/ca.key"], [true, false])
-    func rejectsDamagedBackup(file: String, isMissing: Bool) async throws {
+    @Test("A backup that is damaged, or has another key, is refused", arguments: ["cut", "changed", "key"])
+    func rejectsDamagedBackup(fault: String) async throws {
         try await ScratchDirectory.with { directory in
             let (data, backup) = (directory + "/data", directory + "/backup")
             try await ServeProcess.run(in: data) { $0.send(SIGTERM) }
             let made = try await Corbel.run(["backup", "--data-dir", data, "--to", backup], in: directory)
             #expect(made.termination == .exited(0), "\(made.errors)")
-            if isMissing {
-                try await LinuxFiles().remove("\(backup)/\(file)")
-            } else {
-                try await LinuxFiles().writeDurably("\(backup)/\(file)", Array("damaged".utf8), mode: 0o600)
+            var bytes = try await LinuxFiles().read(backup, limit: 1 << 28)
+            switch fault {
+            case "cut": bytes.removeLast()
+            case "changed": bytes[bytes.count / 2] ^= 1
+            default:
+                try await LinuxFiles().writeDurably(
+                    data + "/pki/recovery.key", Array(RecoveryKey().text.utf8), mode: 0o600)
             }
+            try await LinuxFiles().writeDurably(backup, bytes, mode: 0o600)
+            let problem = fault == "key" ? "use another key" : "damaged"
             let new = directory + "/new"
-            let restored = try await Corbel.run(["restore", "--from", backup, "--data-dir", new], in: directory)
-            #expect(restored.termination == .exited(1) && restored.errors.contains(file), "\(restored.errors)")
+            let restored = try await Corbel.run(
+                ["restore", Self.key, "--from", backup, "--data-dir", new], in: directory)
+            #expect(restored.termination == .exited(1) && restored.errors.contains(problem), "\(restored.errors)")
             #expect(try await LinuxFiles().list(new).map(\.name) == ["lock"])
+        }
+    }
+
+    @Test("Secrets are unreadable on disk, and return with only the backup and the key, beside an invalid cluster")
+    func restoresSecretsAndInvalidObjects() async throws {
+        try await ScratchDirectory.with { directory in
+            let (data, backup, new) = (directory + "/data", directory + "/backup", directory + "/new")
+            let (files, value) = (LinuxFiles(), Base64.encode(Array("a secret value".utf8)))
+            try await ServeProcess.run(in: data) { server in
+                var secret = Secret(namespace: "default", name: "a")
+                secret.encodedData = ["a": value]
+                _ = try await server.client().create(secret, by: "test")
+                server.send(SIGTERM)
+            }
+            var cluster = EdgeCluster(namespace: "default", name: "full")
+            cluster.annotations["a"] = String(repeating: "x", count: 1_600_000)
+            let key: StoreKey = "/default/\(APIGroup.corbel)/edgeclusters/default/full"
+            let store = try SQLiteStore(directory: data)
+            _ = try await store.put(key, Unstructured(cluster).storedBytes, expecting: .absent)
+            try store.close()
+            _ = try await Corbel.run(["backup", "--data-dir", data, "--to", backup], in: directory)
+            let search = try await SubprocessRunner().run(Command("grep", ["--recursive", value, directory]))
+            #expect(search.termination == .exited(1))
+
+            try await files.writeDurably(
+                directory + "/key", files.read(data + "/pki/recovery.key", limit: 4096), mode: 0o600)
+            try await files.remove(data)
+            let restored = try await Corbel.run(
+                ["restore", "--recovery-key=key", "--from", backup, "--data-dir", new], in: directory)
+            #expect(restored.termination == .exited(0), "\(restored.errors)")
+            let ended = try await ServeProcess.run(in: new) { server in
+                let client = try await server.client()
+                #expect(
+                    try await client.find(Secret.self, namespace: "default", name: "a")?.encodedData == ["a": value])
+                let found = try await client.find(EdgeCluster.self, namespace: "default", name: "full")
+                #expect(found?.annotation(Self.restoredAnnotation) != nil)
+                server.send(SIGTERM)
+            }
+            #expect(ended.termination == .exited(0), "\(Corbel.CommandOutput(ended).errors)")
         }
     }
 
@@ -202,7 +263,7 @@ struct BackupTests {
                 server.send(SIGTERM)
             }
             _ = try await Corbel.run(["backup", "--data-dir", data, "--to", backup], in: directory)
-            let restore = ["restore", "--from", backup, "--data-dir", new, "--revoke"]
+            let restore = ["restore", Self.key, "--from", backup, "--data-dir", new, "--revoke"]
             let unknown = try await Corbel.run(restore + ["other/stolen"], in: directory)
             #expect(unknown.termination == .exited(1) && unknown.errors.contains("other/stolen"), "\(unknown.errors)")
             let restored = try await Corbel.run(restore + ["stolen"], in: directory)
@@ -227,8 +288,8 @@ struct BackupTests {
                 _ = try await client.create(snapshot, by: "test")
                 server.send(SIGTERM)
             }
-            _ = try await Corbel.run(["backup", "--data-dir", data, "--to", backup], in: directory)
-            let restore = ["restore", "--from", backup, "--data-dir", new, "--without-cluster", "edge"]
+            _ = try await Corbel.run(["backup", "--data-dir", data, "--to", backup, "--on-host=a"], in: directory)
+            let restore = ["restore", Self.key, "--from", backup, "--data-dir", new, "--without-own-cluster"]
             let restored = try await Corbel.run(restore, in: directory)
             #expect(restored.termination == .exited(0), "\(restored.errors)")
             let keys: [String] = try await entries(of: new).map { $0.key.text }
@@ -247,7 +308,7 @@ struct BackupTests {
             let (data, backup, new) = (directory + "/data", directory + "/backup", directory + "/new")
             try await ServeProcess.run(in: data) { $0.send(SIGTERM) }
             _ = try await Corbel.run(["backup", "--data-dir", data, "--to", backup], in: directory)
-            let restore = ["restore", "--from", backup, "--data-dir", new]
+            let restore = ["restore", Self.key, "--from", backup, "--data-dir", new]
             async let killed = Corbel.run(restore, in: directory)
             try await kill(at: file, in: new)
             if try await killed.termination == .signalled(SIGKILL),

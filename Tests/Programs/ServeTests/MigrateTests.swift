@@ -41,12 +41,13 @@ struct MigrateTests {
                 #expect(served.termination == .exited(0), "\(Corbel.CommandOutput(served).errors)")
 
                 let last = try await store.list("/").entries.filter { $0.key != "/.hub" }
+                let key = "--recovery-key=\(old)/pki/recovery.key"
                 let (backup, restored) = (directory + "/backup", directory + "/restored")
                 try await finish(["backup", "--data-dir", old, "--store", etcd.address, "--to", backup], in: directory)
-                try await finish(["restore", "--from", backup, "--data-dir", restored], in: directory)
+                try await finish(["restore", key, "--from", backup, "--data-dir", restored], in: directory)
                 expectSame(last, try await entries(of: restored))
 
-                let back = ["migrate", "--from", etcd.address, "--to", "sqlite:\(new)"]
+                let back = ["migrate", key, "--from", etcd.address, "--to", "sqlite:\(new)"]
                 for size in [1, 1 << 20, 1 << 20] {
                     try await kill(back, in: directory) {
                         try await LinuxFiles().entry(at: new + "/store.sqlite-wal")?.size ?? 0 >= size
@@ -55,7 +56,7 @@ struct MigrateTests {
                 try await finish(back, in: directory)
                 expectSame(last, try await entries(of: new))
                 try await expectStartFails(in: old, ["--store", etcd.address], with: "were moved to sqlite:")
-                let ended = try await ServeProcess.run(in: new) { server in
+                let ended = try await ServeProcess.run(in: new, options: [key]) { server in
                     try await expectLater(server, than: revision)
                     server.send(SIGTERM)
                 }
@@ -91,7 +92,9 @@ struct MigrateTests {
                     let client = try await server.client()
                     async let migrated: Void = {
                         _ = try await eventually("a write is acknowledged") { await acknowledged.names.first }
-                        try await finish(["migrate", "--from", etcd.address, "--to", "sqlite:\(new)"], in: directory)
+                        try await finish(
+                            ["migrate", server.keyOption, "--from", etcd.address, "--to", "sqlite:\(new)"],
+                            in: directory)
                     }()
                     await withTaskGroup { group in
                         for writer in 0..<4 {

@@ -58,7 +58,7 @@ struct RegistryTests {
                     grep -q '/v2/default/app/manifests/1' data/audit/*
                     [ -z "$(grep '"verb":"patch"' data/audit/* | grep /v2/)" ]
                     "$CORBEL" backup --data-dir data --to backup
-                    "$CORBEL" restore --from backup --data-dir restored
+                    "$CORBEL" restore --from backup --data-dir restored --recovery-key data/pki/recovery.key
                     """)
             try await Self.serve(
                 directory + "/restored",

@@ -120,7 +120,9 @@ enum SignInRoutes {
     }
 
     private static func setUp(_ context: PageContext) async throws -> Submission {
-        let (attempt, password) = (Attempt(context, []), try context.form.newPassword())
+        let (attempt, password) = (
+            Attempt(context, [("to", BackupSettingsPages.keyPath)]), try context.form.newPassword()
+        )
         return Submission([]) { _ in
             do {
                 let session = try await attempt.accounts.setUp(code: context.form["code"], password: password)

@@ -10,14 +10,10 @@ struct BackupsPage: Page {
     static let routes: [Route] = [.page(Section.backups.path, load), .action(Section.backups.path, start)]
 
     let backups: BackupStatus
-    let isStoreShared: Bool
     let now: Timestamp
 
     private static func load(_ context: PageContext) async throws -> any Page {
-        let client = context.administration
-        return BackupsPage(
-            backups: try await client.backups(), isStoreShared: try await client.status().isStoreShared,
-            now: context.now)
+        BackupsPage(backups: try await context.administration.backups(), now: context.now)
     }
 
     private static func start(_ context: PageContext) async throws -> Outcome {
@@ -27,36 +23,41 @@ struct BackupsPage: Page {
 
     var title: String { "Backups" }
     var section: Section? { .backups }
-    var subtitle: String { "A backup has the hub's objects, keys and registry. It has no audit log." }
-    var status: DisplayStatus? { isStoreShared ? nil : backups.status(at: now) }
+    var subtitle: String { "A backup has the hub's objects, keys and registry, encrypted. It has no audit log." }
+    var status: DisplayStatus? { backups.status(at: now) }
     var isLive: Bool { true }
 
     private var canStart: Bool { backups.problem == nil && backups.job?.isRunning != true }
 
     var actions: HTML {
+        HTML.button("Recovery key", link: BackupSettingsPages.keyPath)
+        HTML.button("Edit the policy", link: BackupSettingsPages.policyPath)
         if canStart { HTML.button("Back up now", post: Section.backups.path, style: .primary, icon: .plus) }
     }
 
     var content: HTML {
         if let job = backups.job { notice(of: job) }
         if let problem = backups.problem {
-            HTML.emptyState("Backups are not available here", problem, icon: .history)
+            HTML.emptyState("Backups are unavailable", problem, icon: .history)
         } else {
             HTML.table(backups.backups, id: \.name, empty: empty, columns: columns)
         }
-        if !isStoreShared { HTML.notice(Self.schedule, title: "Schedule and restore") }
+        HTML.card("Policy", subtitle: "To restore a backup, stop the hub and run `corbel restore`.") {
+            HTML.facts {
+                HTML.fact("Schedule", backups.policy.summary)
+                HTML.fact("Destination", backups.destination.isEmpty ? "none" : backups.destination)
+                HTML.fact("ID of the recovery key") { HTML.code(backups.recoveryKeyID) }
+            }
+        }
     }
 
-    private static let schedule =
-        "The systemd timer `corbel-backup.timer` on the hub's machine makes a backup every night, and removes the "
-        + "oldest. To restore one, stop the hub and run `corbel restore`."
-
     private var empty: HTML {
-        .emptyState("No backups yet", "`\(backups.directory)` has none. Choose Back up now.", icon: .history)
+        .emptyState("No backups yet", "`\(backups.destination)` has none. Choose Back up now.", icon: .history)
     }
 
     private func notice(of job: BackupJob) -> HTML {
-        let tone: Tone = job.isRunning ? .progress : job.failure == nil ? .success : .danger
+        let tone: Tone =
+            job.isRunning ? .progress : job.failure != nil ? .danger : job.warning == nil ? .success : .warning
         return HTML.notice(job.summary, tone, title: job.isRunning ? "Running" : "Last job") {
             HTML.moment(job.endTime ?? job.startTime, now: now)
         }
@@ -79,15 +80,18 @@ struct BackupsPage: Page {
 }
 
 extension BackupStatus {
-    /// The age from which a nightly backup has been missed twice.
-    private static let overdueAge = Duration.seconds(48 * 3600)
+    /// The age from which a backup has been missed twice. Without a schedule, a nightly one is expected.
+    private var overdueAge: Duration { (self.policy.interval ?? .seconds(86_400)) * 2 }
 
     func status(at now: Timestamp) -> DisplayStatus {
         guard let time = self.lastBackupTime else {
             return DisplayStatus(.warning, "No backup", detail: "This hub has never been backed up.")
         }
+        guard self.isRecoveryKeySaved else {
+            return DisplayStatus(.warning, "Key not saved", detail: "Download the recovery key: a restore needs it.")
+        }
         let detail = "The last backup is \(HumanDuration.text(max(now - time, .zero))) old."
-        return now - time > Self.overdueAge
+        return now - time > overdueAge
             ? DisplayStatus(.warning, "Overdue", detail: detail) : DisplayStatus(.success, "Recent", detail: detail)
     }
 }

@@ -46,7 +46,7 @@ struct OverviewPage: Page {
 
     private var upkeep: [HTML] {
         let certificate = fact("Certificate", (certificates.custom ?? certificates.own).status(at: now))
-        return hub.isStoreShared ? [certificate] : [certificate, fact("Backup", backups.status(at: now))]
+        return [certificate, fact("Backup", backups.status(at: now))]
     }
 
     private func fact(_ label: String, _ status: DisplayStatus) -> HTML {

@@ -7,7 +7,8 @@ import WebUI
 enum SystemRoutes {
     static let all: [Route] =
         [Route.page(ConsolePath.system, OverviewPage.load)] + TenantPages.routes + StoragePages.routes
-        + CertificatePages.routes + BackupsPage.routes + RegistryPages(section: .registries).routes
+        + CertificatePages.routes + BackupsPage.routes + BackupSettingsPages.routes
+        + RegistryPages(section: .registries).routes
 }
 
 extension PageContext {

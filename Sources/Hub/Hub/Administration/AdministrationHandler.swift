@@ -7,6 +7,7 @@ import Logging
 import PKI
 import Registry
 import ResourceClient
+import ResourceStore
 
 /// The hub's side of `AdministrationClient`.
 struct AdministrationHandler: RequestHandler {
@@ -20,13 +21,13 @@ struct AdministrationHandler: RequestHandler {
 
     init(
         _ configuration: HubConfiguration, directory: DataDirectory, health: HealthHandler, registry: Registry,
-        client: any ResourceClient, authorizer: any Authorizer, logger: Logger
+        store: any ResourceStore, client: any ResourceClient, authorizer: any Authorizer, logger: Logger
     ) {
         inspector = HubInspector(
             configuration: configuration, directory: directory, health: health, registry: registry, client: client,
             startTime: directory.time.now)
         certificates = CertificateService(client: client, directory: directory, logger: logger)
-        backups = BackupService(configuration, directory: directory, logger: logger)
+        backups = BackupService(configuration, directory: directory, store: store, logger: logger)
         auditLog = AuditSearch(AuditDirectory(path: directory.auditPath), files: directory.files)
         self.authorizer = authorizer
     }
@@ -58,6 +59,9 @@ struct AdministrationHandler: RequestHandler {
         case ("update", "certificate"): try await certificates.set(try certificate(in: request))
         case ("delete", "certificate"): try await certificates.reset()
         case ("create", "backups"): try await backups.start(verifying: request.parameter("verify"))
+        case ("update", "backups"): try await backups.setPolicy(try HubBackupPolicy(validating: request.body))
+        // With `get`, a role that may only read everything would get the key.
+        case ("create", "recoverykey"): return ["key": .string(try await backups.handOverRecoveryKey())]
         default: throw StatusError(.notFound, "there is no operation \(request.method) \(request.path)")
         }
         if part == "backups" { return try await backups.status().json }

@@ -2,74 +2,110 @@ import Administration
 import CorbelAPI
 import Effects
 import Logging
+import PKI
+import ResourceClient
+import ResourceStore
 import Synchronization
 
-/// Lists the backups in the hub's backup directory, and creates or verifies one at a time in the background.
+/// Lists the hub's backups, and creates or verifies one at a time in the background, on request or on a schedule.
 final class BackupService: Sendable {
-    private static let listLimit = 100
+    /// The backups in a destination.
+    private struct Listing: Sendable {
+        var summaries: [BackupStorage.File: BackupSummary] = [:]
+        var problem: String?
+    }
+
+    private static let listLimit = 200
+    private static let checkInterval = Duration.seconds(60)
 
     private let configuration: HubConfiguration
     private let directory: DataDirectory
+    private let store: any ResourceStore
     private let logger: Logger
     private let started = AsyncStream.makeStream(of: BackupJob.self, bufferingPolicy: .bufferingNewest(1))
     private let latest = Mutex<BackupJob?>(nil)
-    /// The summaries of the last listing by their manifests, which are long: they name every blob.
-    private let summaries = Mutex<[[FileEntry]: BackupSummary]>([:])
+    private let listing = Mutex(Listing())
 
-    init(_ configuration: HubConfiguration, directory: DataDirectory, logger: Logger) {
+    init(_ configuration: HubConfiguration, directory: DataDirectory, store: any ResourceStore, logger: Logger) {
         self.configuration = configuration
         self.directory = directory
+        self.store = store
         self.logger = logger
     }
 
-    /// Performs the jobs until it is cancelled.
-    func run() async throws {
-        for await job in started.stream {
-            var failure: String?
-            do {
-                try await perform(job)
-            } catch {
-                try Task.checkCancellation()
-                failure = "\(error)"
-                logger.warning("backup job failed", metadata: ["backup": "\(job.backup)", "error": "\(error)"])
-            }
-            let now = directory.time.now
-            latest.withLock { [failure] in
-                $0?.failure = failure
-                $0?.endTime = now
-            }
-        }
-        throw CancellationError()
-    }
+    /// Follows the schedule and performs the jobs, until it is cancelled.
+    func run() async throws { try await runTogether([performJobs, followSchedule]) }
 
     func status() async throws -> BackupStatus {
         var status = BackupStatus()
         // Read first, so that a job that has ended is never shown without its backup.
         status.job = latest.withLock { $0 }
-        status.lastBackupTime = configuration.sharesStore ? nil : try await directory.lastBackup()
-        status.directory = configuration.backupDirectory ?? ""
-        do {
-            status.backups = try await list()
-        } catch let error as StatusError {
-            status.problem = error.message
-        } catch let error as EffectError {
-            status.problem = "cannot read \(status.directory): \(error)"
-        }
+        let record = try await BackupRecord.read(from: store)
+        // A bucket is listed in the background, so that no page waits for one that is unreachable.
+        if record.policy.bucket == nil { await list(record.policy) }
+        status.lastBackupTime = try await directory.lastBackup()
+        status.destination = record.policy.bucket ?? configuration.backupDirectory ?? ""
+        status.policy = record.policy
+        status.policy.credentials = nil
+        status.recoveryKeyID = try await directory.recoveryKey().id
+        status.isRecoveryKeySaved = record.isKeySaved || configuration.recoveryKey != nil
+        let found = listing.withLock { $0 }
+        let order = { (backup: BackupSummary) in (backup.time?.microseconds ?? 0, backup.name) }
+        status.backups = found.summaries.values.sorted { order($0) > order($1) }
+        status.problem = found.problem
         return status
+    }
+
+    /// Returns the recovery key's file, and records that somebody has it.
+    func handOverRecoveryKey() async throws -> String {
+        let key = try await directory.recoveryKey()
+        try await BackupRecord.change(in: store) { $0.isKeySaved = true }
+        return key.text
+    }
+
+    /// - Throws: `invalid` if the policy has a schedule or a bucket, and the hub cannot write to its destination.
+    func setPolicy(_ requested: HubBackupPolicy) async throws {
+        var policy = requested
+        let former = try await BackupRecord.read(from: store).policy
+        if policy.credentials == nil, policy.bucket == former.bucket { policy.credentials = former.credentials }
+        do {
+            if policy.interval != nil || policy.bucket != nil { try await storage(of: policy).requireWritable() }
+        } catch {
+            throw StatusError(.invalid, "\(error)")
+        }
+        try await BackupRecord.change(in: store) { record in
+            record.policy = policy
+            record.lastAttempt = nil
+            if policy.bucket != former.bucket { record.lastSuccess = nil }
+        }
+        await list(policy)
+        try await startIfDue()
     }
 
     /// Starts to create a backup, or to verify the one with this name.
     ///
     /// - Throws: `conflict` while another job runs, `notFound` if there is no such backup.
     func start(verifying name: String?) async throws {
+        let storage = try await storage(of: try await BackupRecord.read(from: store).policy)
         // Only a name from the list becomes part of a path.
-        let names = try await list().map(\.name)
-        if let name, !names.contains(name) {
-            throw StatusError(.notFound, "there is no backup \"\(name.prefix(100))\" in \(try root())")
+        if let name, try await !storage.list().contains(where: { $0.name == name }) {
+            throw StatusError(.notFound, "there is no backup \"\(name.prefix(100))\" in \(storage.root)")
         }
+        try enqueue(verifying: name)
+    }
+
+    /// Of the hubs of a store, the one that records the attempt makes the backup.
+    func startIfDue() async throws {
+        guard latest.withLock({ $0?.isRunning != true }) else { return }
+        let now = directory.time.now
+        let isClaimed = try await BackupRecord.change(in: store) { if $0.isDue(at: now) { $0.lastAttempt = now } }
+        if isClaimed { try enqueue(verifying: nil) }
+    }
+
+    private func enqueue(verifying name: String?) throws {
         var job = BackupJob()
         let now = directory.time.now
-        job.backup = name ?? HubBackup.name(at: now)
+        job.backup = name ?? BackupName.at(now)
         job.isVerification = name != nil
         job.startTime = now
         try latest.withLock { [job] latest in
@@ -81,50 +117,95 @@ final class BackupService: Sendable {
         started.continuation.yield(job)
     }
 
-    private func root() throws -> String {
-        guard !configuration.sharesStore else {
-            throw StatusError(.conflict, "this hub's store is etcd; back it up with etcd's tools")
+    private func followSchedule() async throws {
+        try await runPeriodically(
+            to: "schedule backups", every: Self.checkInterval, time: directory.time, logger: logger
+        ) {
+            try await startIfDue()
+            let record = try await BackupRecord.read(from: store)
+            await list(record.policy)
+            // Another hub may have made the backup. If the file cannot be written, this hub's alert fires.
+            guard let time = record.lastSuccess, (try? await directory.lastBackup()).map({ $0 < time }) ?? true else {
+                return
+            }
+            try? await directory.recordBackup(at: time)
+        }
+    }
+
+    private func performJobs() async throws {
+        for await var job in started.stream {
+            do {
+                let report = try await perform(job)
+                job.backup = String(report.location.split(separator: "/").last ?? "")
+                job.warning = report.warning
+            } catch {
+                try Task.checkCancellation()
+                job.failure = "\(error)"
+            }
+            job.endTime = directory.time.now
+            let isGood = job.failure == nil && job.warning == nil
+            logger.log(level: isGood ? .info : .warning, "backup job ended", metadata: ["result": "\(job.summary)"])
+            latest.withLock { [job] in $0 = job }
+        }
+        throw CancellationError()
+    }
+
+    private func perform(_ job: BackupJob) async throws -> BackupReport {
+        let policy = try await BackupRecord.read(from: store).policy
+        let (storage, files, time, random) = (
+            try await storage(of: policy), directory.files, directory.time, directory.random
+        )
+        let progress: @Sendable (String) -> Void = { [self] step in latest.withLock { $0?.progress = step } }
+        if job.isVerification {
+            let restore = HubRestore(
+                key: try await directory.recoveryKey(), files: files, time: time, random: random, report: progress)
+            return try await directory.withBackupScratch {
+                try await restore.verify(job.backup, in: storage, below: $0)
+            }
+        }
+        var backup = HubBackup(of: configuration, files: files, time: time, random: random, report: progress)
+        backup.excludesRegistry = policy.excludesRegistry
+        let report = try await backup.create(.rotated(keeping: policy.keep), in: storage)
+        try await BackupRecord.change(in: store) {
+            if $0.policy.bucket == policy.bucket { $0.lastSuccess = report.manifest.time }
+        }
+        await list(policy)
+        return report
+    }
+
+    private func storage(of policy: HubBackupPolicy) async throws -> BackupStorage {
+        if let bucket = try policy.bucketConfiguration() {
+            return try await BackupStorage(bucket, files: directory.files, time: directory.time)
         }
         guard let path = configuration.backupDirectory else {
-            throw StatusError(.conflict, "the hub has no backup directory; start it with --backup-dir")
+            throw StatusError(
+                .conflict,
+                "the hub has no place for backups: add a bucket to its backup policy, or start it with --backup-dir")
         }
-        return path
+        return BackupStorage(directory: path, files: directory.files)
     }
 
-    private var backup: HubBackup {
-        HubBackup(files: directory.files) { [self] step in latest.withLock { $0?.progress = step } }
-    }
-
-    private func perform(_ job: BackupJob) async throws {
-        let path = "\(try root())/\(job.backup)"
-        if job.isVerification {
-            _ = try await backup.verify(path)
-        } else {
-            _ = try await backup.create(
-                of: directory.path, to: path, withRegistry: true, version: configuration.version,
-                at: job.startTime ?? directory.time.now)
+    private func list(_ policy: HubBackupPolicy) async {
+        let known = listing.withLock { $0.summaries }
+        var found = Listing()
+        do {
+            let (storage, key) = (try await storage(of: policy), try await directory.recoveryKey())
+            for file in try await storage.list().suffix(Self.listLimit) {
+                found.summaries[file] = known[file]
+                guard known[file] == nil else { continue }
+                // A damaged backup, or another hub's, is listed without details. Its verification tells why.
+                let manifest = try? await BackupReader(file.name, in: storage, key: key).manifest
+                found.summaries[file] = BackupSummary(with: {
+                    $0.name = file.name
+                    $0.time = manifest?.time
+                    $0.version = manifest?.corbel ?? "unknown"
+                    $0.objects = manifest?.objects ?? 0
+                    $0.size = file.size
+                })
+            }
+        } catch {
+            found.problem = "\(error)"
         }
-    }
-
-    private func list() async throws -> [BackupSummary] {
-        let (root, known) = (try root(), summaries.withLock { $0 })
-        var found: [[FileEntry]: BackupSummary] = [:]
-        for entry in try await directory.files.list(root).filter({ $0.kind == .directory }).suffix(Self.listLimit) {
-            let path = "\(root)/\(entry.name)"
-            // Directories that are not complete backups, or are another user's such as `lost+found`, are left out.
-            guard let file = try? await directory.files.entry(at: "\(path)/\(BackupManifest.name)") else { continue }
-            found[[entry, file]] = known[[entry, file]]
-            guard found[[entry, file]] == nil, let manifest = try? await backup.manifest(of: path) else { continue }
-            found[[entry, file]] = BackupSummary(with: {
-                $0.name = entry.name
-                $0.time = manifest.time
-                $0.version = manifest.corbel
-                $0.objects = manifest.objects
-                $0.size = manifest.bytes
-            })
-        }
-        summaries.withLock { [found] in $0 = found }
-        let order = { (backup: BackupSummary) in (backup.time?.microseconds ?? 0, backup.name) }
-        return found.values.sorted { order($0) > order($1) }
+        if !Task.isCancelled { listing.withLock { [found] in $0 = found } }
     }
 }

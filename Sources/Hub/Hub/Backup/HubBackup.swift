@@ -1,173 +1,156 @@
-public import CorbelAPI
+import ContentStore
+import CorbelAPI
+import Digests
 public import Effects
+import EffectsLinux
+import PKI
 import ResourceStore
-import Revisions
 
-/// Backs up the data directory of a hub while it serves: the store, the CA with its keys, and the registry.
-/// The audit log is left out, and the administrator's kubeconfig is written again at every start.
+/// Backs up a hub while it serves: its store, its keys and its registry, in one file that its recovery key opens. The
+/// audit log is left out, and the administrator's kubeconfig is written again at every start.
 public struct HubBackup: Sendable {
-    let files: any FileStore
-    private let store = StoreArchive()
-    /// Takes the place of the store in the data directory, for a hub over etcd.
-    public var sharedStore: SharedStoreExport?
-    let report: @Sendable (String) -> Void
-
-    /// - Parameter report: A closure that receives a human-readable message for every step.
-    public init(files: any FileStore, report: @escaping @Sendable (String) -> Void) {
-        self.files = files
-        self.report = report
+    /// What a new backup is called.
+    public enum Naming: Sendable {
+        case fixed(String)
+        /// After its time. The hub's oldest backups with such names are then removed, so that this many remain.
+        case rotated(keeping: Int)
     }
 
-    /// Creates a backup in a new or empty directory, and verifies it. Only its owner can read it, because it contains
-    /// the hub's keys.
+    /// Whether the registry is left out.
+    public var excludesRegistry = false
+
+    private let hub: HubConfiguration
+    private let directory: DataDirectory
+    private let report: @Sendable (String) -> Void
+    private var files: any FileStore { directory.files }
+
+    /// - Parameter report: A closure that receives a human-readable message for every step.
+    public init(
+        of hub: HubConfiguration, files: any FileStore, time: any TimeSource, random: any RandomSource,
+        report: @escaping @Sendable (String) -> Void
+    ) {
+        self.hub = hub
+        self.report = report
+        directory = DataDirectory(
+            path: hub.dataDirectory, files: files, random: random, time: time, givenRecoveryKey: hub.recoveryKey)
+    }
+
+    /// Creates a backup. It gets its name only after it has been read back, and its store has been restored.
     ///
-    /// - Throws: `notFound` if no hub has served from the data directory, `conflict` if the target is not empty.
-    ///   After an error, a new directory is removed again.
-    public func create(
-        of dataDirectory: String, to target: String, withRegistry: Bool, version: String, at now: Timestamp
-    ) async throws -> BackupManifest {
-        let hasOwnStore = try await files.exists("\(dataDirectory)/\(BackupManifest.store)")
-        guard hasOwnStore || sharedStore != nil else {
-            throw StatusError(.notFound, "\(dataDirectory) contains no store: no hub has served from it")
+    /// - Throws: `notFound` if no hub has served from the data directory, `conflict` if the name is taken.
+    public func create(_ naming: Naming, in storage: BackupStorage) async throws -> BackupReport {
+        guard try await files.exists(hub.sharesStore ? directory.path + "/pki/ca.pem" : directory.storePath) else {
+            throw StatusError(
+                .notFound, "\(directory.path) contains no store: no hub has served from it, or it needs --store")
         }
-        let isNew = try await !files.exists(target)
-        if !isNew, try await !files.list(target).isEmpty {
-            throw StatusError(.conflict, "\(target) is not empty: specify a new directory for the backup")
-        }
-        do {
-            try await write(target, of: dataDirectory, withRegistry: withRegistry, version: version, at: now)
-            let manifest = try await verify(target)
-            await record(now, in: dataDirectory)
-            return manifest
-        } catch {
-            // The files may have filled a disk that the hub needs too. A cleanup error must not hide `error`.
-            if isNew { try? await files.remove(target) }
-            throw error
+        if case .fixed(let name) = naming { try await storage.requireUnused(name) }
+        let (key, now) = (try await directory.recoveryKey(), directory.time.now)
+        // Each data directory has its own certificate, and so replaces only the upload that its last crash has left.
+        let upload = ".corbel-\((try await directory.digest(of: "pki/server.pem") ?? "").prefix(12)).part"
+        return try await directory.withBackupScratch { scratch in
+            do {
+                var found = try await write(upload, to: storage, key: key, at: now, scratch: scratch)
+                var name = BackupName.at(now, isPartial: excludesRegistry || found.damagedCount > 0)
+                if case .fixed(let given) = naming { name = given }
+                try await storage.commit(upload, as: name)
+                found.location = storage.root + name
+                await record(now)
+                if case .rotated(let count) = naming {
+                    try await rotate(storage, after: name, of: found.manifest.hub, keeping: count, key: key)
+                }
+                return found
+            } catch {
+                // A cleanup error must not hide `error`.
+                try? await storage.removeUpload(upload)
+                throw error
+            }
         }
     }
 
     private func write(
-        _ target: String, of dataDirectory: String, withRegistry: Bool, version: String, at now: Timestamp
-    ) async throws {
-        try await files.makeDirectory(target, mode: 0o700)
-        let (file, archived) = try await copyStore(of: dataDirectory, to: target)
-        var copied = [file]
-        copied += try await copy("pki", of: dataDirectory, to: target)
-        if withRegistry {
-            // Whatever is referred to is listed later than what refers to it: the store, tags, manifests, blobs.
-            let isTag = { (path: String) in path.contains("/_tags/") }
-            copied += try await copy("registry/repositories", of: dataDirectory, to: target, where: isTag)
-            copied += try await copy("registry/repositories", of: dataDirectory, to: target, where: { !isTag($0) })
-            copied += try await copy("registry/blobs", of: dataDirectory, to: target)
-        }
-        copied.append(
-            try await FileCopier(files: files).copy("\(dataDirectory)/VERSION", to: "\(target)/VERSION", as: "VERSION"))
-        let manifest = BackupManifest(corbel: version, time: now, store: archived, files: copied)
-        try await files.writeDurably(
-            "\(target)/\(BackupManifest.name)", manifest.json.encoded + [UInt8(ascii: "\n")], mode: 0o600)
+        _ upload: String, to storage: BackupStorage, key: RecoveryKey, at now: Timestamp, scratch: String
+    ) async throws -> BackupReport {
+        let archived = try await copyStore(to: scratch)
+        var manifest = BackupManifest()
+        manifest.version = BackupManifest.currentVersion
+        manifest.corbel = hub.version
+        manifest.time = now
+        manifest.revision = archived.revision.rawValue
+        manifest.objects = archived.objects
+        manifest.hub = try await directory.digest(of: "pki/ca.pem") ?? ""
+        manifest.host = hub.ownHost
+        manifest.excludesRegistry = excludesRegistry
+        try await files.writeDurably("\(scratch)/\(BackupManifest.name)", manifest.json.encoded, mode: 0o600)
+        report("writing \(archived.objects) objects\(excludesRegistry ? "" : " and the registry") to \(storage.root)")
+        let content = try BackupWriter.stream(of: try await parts(scratch: scratch), key: key)
+        let stored = try await storage.upload(content, as: upload)
+        try await files.remove(scratch)
+        report("reading the backup back")
+        let restore = HubRestore(key: key, files: files, time: directory.time, random: directory.random) { _ in }
+        let reader = try await BackupReader(stored, at: "the new backup", key: key)
+        return try await restore.unpack(reader, into: scratch, purpose: .storeCheck)
     }
 
-    /// Records the time of the backup for the hub's metrics. The file is world-readable, because the hub may run as a
-    /// different user.
-    private func record(_ time: Timestamp, in dataDirectory: String) async {
-        let path = "\(dataDirectory)/\(DataDirectory.lastBackupName)"
+    private func parts(scratch: String) async throws -> [BackupWriter.Part] {
+        var parts: [BackupWriter.Part] = []
+        for (name, root) in [
+            (BackupManifest.name, scratch), (BackupManifest.store, scratch), ("VERSION", directory.path),
+        ] {
+            parts.append(
+                .file(name, size: try await files.entry(at: "\(root)/\(name)")?.size ?? 0, in: root, files: files))
+        }
+        parts.append(.tree("pki", in: directory.path, files: files) { $0 != RecoveryKey.path })
+        guard !excludesRegistry else { return parts }
+        let bucket = try await hub.bucket?.open(files: files, time: directory.time)
+        func registry(_ name: String, where isIncluded: @escaping @Sendable (String) -> Bool) -> BackupWriter.Part {
+            if let bucket { return .tree(name, in: bucket, where: isIncluded) }
+            return .tree("registry/" + name, in: directory.path, files: files, where: isIncluded)
+        }
+        // Whatever is referred to is listed later than what refers to it: the store, tags, manifests, blobs.
+        parts.append(registry("repositories") { $0.contains("/_tags/") })
+        parts.append(registry("repositories") { !$0.contains("/_tags/") })
+        return parts + [registry("blobs") { _ in true }]
+    }
+
+    private func copyStore(to scratch: String) async throws -> ArchivedStore {
+        let (path, export) = ("\(scratch)/\(BackupManifest.store)", scratch + "/export")
+        if let etcd = hub.etcd {
+            try await SharedStoreExport(etcd: etcd, time: directory.time).write(
+                to: export, for: directory.path, files: files)
+        }
+        let source = hub.sharesStore ? export : directory.path
+        let size = try await files.entry(at: "\(source)/\(BackupManifest.store)")?.size ?? 0
+        // The restore that checks the backup has two copies.
+        try await files.requireRoom(for: 2 * Int64(size), in: scratch)
+        try await StoreArchive().copyStore(of: source, to: path)
+        return try await StoreArchive().check(path)
+    }
+
+    private func record(_ time: Timestamp) async {
         do {
-            try await files.writeDurably(path, Array("\(time.rfc3339)\n".utf8), mode: 0o644)
+            try await directory.recordBackup(at: time)
         } catch {
-            report(
-                "the backup is complete, but \(path) cannot be written, so the hub's metrics do not show the "
-                    + "backup: \(error)")
+            report("the backup is complete, but the hub's metrics cannot show it: \(error)")
         }
     }
 
-    private func copyStore(
-        of dataDirectory: String, to target: String
-    ) async throws -> (BackupManifest.File, ArchivedStore) {
-        let path = "\(target)/\(BackupManifest.store)"
-        // Writing to an existing file does not change its mode.
-        try await files.writeDurably(path, [], mode: 0o600)
-        if let sharedStore {
-            let scratch = target + "/export"
-            try await sharedStore.write(to: scratch, for: dataDirectory, files: files)
-            try await store.copyStore(of: scratch, to: path)
-            try await files.remove(scratch)
-        } else {
-            try await store.copyStore(of: dataDirectory, to: path)
-        }
-        try await files.synchronize(path)
-        let file = try await FileCopier(files: files).describe(path, as: BackupManifest.store)
-        let archived = try await store.check(path)
-        report("the store: \(archived.objects) objects, \(ByteCount.text(file.bytes))")
-        return (file, archived)
-    }
-
-    private func copy(
-        _ directory: String, of dataDirectory: String, to target: String,
-        where isIncluded: (String) -> Bool = { _ in true }
-    ) async throws -> [BackupManifest.File] {
-        guard try await files.exists("\(dataDirectory)/\(directory)") else { return [] }
-        var copied: [BackupManifest.File] = []
-        for path in try await paths(below: directory, of: dataDirectory) where isIncluded(path) {
-            let (source, copy) = ("\(dataDirectory)/\(path)", "\(target)/\(path)")
+    /// Renamed and unreadable backups are neither counted nor removed, nor are those of other hubs.
+    private func rotate(
+        _ storage: BackupStorage, after latest: String, of hub: String, keeping count: Int, key: RecoveryKey
+    ) async throws {
+        var others: [String] = []
+        for name in try await storage.names() where name.hasPrefix(BackupName.prefix) && name != latest {
             do {
-                copied.append(try await FileCopier(files: files).copy(source, to: copy, as: path))
-            } catch let error as EffectError where error.code == .notFound {
-                // It was deleted or collected meanwhile.
-                try await files.remove(copy)
+                let found = try await BackupReader(name, in: storage, key: key).manifest
+                guard let time = found.time, found.hub == hub else { continue }
+                if [BackupName.at(time), BackupName.at(time, isPartial: true)].contains(name) { others.append(name) }
+            } catch {
+                report("skipped \(error)")
             }
         }
-        report("\(directory): \(copied.count) files, \(ByteCount.text(copied.reduce(0) { $0 + $1.bytes }))")
-        return copied
-    }
-
-    private func paths(below directory: String, of dataDirectory: String) async throws -> [String] {
-        var found: [String] = []
-        // Dot files are still being written.
-        for entry in try await files.list("\(dataDirectory)/\(directory)") where !entry.name.hasPrefix(".") {
-            let path = "\(directory)/\(entry.name)"
-            if entry.kind == .directory { found += try await paths(below: path, of: dataDirectory) }
-            if entry.kind == .file { found.append(path) }
-        }
-        return found
-    }
-
-    /// Verifies the digests of a backup's files, and the integrity of its store.
-    ///
-    /// - Throws: `notFound` or `invalid`, naming the file and what is wrong with it.
-    public func verify(_ backup: String) async throws -> BackupManifest {
-        let manifest = try await manifest(of: backup)
-        for file in manifest.files {
-            guard try await files.exists("\(backup)/\(file.path)") else {
-                throw StatusError(.invalid, "\(backup)/\(file.path) is missing: the backup is damaged")
-            }
-            let found = try await FileCopier(files: files).describe("\(backup)/\(file.path)", as: file.path)
-            guard found == file else {
-                throw StatusError(
-                    .invalid,
-                    "\(backup)/\(file.path) is not what was backed up: \(found.bytes) bytes with SHA-256 "
-                        + "\(found.sha256) instead of \(file.bytes) bytes with SHA-256 \(file.sha256)")
-            }
-        }
-        let found = try await store.check("\(backup)/\(BackupManifest.store)")
-        guard found.revision.rawValue == manifest.revision, found.objects == manifest.objects else {
-            throw StatusError(
-                .invalid,
-                "\(backup)/\(BackupManifest.store) does not contain the state that \(BackupManifest.name) describes")
-        }
-        return manifest
-    }
-
-    func manifest(of backup: String) async throws -> BackupManifest {
-        let path = "\(backup)/\(BackupManifest.name)"
-        guard try await files.exists(path) else {
-            throw StatusError(.notFound, "\(path) is missing: \(backup) is not a backup, or an incomplete one")
-        }
-        do {
-            return try BackupManifest(json: JSONValue(parsing: try await files.read(path, limit: 64 << 20)))
-        } catch let error as StatusError {
-            throw StatusError(.invalid, "\(path): \(error.message)")
-        } catch let error as JSONError {
-            throw StatusError(.invalid, "\(path) is not a JSON document: \(error)")
+        for name in BackupName.surplus(of: others, after: latest, keeping: count) {
+            try await storage.remove(name)
+            report("removed \(storage.root)\(name)")
         }
     }
 }
@@ -181,5 +164,45 @@ extension DataDirectory {
         guard try await files.exists(file) else { return nil }
         let text = String(decoding: try await files.read(file, limit: 64), as: UTF8.self)
         return Timestamp(rfc3339: text.filter { !$0.isWhitespace })
+    }
+
+    /// Records a backup for the hub's metrics. Everybody may read the file, because the hub may run as another user.
+    func recordBackup(at time: Timestamp) async throws {
+        try await files.writeDurably("\(path)/\(Self.lastBackupName)", Array("\(time.rfc3339)\n".utf8), mode: 0o644)
+    }
+
+    /// Returns the SHA-256 digest of a small file; `nil` if it is missing.
+    func digest(of name: String) async throws -> String? {
+        guard try await files.exists("\(path)/\(name)") else { return nil }
+        return SHA256Digest.hexadecimal(of: try await files.read("\(path)/\(name)", limit: 64 << 10))
+    }
+
+    /// Lends an empty directory to one process at a time. It is here because it gets what must not reach the backups'
+    /// disk unencrypted.
+    func withBackupScratch(_ body: @Sendable (String) async throws -> BackupReport) async throws -> BackupReport {
+        let root = path + "/backup-scratch"
+        try await files.makeDirectory(root, mode: 0o700)
+        return try await FileLock(directory: root).hold {
+            try await files.removing(root) {
+                try await files.remove(root + "/files")
+                try await files.makeDirectory(root + "/files", mode: 0o700)
+                return try await body(root + "/files")
+            }
+        }
+    }
+}
+
+extension FileStore {
+    /// Removes a directory once `body` has returned or thrown.
+    func removing(_ path: String, after body: () async throws -> BackupReport) async throws -> BackupReport {
+        do {
+            let report = try await body()
+            try await remove(path)
+            return report
+        } catch {
+            // A cleanup error must not hide `error`.
+            try? await remove(path)
+            throw error
+        }
     }
 }

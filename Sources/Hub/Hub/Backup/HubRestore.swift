@@ -1,10 +1,7 @@
-import ControlLoop
-import ControllerRuntime
 public import CorbelAPI
 public import Effects
 import EffectsLinux
-import HubSync
-import ResourceClient
+public import PKI
 import ResourceStore
 
 /// Restores a backup into a data directory that has no store.
@@ -19,63 +16,97 @@ public struct HubRestore: Sendable {
     static let staging = "restoring"
     static let finished = BackupManifest.store + ".restored"
 
-    /// The cluster that a local hub has run on. The restore leaves it out, with its hosts, since new ones replace them.
-    public var formerCluster: String?
+    enum Purpose {
+        case serving
+        /// Nothing has to survive a power cut.
+        case verification
+        /// Neither are the registry's files written, which would take as much room as the backup.
+        case storeCheck
+    }
 
+    /// Whether to leave out the cluster that a local hub has run on, with its hosts, since new ones replace them.
+    public var discardsOwnCluster = false
+    /// EdgeHosts that were revoked after the backup, and have to be revoked from the first start on.
+    public var revokedHosts: [ObjectKey] = []
+
+    private let key: RecoveryKey
     private let files: any FileStore
     private let store = StoreArchive()
     private let time: any TimeSource
     private let random: any RandomSource
-    private let version: String
     private let report: @Sendable (String) -> Void
 
+    /// - Parameter report: A closure that receives a human-readable message for every step.
     public init(
-        files: any FileStore, time: any TimeSource, random: any RandomSource, version: String,
+        key: RecoveryKey, files: any FileStore, time: any TimeSource, random: any RandomSource,
         report: @escaping @Sendable (String) -> Void
     ) {
+        self.key = key
         self.files = files
         self.time = time
         self.random = random
-        self.version = version
         self.report = report
     }
 
     /// Restores a backup.
     ///
-    /// - Parameters:
-    ///   - dataDirectory: The directory to restore into. It is created if it is missing, and locked meanwhile.
-    ///   - hosts: EdgeHosts that were revoked after the backup, and have to be revoked from the first start on.
-    /// - Returns: The manifest of the backup.
-    /// - Throws: `conflict` if the directory has a store, or the CA of another hub; the errors of `verify`
-    ///   for a damaged backup. Nothing has been written then. `notFound` if the backup lacks one of the hosts.
+    /// - Parameter dataDirectory: The directory to restore into. It is created if it is missing, and locked meanwhile.
+    /// - Throws: `conflict` if the directory has a store, or the keys of another hub; `invalid` for a damaged backup or
+    ///   a wrong key. Nothing has been written then. `notFound` if the backup lacks one of ``revokedHosts``.
     public func restore(
-        from backup: String, to dataDirectory: String, revoking hosts: [ObjectKey] = []
-    ) async throws -> BackupManifest {
+        _ name: String, in storage: BackupStorage, to dataDirectory: String
+    ) async throws -> BackupReport {
         try await files.makeDirectory(dataDirectory, mode: 0o700)
         return try await FileLock(directory: dataDirectory).hold {
-            try await restoreLocked(from: backup, to: dataDirectory, revoking: hosts)
+            try await requireNoStore(in: dataDirectory)
+            var reader = try await BackupReader(name, in: storage, key: key)
+            try await requireSameHub(as: reader.manifest, in: dataDirectory)
+            let found = try await reader.unpack(to: files) { _ in nil }
+            report("the backup is complete; restoring \(found.files) files")
+            return try await unpack(BackupReader(name, in: storage, key: key), into: dataDirectory, purpose: .serving)
         }
     }
 
-    private func restoreLocked(
-        from backup: String, to dataDirectory: String, revoking hosts: [ObjectKey]
-    ) async throws -> BackupManifest {
-        try await requireNoStore(in: dataDirectory)
-        let manifest = try await HubBackup(files: files, report: report).verify(backup)
-        report("the backup of \(manifest.time.rfc3339) is intact: \(manifest.objects) objects")
-        try await requireSameCA(as: backup, in: dataDirectory)
-        let staging = "\(dataDirectory)/\(Self.staging)"
+    /// Restores a backup into a new directory in `parent`, and removes that again.
+    ///
+    /// - Throws: What a restore would; `conflict` if `parent` has no room for the backup.
+    public func verify(_ name: String, in storage: BackupStorage, below parent: String) async throws -> BackupReport {
+        let scratch = "\(parent)/corbel-verify-\(random.uuid())"
+        let reader = try await BackupReader(name, in: storage, key: key)
+        try await files.requireRoom(for: try await storage.size(of: name) ?? 0, in: parent)
+        report("restoring into \(scratch)")
+        return try await files.removing(scratch) {
+            try await files.makeDirectory(scratch, mode: 0o700)
+            return try await unpack(reader, into: scratch, purpose: .verification)
+        }
+    }
+
+    func unpack(_ reader: BackupReader, into path: String, purpose: Purpose) async throws -> BackupReport {
+        let staging = "\(path)/\(Self.staging)"
         try await files.remove(staging)
         try await files.makeDirectory(staging, mode: 0o700)
-        let copier = FileCopier(files: files)
-        let staged = "\(staging)/\(BackupManifest.store)"
-        _ = try await copier.copy("\(backup)/\(BackupManifest.store)", to: staged, as: BackupManifest.store)
-        try await store.resetHistory(storeOf: staging) { try await prepare($0, manifest.time, revoking: hosts) }
-        for file in manifest.files where file.path != BackupManifest.store {
-            _ = try await copier.copy("\(backup)/\(file.path)", to: "\(dataDirectory)/\(file.path)", as: file.path)
+        var reader = reader
+        var found = try await reader.unpack(to: files) { name in
+            if name == BackupManifest.store { return "\(staging)/\(name)" }
+            return purpose == .storeCheck && name.hasPrefix("registry/") ? nil : "\(path)/\(name)"
         }
-        try await finish(dataDirectory)
-        return manifest
+        let archived = try await store.check("\(staging)/\(BackupManifest.store)")
+        guard archived.revision.rawValue == found.manifest.revision, archived.objects == found.manifest.objects else {
+            throw StatusError(.invalid, "\(found.location): its store is not the one that its manifest describes")
+        }
+        // A hub takes these steps when it starts.
+        try await directory(path).prepare()
+        _ = try await ServingKeys(in: directory(path))
+        try await store.resetHistory(storeOf: staging) { try await prepare(EncryptedStore($0, key: key), &found) }
+        if purpose == .serving {
+            try await directory(path).save(key)
+            // Flushing a million files one by one would take hours.
+            let flush = try await SubprocessRunner().run(
+                Command("sync", ["--file-system", path], timeout: .seconds(14_400)))
+            guard flush.isSuccess else { throw EffectError(.ioError, "cannot flush \(path): \(flush.failureReason)") }
+        }
+        try await finish(path)
+        return found
     }
 
     private func finish(_ dataDirectory: String) async throws {
@@ -100,77 +131,30 @@ public struct HubRestore: Sendable {
         try await files.remove("\(dataDirectory)/\(BackupManifest.store)-shm")
     }
 
-    private func requireSameCA(as backup: String, in dataDirectory: String) async throws {
-        let path = "\(dataDirectory)/pki/ca.pem"
-        guard try await files.exists(path), try await files.exists("\(backup)/pki/ca.pem") else { return }
-        let (present, backedUp) = (
-            try await files.read(path, limit: 64 << 10), try await files.read("\(backup)/pki/ca.pem", limit: 64 << 10)
-        )
-        guard present == backedUp else {
-            throw StatusError(
-                .conflict,
-                "\(path) belongs to another hub: restore into a new directory, or move \(dataDirectory)/pki out "
-                    + "of it first")
-        }
+    private func requireSameHub(as manifest: BackupManifest, in path: String) async throws {
+        let ca = try await directory(path).digest(of: "pki/ca.pem") ?? manifest.hub
+        let present = try await directory(path).findRecoveryKey() ?? key
+        guard ca != manifest.hub || present.id != key.id else { return }
+        throw StatusError(
+            .conflict, "\(path)/pki belongs to another hub: restore into a new directory, or move it out first")
     }
 
-    /// Revokes `hosts`, and marks the objects of which sites may have newer versions, before any controller runs.
-    private func prepare(_ store: any ResourceStore, _ time: Timestamp, revoking hosts: [ObjectKey]) async throws {
-        let client = HubServer.client(of: store, time: self.time, random: random, version: version)
-        for key in hosts { try await revoke(key, through: client) }
-        if let formerCluster { try await discard(formerCluster, through: client) }
-        let writer = MutationWriter(client: client, manager: "corbel-restore")
-        let backup = try await Self.snapshot(of: client)
-        for mutation in RestoredStore.mutations(in: backup, backedUpAt: time) { try await writer.write(mutation) }
-        let marked = try await Self.snapshot(of: client)
-        for mutation in RestoredStore.statuses(in: marked, now: self.time.now) { try await writer.write(mutation) }
-        report("clusters waiting for a report from their site: \(marked.list(EdgeCluster.self).count)")
+    /// Revokes hosts, and marks the objects of which sites may have newer versions, before any controller runs.
+    private func prepare(_ store: EncryptedStore, _ found: inout BackupReport) async throws {
+        var objects = try await RestoredObjects(in: store) { found.addDamaged($0.text) }
+        for host in revokedHosts {
+            try await objects.revoke(host)
+            report("\(host.namespace)/\(host.name) is revoked")
+        }
+        if discardsOwnCluster, let host = found.manifest.host {
+            found.formerCluster = try await objects.discardCluster(of: host)
+        }
+        let clusters = try await objects.mark(backedUpAt: found.manifest.time ?? time.now, now: time.now)
+        report("clusters that will wait for a report from their site: \(clusters)")
     }
 
-    private static func snapshot(of client: any ResourceClient) async throws -> Snapshot {
-        var snapshot = Snapshot()
-        for kind in [EdgeCluster.groupKind, ClusterUpdate.groupKind, HostMachine.groupKind, EdgeHost.groupKind] {
-            for object in try await client.list(kind, ListOptions()).items { snapshot.insert(object) }
-        }
-        return snapshot
-    }
-
-    /// Removes a cluster with its hosts and snapshots; the garbage collector removes what it owns. New ones may take
-    /// their names before any controller runs, since those wait until the lost hub's lease has expired.
-    private func discard(_ name: String, through client: any ResourceClient) async throws {
-        let project = HubPlacement.project
-        try await remove(client.list(EdgeCluster.self, namespace: project), through: client) { $0.name == name }
-        try await remove(client.list(EtcdSnapshot.self, namespace: project), through: client) { $0.clusterName == name }
-        for var host in try await client.list(EdgeHost.self, namespace: project) where host.consumerCluster == name {
-            if host.isRevoked {
-                host.consumerCluster = nil
-                _ = try await client.update(host, by: "corbel-restore")
-            } else {
-                try await client.delete(host.key)
-            }
-        }
-    }
-
-    private func remove<Kind: TypedResource>(
-        _ objects: [Kind], through client: any ResourceClient, where isIncluded: (Kind) -> Bool
-    ) async throws {
-        for var object in objects.filter(isIncluded) {
-            object.finalizers = []
-            _ = try await client.update(object, by: "corbel-restore")
-            if !object.isDeleting { try await client.delete(object.key) }
-        }
-    }
-
-    private func revoke(_ key: ObjectKey, through client: any ResourceClient) async throws {
-        guard var host = try await client.find(EdgeHost.self, namespace: key.namespace, name: key.name) else {
-            throw StatusError(
-                .notFound,
-                "the backup contains no EdgeHost \(key.namespace)/\(key.name) to revoke: correct the name, or omit "
-                    + "it if the host registered after the backup, since it will require approval")
-        }
-        host.isRevoked = true
-        _ = try await client.update(host, by: "corbel-restore")
-        report("\(key.namespace)/\(key.name) is revoked")
+    private func directory(_ path: String) -> DataDirectory {
+        DataDirectory(path: path, files: files, random: random, time: time)
     }
 }
 

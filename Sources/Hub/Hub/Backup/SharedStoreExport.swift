@@ -1,19 +1,14 @@
 import CorbelAPI
-public import Effects
+import Effects
 import Registry
 import ResourceStore
 import StoreEtcd
 import StoreSQLite
 
 /// Copies the objects in etcd to SQLite while hubs serve, so that every backup has one format.
-public struct SharedStoreExport: Sendable {
-    private let etcd: EtcdConfiguration
-    private let time: any TimeSource
-
-    public init(_ etcd: EtcdConfiguration, time: any TimeSource) {
-        self.etcd = etcd
-        self.time = time
-    }
+struct SharedStoreExport: Sendable {
+    let etcd: EtcdConfiguration
+    let time: any TimeSource
 
     /// Writes the objects of one revision to a store in a new directory.
     ///

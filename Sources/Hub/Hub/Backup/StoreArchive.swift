@@ -19,7 +19,7 @@ struct StoreArchive: Sendable {
     /// Advances the store in `directory` past every revision that a client may have seen, without changing any object.
     /// Then passes the store to `body`, and closes it.
     func resetHistory(
-        storeOf directory: String, _ body: @Sendable (any ResourceStore) async throws -> Void
+        storeOf directory: String, _ body: (any ResourceStore) async throws -> Void
     ) async throws {
         _ = try SQLiteArchive.resetHistory(storeIn: directory)
         let store = try SQLiteStore(directory: directory)

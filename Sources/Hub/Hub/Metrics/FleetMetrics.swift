@@ -50,11 +50,10 @@ final class FleetMetrics: Sendable {
         if let expiry = customCertificateExpiry {
             hubSamples.append(MetricSample(.certificates, ["", "", "custom"], expiry))
         }
-        if hasOwnStore {
-            // An unreadable file counts as no backup, which fires the alert.
-            let last = try? await directory.lastBackup()
-            hubSamples.append(MetricSample(.backup, [], last ?? Timestamp(seconds: 0)))
-        }
+        // An unreadable file counts as no backup, which fires the alert.
+        let last = try? await directory.lastBackup()
+        // A shared store may be backed up with etcd's tools instead.
+        if hasOwnStore || last != nil { hubSamples.append(MetricSample(.backup, [], last ?? Timestamp(seconds: 0))) }
         if let free = try? await directory.files.freeBytes(at: directory.path) {
             hubSamples.append(MetricSample(.freeSpace, [], Int(free)))
         }

@@ -2,12 +2,14 @@ import Effects
 import Networking
 public import Registry
 
-/// The S3-compatible bucket that holds the registry. All paths are absolute.
+/// The S3-compatible bucket that holds the registry, or backups. All paths are absolute.
 public struct BucketConfiguration: Sendable {
     let location: S3Location
     let credentialsFile: String?
     let caFile: String?
     let environment: [String: String]
+    /// What the two files would contain, for a bucket that is configured through the API.
+    var credentials: [UInt8] = [], caBundle: [UInt8] = []
 
     /// - Parameters:
     ///   - credentialsFile: A file with the variables of `AWSCredentials`; without it, they come from `environment`.
@@ -26,8 +28,9 @@ public struct BucketConfiguration: Sendable {
             return try await files.read(path, limit: 1 << 20)
         }
         let credentials = try AWSCredentials(
-            environment: environment, file: String(decoding: try await read(credentialsFile), as: UTF8.self))
-        let http = try TLSHTTPClient(ClientIdentity(caBundle: try await read(caFile)), usesHTTP2: false)
+            environment: environment,
+            file: String(decoding: try await read(credentialsFile) + self.credentials, as: UTF8.self))
+        let http = try TLSHTTPClient(ClientIdentity(caBundle: try await read(caFile) + caBundle), usesHTTP2: false)
         let storage = S3Storage(location, credentials: credentials, http: http, time: time)
         _ = try await storage.file("blobs")
         return storage

@@ -34,7 +34,8 @@ struct HubAPI: Sendable {
             Reflector(client: hub.client, time: environment.time, logger: logger), directory: directory,
             hasOwnStore: !environment.configuration.sharesStore)
         administration = AdministrationHandler(
-            environment.configuration, directory: directory, health: health, registry: hub.registry, client: hub.client,
+            environment.configuration, directory: directory, health: health, registry: hub.registry, store: hub.store,
+            client: hub.client,
             authorizer: hub.access.authorizer, logger: logger)
     }
 

@@ -1,4 +1,4 @@
-import CorbelAPI
+public import CorbelAPI
 import ResourceStore
 
 /// The format of objects in the store, and its limits, which ensure that every stored object can be read again.
@@ -139,4 +139,9 @@ extension StoreEntry {
         bytes += #"","#.utf8
         bytes += value[prefix.count...]
     }
+}
+
+extension Unstructured {
+    /// The object as a store has it, whatever its size. Only for changes to a store from which nothing serves.
+    public var storedBytes: [UInt8] { StoredObject.encode(self) }
 }

@@ -9,10 +9,13 @@ struct BackupCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "backup", abstract: "Back up a hub while it is serving, or verify a backup.",
         discussion: """
-              corbel backup --data-dir /var/lib/corbel --to /backup/2026-03-01
+              corbel backup --data-dir /var/lib/corbel --to /backup/hub.tar.age
               corbel backup --data-dir /var/lib/corbel --to /backup --keep 14
-              corbel backup verify /backup/2026-03-01
-              corbel restore --from /backup/2026-03-01 --data-dir /var/lib/corbel
+              corbel backup verify /backup/hub.tar.age --recovery-key corbel-recovery.key
+              corbel restore --from /backup/hub.tar.age --data-dir /var/lib/corbel \\
+                --recovery-key corbel-recovery.key
+
+            For backups that the hub makes by itself, see `corbel help system backup-policy`.
             """,
         subcommands: [Create.self, Verify.self], defaultSubcommand: Create.self)
 
@@ -20,17 +23,16 @@ struct BackupCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Back up a hub while it is serving.",
             discussion: """
-                The backup contains a consistent snapshot of the store, the CA, all keys, and the \
-                registry, unless that is in a bucket. backup.json is written last: without it, the backup is \
-                incomplete and cannot be restored. The audit log is not included; copy DIR/audit separately.
+                The backup is one file with a consistent snapshot of the store, the CA, all keys, and the registry. \
+                It is encrypted with the hub's recovery key, and gets its name only after it has been read back. The \
+                audit log is not included; copy DIR/audit separately.
 
-                Anyone who can read a backup can impersonate the hub, so only the files' owner has access.
+                With --keep, the file is named after the time, and this hub's oldest backups are then removed. \
+                Renamed backups are kept, and so is the newest one that has an undamaged store and registry.
 
-                With --keep, each backup gets a directory of its own, named after the time. Once the new backup has \
-                been verified, this hub's oldest backups are removed. Renamed backups are kept.
-
-                  corbel backup --data-dir /var/lib/corbel --to /backup/2026-03-01
-                  corbel backup --data-dir /var/lib/corbel --to /backup/new --without-registry
+                  corbel backup --data-dir /var/lib/corbel --to /backup/hub.tar.age
+                  corbel backup --data-dir /var/lib/corbel --keep 14 \\
+                    --to https://s3.example.com/backups/hub --bucket-credentials s3.env
                   corbel backup --data-dir /var/lib/corbel --to /backup --keep 14
                 """)
 
@@ -40,8 +42,9 @@ struct BackupCommand: ParsableCommand {
         @Option(
             name: .customLong("to"),
             help: ArgumentHelp(
-                "A new directory for the backup; with --keep, the directory of all backups.", valueName: "directory"),
-            completion: .directory)
+                "The path or the URL of a new file; with --keep, of the directory or bucket of all backups.",
+                valueName: "place"),
+            completion: .file())
         var target: String
 
         @Option(help: ArgumentHelp("How many backups to keep, including the new one.", valueName: "number"))
@@ -50,9 +53,16 @@ struct BackupCommand: ParsableCommand {
         @Option(help: "The hub's shared store, as for `serve`.", transform: { try EtcdAddress(argument: $0) })
         var store: EtcdAddress?
 
-        @OptionGroup var etcd: EtcdOptions
+        // The agent passes it; see docs/decisions/appliance.md.
+        @Option(name: .customLong("on-host"), help: .private)
+        var ownHost: String?
 
-        @Flag(name: .customLong("without-registry"), help: "Exclude DIR/registry, to copy it in another way.")
+        @OptionGroup var recoveryKey: RecoveryKeyOption
+        @OptionGroup var bucket: BackupBucketOptions
+        @OptionGroup var etcd: EtcdOptions
+        @OptionGroup var registry: BucketOptions
+
+        @Flag(name: .customLong("without-registry"), help: "Exclude the registry, to copy it in another way.")
         var excludesRegistry = false
 
         @Option(name: [.short, .long], help: "The output format.")
@@ -63,58 +73,87 @@ struct BackupCommand: ParsableCommand {
             guard store != nil || etcd.caFile == nil && etcd.certificate == nil else {
                 throw ValidationError("--store-ca and --store-cert: can only be used with --store")
             }
+            guard registry.url == nil || !excludesRegistry else {
+                throw ValidationError("--registry-bucket: cannot be used with --without-registry")
+            }
             if let keep, keep < 1 { throw ValidationError("--keep: must be at least 1, not \(keep)") }
         }
 
         func run(in context: CommandContext) async throws -> Int32 {
-            let (directory, now) = (context.absolute(target), context.time.now)
-            let path = keep == nil ? directory : "\(directory)/\(HubBackup.name(at: now))"
-            var backup = context.backup
-            backup.sharedStore = store.map {
-                SharedStoreExport(etcd.configuration(of: $0, in: context), time: context.time)
+            var hub = HubConfiguration(
+                dataDirectory: context.absolute(dataDirectory), host: "", port: 0, version: CorbelVersion.current)
+            hub.etcd = store.map { etcd.configuration(of: $0, in: context) }
+            hub.bucket = registry.configuration(in: context)
+            hub.ownHost = ownHost
+            hub.recoveryKey = try await recoveryKey.read(in: context)
+            var backup = HubBackup(of: hub, files: context.files, time: context.time, random: context.random) {
+                [progress = context.progress] in progress.event($0)
             }
-            let manifest = try await backup.create(
-                of: context.absolute(dataDirectory), to: path, withRegistry: !excludesRegistry,
-                version: CorbelVersion.current, at: now)
+            backup.excludesRegistry = excludesRegistry
+            let report: BackupReport
+            if let keep {
+                report = try await backup.create(.rotated(keeping: keep), in: bucket.storage(at: target, in: context))
+            } else {
+                let (name, storage) = try await bucket.file(at: target, in: context)
+                report = try await backup.create(.fixed(name), in: storage)
+            }
+            context.warn(of: report)
             context.terminal.writeResult(
-                output.render(manifest.json, text: "\(path) contains \(manifest.summary)\n"))
-            if let keep { try await context.backup.removeOldest(in: directory, after: manifest, keeping: keep) }
+                output.render(report.json, text: "\(report.location) contains \(report.summary)\n"))
             return 0
         }
     }
 
     struct Verify: TerminalCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Check that a backup is complete and undamaged.",
+            abstract: "Restore a backup into a scratch directory, and remove that again.",
             discussion: """
-                Reads every file, compares it with its digest, and checks the database. Nothing is changed.
+                Takes the steps of `corbel restore`: loads the hub's keys, decrypts and parses every object, and \
+                compares the registry's files with their digests. The exit code is 1 if the restore fails, or if \
+                anything is damaged. Without --recovery-key, it uses the key in /var/lib/corbel.
 
-                  corbel backup verify /backup/2026-03-01
+                  corbel backup verify /backup/hub.tar.age --recovery-key corbel-recovery.key
                 """)
 
-        @Argument(help: "The directory of the backup.", completion: .directory)
+        @Argument(help: "The path or the URL of the backup.", completion: .file())
         var backup: String
+
+        @OptionGroup var recoveryKey: RecoveryKeyOption
+        @OptionGroup var bucket: BackupBucketOptions
+
+        @Option(
+            name: .customLong("scratch-dir"),
+            help: ArgumentHelp(
+                "Where there is room for the unencrypted files. (default: $TMPDIR, or /var/tmp)", valueName: "directory"
+            ),
+            completion: .directory)
+        var scratchDirectory: String?
 
         @Option(name: [.short, .long], help: "The output format.")
         var output = OutputFormat.table
 
         func run(in context: CommandContext) async throws -> Int32 {
-            let manifest = try await context.backup.verify(context.absolute(backup))
+            let (name, storage) = try await bucket.backup(at: backup, in: context)
+            let restore = try await recoveryKey.restore(dataDirectory: "/var/lib/corbel", in: context)
+            let scratch = context.absolute(scratchDirectory ?? context.environment["TMPDIR"] ?? "/var/tmp")
+            let report = try await restore.verify(name, in: storage, below: scratch)
+            context.warn(of: report)
             context.terminal.writeResult(
-                output.render(manifest.json, text: "the backup is intact: \(manifest.summary)\n"))
-            return 0
+                output.render(report.json, text: "the backup can be restored: \(report.summary)\n"))
+            return report.warning == nil ? 0 : 1
         }
     }
 }
 
 extension CommandContext {
-    fileprivate var backup: HubBackup {
-        HubBackup(files: files) { [progress] in progress.event($0) }
+    func warn(of report: BackupReport) {
+        if let warning = report.warning { progress.event("warning: \(warning)") }
     }
 }
 
-extension BackupManifest {
+extension BackupReport {
     var summary: String {
-        "\(objects) objects as of \(time.rfc3339) in \(files.count) files, \(ByteCount.text(bytes))"
+        "\(manifest.objects) objects as of \(manifest.time?.rfc3339 ?? "") in \(files) files, \(ByteCount.text(bytes))"
+            + (manifest.excludesRegistry ? ", without the registry" : "")
     }
 }

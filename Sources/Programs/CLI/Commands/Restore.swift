@@ -11,8 +11,8 @@ struct Restore: TerminalCommand {
             The backup is verified first. If the restore is interrupted, run it again: no hub can serve from the \
             directory until a restore is complete.
 
-              corbel restore --from /backup/2026-03-01 --data-dir /var/lib/corbel \\
-                --revoke host-7
+              corbel restore --from /backup/hub.tar.age --data-dir /var/lib/corbel \\
+                --recovery-key corbel-recovery.key --revoke host-7
               corbel serve --data-dir /var/lib/corbel --listen 0.0.0.0:7443 \\
                 --tls-san hub.example.com
 
@@ -23,9 +23,12 @@ struct Restore: TerminalCommand {
             """)
 
     @Option(
-        name: .customLong("from"), help: ArgumentHelp("The directory of the backup.", valueName: "directory"),
-        completion: .directory)
+        name: .customLong("from"), help: ArgumentHelp("The path or the URL of the backup.", valueName: "backup"),
+        completion: .file())
     var backup: String
+
+    @OptionGroup var recoveryKey: RecoveryKeyOption
+    @OptionGroup var bucket: BackupBucketOptions
 
     @Option(
         name: .customLong("data-dir"), help: "The data directory that the hub will serve from.",
@@ -38,24 +41,23 @@ struct Restore: TerminalCommand {
     var revoked: [String] = []
 
     // The agent passes it; see docs/decisions/appliance.md.
-    @Option(name: .customLong("without-cluster"), help: .private)
-    var formerCluster: String?
+    @Flag(name: .customLong("without-own-cluster"), help: .private)
+    var discardsOwnCluster = false
 
     @Option(name: [.short, .long], help: "The output format.")
     var output = OutputFormat.table
 
     func run(in context: CommandContext) async throws -> Int32 {
         let target = context.absolute(dataDirectory)
-        var restore = HubRestore(
-            files: context.files, time: context.time, random: context.random,
-            version: CorbelVersion.current
-        ) { [progress = context.progress] in progress.event($0) }
-        restore.formerCluster = formerCluster
-        let manifest = try await restore.restore(
-            from: context.absolute(backup), to: target, revoking: revoked.map(Self.host))
-        let json: JSONValue = ["dataDirectory": .string(target), "backup": manifest.json]
+        let (name, storage) = try await bucket.backup(at: backup, in: context)
+        var restore = try await recoveryKey.restore(dataDirectory: target, in: context)
+        restore.discardsOwnCluster = discardsOwnCluster
+        restore.revokedHosts = revoked.map(Self.host)
+        let report = try await restore.restore(name, in: storage, to: target)
+        context.warn(of: report)
+        let json: JSONValue = ["dataDirectory": .string(target), "backup": report.json]
         let text = """
-            \(target) contains \(manifest.summary); start the hub with its usual options:
+            \(target) contains \(report.summary); start the hub with its usual options:
                 corbel serve --data-dir \(target)
 
             """

@@ -12,7 +12,7 @@ struct SystemCommand: ParsableCommand {
         discussion: """
               corbel system status
               corbel system backups --create
-            """, subcommands: [Status.self, Storage.self, Backups.self])
+            """, subcommands: [Status.self, Storage.self, Backups.self, Policy.self, Key.self])
 
     struct Status: TerminalCommand {
         static let configuration = CommandConfiguration(
@@ -54,13 +54,13 @@ struct SystemCommand: ParsableCommand {
 
     struct Backups: TerminalCommand {
         static let configuration = CommandConfiguration(
-            abstract: "List, create or verify the backups in the hub's --backup-dir.",
+            abstract: "List, create or verify the backups in the hub's bucket or --backup-dir.",
             discussion: """
                 The hub does the work, and continues if the command is interrupted.
 
                   corbel system backups
                   corbel system backups --create
-                  corbel system backups --verify corbel-2026-03-01T01-00-00Z
+                  corbel system backups --verify corbel-2026-03-01T01-00-00Z.tar.age
                 """)
 
         @OptionGroup var options: GlobalOptions
@@ -83,6 +83,7 @@ struct SystemCommand: ParsableCommand {
             let status = try await context.connected(options) { try await finish(with: $0.administration, context) }
             if let problem = status.problem { throw StatusError(.conflict, problem) }
             if let job = status.job { context.progress.event(job.summary) }
+            context.warn(ofUnsavedKeyIn: status)
             let rows = status.backups.map {
                 [$0.name, $0.time?.rfc3339 ?? "", $0.version, String($0.objects), ByteCount.text($0.size)]
             }
@@ -97,8 +98,8 @@ struct SystemCommand: ParsableCommand {
             var status = try await client.startBackupJob(verifying: verified)
             guard !waiting.doesNotWait else { return status }
             defer { context.progress.end() }
-            let (name, deadline) = (status.job?.backup, context.time.uptime + waiting.limit)
-            while let job = status.job, job.backup == name, job.isRunning {
+            let (start, deadline) = (status.job?.startTime, context.time.uptime + waiting.limit)
+            while let job = status.job, job.startTime == start, job.isRunning {
                 guard context.time.uptime < deadline else {
                     throw UserFacingError(
                         "timed out after \(DurationArgument(waiting.limit)): the hub is \(job.summary)",
@@ -108,7 +109,7 @@ struct SystemCommand: ParsableCommand {
                 try await context.time.sleep(for: .seconds(1))
                 status = try await client.backups()
             }
-            guard let job = status.job, job.backup == name else {
+            guard let job = status.job, job.startTime == start else {
                 throw StatusError(.conflict, "the hub has restarted or begun another job; list the backups")
             }
             guard job.failure == nil else { throw StatusError(.internalError, job.summary) }

@@ -28,6 +28,8 @@ extension Probe {
             Probe(method: "PUT", path: "\(base)/certificate", isClusterScoped: true),
             Probe(method: "DELETE", path: "\(base)/certificate", isClusterScoped: true),
             Probe(method: "POST", path: "\(base)/backups?verify=other", isClusterScoped: true),
+            Probe(method: "PUT", path: "\(base)/backups", isClusterScoped: true),
+            Probe(method: "POST", path: "\(base)/recoverykey", isClusterScoped: true),
             Probe(path: "\(base)/audit", isTargeted: false, findsVictim: true),
             Probe(path: "\(base)/audit?project=\(project)", isTargeted: false, findsVictim: true),
             Probe(path: "\(base)/audit?tenant=\(tenant)", findsVictim: true),
@@ -51,7 +53,10 @@ extension Probe {
         var probes = [page("/audit", isTargeted: false), page("/alerts", isTargeted: false)]
         probes += lists.map { page($0, isTargeted: false, finds: true) }
         probes += settings.map { page("/settings/\($0)", isTargeted: false) }
-        let system = ["", "/tenants", "/registries", "/storage", "/certificate", "/backups"]
+        let system = [
+            "", "/tenants", "/registries", "/storage", "/certificate", "/backups", "/backups/policy",
+            "/backups/recovery-key",
+        ]
         probes += system.map { page("/system\($0)", isSystem: true) }
         probes += lists.map { page("\($0)?project=\(project)", finds: true) }
         probes += ["alerts/receivers", "clusters", "hosts", "updates", "profiles", "rollouts"].map {

@@ -22,7 +22,7 @@ public struct AWSCredentials: Sendable {
         guard let id = values["AWS_ACCESS_KEY_ID"], let secret = values["AWS_SECRET_ACCESS_KEY"] else {
             throw StatusError(
                 .invalid,
-                "the registry's bucket needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY: set them in the environment, "
+                "the bucket needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY: set them in the environment, "
                     + "or in a file of credentials")
         }
         (accessKeyID, secretAccessKey, sessionToken) = (id, secret, values["AWS_SESSION_TOKEN"])

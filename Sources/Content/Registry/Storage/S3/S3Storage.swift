@@ -26,6 +26,9 @@ public struct S3Storage: RegistryStorage {
 
     public func files(below directory: String) async throws -> [StoredFile] { try await bucket.list(directory + "/") }
 
+    /// Returns the files whose keys start with `prefix`, sorted by key.
+    public func files(startingWith prefix: String) async throws -> [StoredFile] { try await bucket.list(prefix) }
+
     public func read(_ key: String, from offset: Int64) async throws -> ByteStream {
         try await bucket.read(key, from: offset)
     }
