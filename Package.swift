@@ -482,7 +482,7 @@ let package = Package(
                 "CorbelAPI", "Effects", "EffectsLinux", "PKI", "ImageFormat", "OCI", "HostDisk", "ImageBuilder",
                 "TestSupport",
             ]),
-        tests("Host/LocalUITests", ["CorbelAPI", "Effects", "APIServer", "LocalUI", "TestSupport", logging]),
+        tests("Host/LocalUITests", ["CorbelAPI", "Effects", "APIServer", "LocalUI", "TestSupport", "PKI", logging]),
         tests("Hub/AuditTests", ["CorbelAPI", "Effects", "APIServer", "Audit", "TestSupport", logging]),
         tests(
             "Hub/ConsoleTests",

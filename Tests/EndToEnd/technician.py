@@ -106,8 +106,11 @@ class Technician:
         self.page.press("Upload")
 
     def upload(self, button: str, file: Path, error: str = ""):
-        page = self.page
         self.start_upload(button, file)
+        self.finish_upload(error)
+
+    def finish_upload(self, error: str = ""):
+        page = self.page
         page.wait("the upload ends", lambda: page.path == OVERVIEW or "did not work" in page.text(), PROVISIONING)
         assert (page.path == OVERVIEW) != bool(error), page.text()
         page.see(error)

@@ -1,5 +1,6 @@
 """An appliance manages another site, is upgraded, rolls back with its data, and is restored on a new machine."""
 
+import re
 from pathlib import Path
 
 import checks
@@ -17,6 +18,7 @@ BROKEN_SYSTEM = {"version": "1.2.0", "hub": True, "broken": True}
 SYSTEMS = [FIRST_SYSTEM, NEXT_SYSTEM, BROKEN_SYSTEM]
 # The other site. The appliance's own cluster has the lab's usual name.
 BRANCH = "branch"
+RECOVERY_KEY = "corbel-recovery.key"
 
 
 def run(test: Scenario):
@@ -81,11 +83,14 @@ def start_upgrade(user: Technician, host: Host, bundle: Path, release: dict) -> 
 
 
 def back_up(user: Technician, host: Host) -> Path:
-    page, file = user.page, user.lab.directory / "hub-backup.tar"
+    page, downloads = user.page, user.lab.directory
     user.visit(host)
     page.click("Backup", "Create a backup")
     user.expect("State Done", path="/host/backup", seconds=PROVISIONING)
     page.inspect("backup")
+    page.press("Recovery key")
+    page.wait("the key is downloaded", (downloads / RECOVERY_KEY).exists, SOON)
+    file = downloads / re.search(r"corbel-\S+\.tar\.age", page.text())[0]
     page.press("Download")
     page.wait("the backup is downloaded", lambda: file.exists() and file.stat().st_size, PROVISIONING)
     return file
@@ -94,7 +99,11 @@ def back_up(user: Technician, host: Host) -> Path:
 def restore(user: Technician, backup: Path):
     host = user.install(NEXT_SYSTEM)
     user.visit(host)
-    user.upload("Restore a backup", backup)
+    user.page.click("Cluster", "Restore a backup")
+    user.page.submit({"Recovery key": backup.with_name(RECOVERY_KEY).read_text().split()[-1]}, "Continue")
+    user.page.fill({"File": backup})
+    user.page.press("Upload")
+    user.finish_upload()
     backup.unlink()
     user.expect("State Running", "Create the cluster", seconds=PROVISIONING)
     # The form has the virtual IP from the backup.

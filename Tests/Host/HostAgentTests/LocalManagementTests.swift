@@ -83,10 +83,25 @@ struct LocalManagementTests {
             state.placement = placement
             state.current = TestHost.address
         }
-        try await runTogether([{ try await local.runBackups() }, { try await local.backUpBeforeUpgrade() }])
-        let hasTried = host.commands.lines.contains { $0.contains("backup create") }
-        let isNeeded = hubs > 1 && clusters > 1
-        #expect(hasTried == isNeeded)
+        // The upgrade to the first image is resumed, and that to the second is new.
+        let good = "/var/lib/corbel/local/hub/backups/before-upgrade-aa.tar.age"
+        try await host.files.writeDurably(good, Array("good".utf8), mode: 0o600)
+        for digest in ["sha256:aa", "sha256:bb"] { try await local.backUp(beforeUpgradeTo: digest) }
+        let attempts = host.commands.lines.filter { $0.contains("backup create") }
+        let expected: [Bool] = hubs > 1 && clusters > 1 ? [true] : []
+        #expect(attempts.map { $0.contains("/before-upgrade-bb.tar.age") } == expected)
+        #expect(host.files.texts[good] == "good")
+    }
+
+    @Test(arguments: [([0, 1, 2, 400], []), ([0, 400], []), ([0, 31, 32, 400], [32, 400])] as [([Int], [Int])])
+    func aBackupFromBeforeAnUpgradeOutlastsTheNextByAMonth(ages: [Int], expired: [Int]) {
+        let now = ManualClock.start
+        let backups = ages.map {
+            FileEntry(
+                name: "before-upgrade-\($0)", kind: .file, size: 1, mode: 0, modified: now + .seconds(-86_400 * $0))
+        }
+        let requested = FileEntry(name: "corbel-1", kind: .file, size: 1, mode: 0, modified: Timestamp(seconds: 0))
+        #expect(HubArchive.expired(backups + [requested], at: now) == expired.map { "before-upgrade-\($0)" })
     }
 
     @Test func anImpostorGetsNoTokenAndChangesNothing() async throws {

@@ -2,6 +2,7 @@ import APIServer
 import CorbelAPI
 import Effects
 import Logging
+import PKI
 import Synchronization
 import TestSupport
 import Testing
@@ -60,7 +61,10 @@ private struct FakeHub: LocalHubControl {
         _ = try definition()?.objects(with: choices, on: "host-1")
     }
 
-    var backupPath: String { "/backup.tar" }
+    var backupDirectory: String { "/backups" }
+    func backups() -> [FileEntry] { [] }
+    func recoveryKey() -> String { "hidden-word" }
+    func prepareRestore(with key: RecoveryKey) {}
     func startBackup() {}
     func uploadBackup(_ chunk: UploadChunk) -> Int64 { 0 }
     func startHub() {}

@@ -65,7 +65,7 @@ struct ActionExecutor: Sendable {
                 try await images.download(reference, digest: digest, progress: progress)
             case .writeSlot(_, let digest, let version):
                 try await images.writeSlot(digest: digest, version: version, progress: progress)
-                try await localManagement?.backUpBeforeUpgrade()
+                try await localManagement?.backUp(beforeUpgradeTo: digest)
             case .prepareSlot(let version): try await prepareSlot(kubernetesVersion: version)
             case .downloadKubernetes(let reference, let digest, let previous):
                 try await images.download(reference, digest: digest, kind: .kubernetes, progress: progress)

@@ -10,7 +10,7 @@ import PKI
 ///
 ///     ID.part        the one unfinished upload, whose length is its progress
 ///     bundle.tar     a complete bundle
-///     backup.tar     a complete ``HubArchive``
+///     backup.age     a complete backup of a hub
 ///     cluster.json   the definition of a cluster
 struct BundleInbox: Sendable {
     let dataDirectory: String
@@ -18,7 +18,7 @@ struct BundleInbox: Sendable {
 
     var directory: String { dataDirectory + "/local/inbox" }
     var bundle: String { "\(directory)/\(DiskContent.bundleFile)" }
-    var backup: String { directory + "/backup.tar" }
+    var backup: String { directory + "/backup.age" }
     var definition: String { "\(directory)/\(DiskContent.clusterFile)" }
 
     /// Copies the bundle and the definition from an installer's directory, if it has them.

@@ -3,6 +3,7 @@ import Effects
 import HubSync
 import LocalUI
 import Logging
+import PKI
 import ResourceClient
 
 /// Runs the hub of a host with `managementMode: local`, and does for the local UI what concerns that hub.
@@ -18,6 +19,9 @@ final class LocalManagement: LocalHubControl {
     private let bundleImport = Observed<LocalHubStatus.Job?>(nil)
     private let backup = Observed<LocalHubStatus.Job?>(nil)
     private let restore = Observed<LocalHubStatus.Job?>(nil)
+    /// The key for the backup that is being uploaded. It reaches the disk only with the restored hub.
+    private let restoreKey = Observed<RecoveryKey?>(nil)
+    private let backupLock = AsyncSemaphore(width: 1)
     private let inboxLock = AsyncSemaphore(width: 1)
 
     private var effects: HostEffects { hub.effects }
@@ -123,7 +127,27 @@ final class LocalManagement: LocalHubControl {
 
     // MARK: Backups
 
-    var backupPath: String { archive.path }
+    var backupDirectory: String { archive.directory }
+
+    func backups() async throws -> [FileEntry] { try await archive.list() }
+
+    func recoveryKey() async throws -> String {
+        // The hub records that the key is saved. But a hub that does not start is one of the reasons for a restore.
+        if status.isReady { _ = try? await hub.corbel(["system", "recovery-key"], timeout: .seconds(10)) }
+        if try await !effects.files.exists(hub.layout.recoveryKey) { try requireOwnHub() }
+        return String(decoding: try await effects.files.read(hub.layout.recoveryKey, limit: 4096), as: UTF8.self)
+    }
+
+    func prepareRestore(with key: RecoveryKey) throws {
+        try requireNoRestore()
+        guard status.role == nil else { throw PlacementFollower.alreadyLinked }
+        restoreKey.change { $0 = key }
+    }
+
+    private func requireRestoreKey() throws -> RecoveryKey {
+        if let key = restoreKey.value { return key }
+        throw StatusError(.conflict, "this host has no recovery key: choose Restore a backup, and enter it")
+    }
 
     func startBackup() throws {
         try requireOwnHub()
@@ -132,25 +156,25 @@ final class LocalManagement: LocalHubControl {
 
     /// Backs up an appliance of several machines, whose shared store no rollback restores. A failure does not stop
     /// the upgrade, which may be the remedy for it.
-    func backUpBeforeUpgrade() async throws {
+    func backUp(beforeUpgradeTo digest: String) async throws {
         guard status.role == .voter, status.hubs.count > 1 else { return }
         do {
             var options = ListOptions()
             options.limit = 2
             // A restore empties the hub's own cluster, so it helps only if there are others.
             guard try await hub.administrator().list(EdgeCluster.groupKind, options).items.count > 1 else { return }
-            backup.change { $0 = .running }
-            await backup.wait { $0 != .running }
+            await backupLock.enter()
+            defer { backupLock.leave() }
+            try await archive.create(beforeUpgradeTo: digest)
         } catch {
+            try Task.checkCancellation()
             backup.change { $0 = .failed("\(error)") }
+            logger.warning("cannot back up the hub before its upgrade", metadata: ["error": "\(error)"])
         }
-        try Task.checkCancellation()
-        guard case .failed(let reason) = backup.value else { return }
-        logger.warning("cannot back up the hub before its upgrade", metadata: ["error": "\(reason)"])
     }
 
     /// Creates each backup that is requested, until it is cancelled.
-    func runBackups() async throws {
+    private func runBackups() async throws {
         while true { try await perform(backup, createBackup) }
     }
 
@@ -160,6 +184,12 @@ final class LocalManagement: LocalHubControl {
         defer { inboxLock.leave() }
         try requireNoRestore()
         guard status.role == nil else { throw PlacementFollower.alreadyLinked }
+        let key = try requireRestoreKey()
+        var decryptor = AgeDecryptor(.identity(key.identity))
+        // A wrong key shows at once, and not after gigabytes.
+        if chunk.offset == 0, (try? decryptor.update(chunk.bytes)) == nil {
+            throw StatusError(.invalid, "\(key) does not open this file: enter another key, or choose another backup")
+        }
         let stored = try await inbox.append(chunk, isBackup: true)
         if stored == chunk.size { restore.change { $0 = .running } }
         return stored
@@ -274,9 +304,16 @@ extension LocalManagement {
         try await archive.cleanUp()
     }
 
-    private func createBackup() async throws { try await archive.create(role: status.role, cluster: cluster()) }
+    private func createBackup() async throws {
+        await backupLock.enter()
+        defer { backupLock.leave() }
+        try await archive.create(role: status.role)
+    }
 
-    private func restoreBackup() async throws { try await follower.startHub(fill: archive.restore) }
+    private func restoreBackup() async throws {
+        try await follower.startHub { try await archive.restore(with: try requireRestoreKey()) }
+        restoreKey.change { $0 = nil }
+    }
 
     private func importBundles() async throws {
         while true {

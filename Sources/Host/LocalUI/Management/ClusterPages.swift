@@ -73,6 +73,7 @@ struct ClusterPages: Sendable {
         let access = HTML([
             .button("Set the console's password", post: Self.path + "/password"),
             .button("Kubeconfig of the hub", post: Self.path + "/kubeconfig", icon: .download),
+            BackupPages.keyButton,
         ])
         let places = status.hubs.joined(separator: ", ")
         let addresses = "On \(places)" + (status.clusterURL.map { ", and at \($0)" } ?? "")
@@ -137,7 +138,7 @@ struct ClusterPages: Sendable {
 
     private func start(_ context: LocalContext) async throws -> LocalResponse {
         try await hub.startHub()
-        return .redirect(Self.path, notice: "The hub starts, within a minute.")
+        return .redirect(Self.path, notice: "The hub starts, within a minute. Then download its recovery key.")
     }
 
     private func consoleCode(_ context: LocalContext) async throws -> LocalResponse {

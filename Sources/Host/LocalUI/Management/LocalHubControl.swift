@@ -1,4 +1,6 @@
 public import CorbelAPI
+public import Effects
+public import PKI
 
 /// What a technician does at a host with `managementMode: local`, before and beside the hub's console.
 ///
@@ -35,10 +37,16 @@ public protocol LocalHubControl: Sendable {
     /// Returns the cluster that has this host. The hub may manage others too.
     func cluster() async throws -> EdgeCluster?
 
-    /// Where the last complete backup is, if there is one.
-    var backupPath: String { get }
-    /// Starts to replace that backup, which ``status`` shows.
+    /// Where the files of ``backups()`` are.
+    var backupDirectory: String { get }
+    /// Returns this host's complete backups of the hub, newest first.
+    func backups() async throws -> [FileEntry]
+    /// Starts to replace the last backup that a user has requested, which ``status`` shows.
     func startBackup() throws
+    /// Returns the file with the key that opens the backups, even while the hub is down.
+    func recoveryKey() async throws -> String
+    /// Sets the key for ``uploadBackup(_:)``, until the agent restarts.
+    func prepareRestore(with key: RecoveryKey) throws
     /// Stores a chunk like ``uploadBundle(_:)``, on a host without a hub. After the last one, it restores the backup
     /// and starts its hub.
     func uploadBackup(_ chunk: UploadChunk) async throws -> Int64
