@@ -113,6 +113,10 @@ extension BannedCallRule {
     ]
 
     private static let safetyBans = [
+        Ban(
+            "String ( decoding", .modules(except: ["APICore", "YAML"]), "Use String(repairing:), which is stream-safe"),
+        Ban(
+            "String ( validating", .modules(except: ["APICore", "YAML"]), "Use String(checking:), which is stream-safe"),
         Ban("fatalError ( )", .modules(except: []), "State in a message what is impossible"),
         Ban("preconditionFailure ( )", .modules(except: []), "State in a message what is impossible"),
         Ban("print (", outsideCommands, "Log it, or return it to the command"),

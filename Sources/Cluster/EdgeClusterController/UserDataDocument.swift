@@ -96,7 +96,7 @@ struct UserDataDocument {
         guard let encoded = secret.encodedData[entry] else {
             throw ValidationError("it has no entry `\(entry)`")
         }
-        guard let text = Base64.decode(encoded).flatMap({ String(validating: $0, as: UTF8.self) }) else {
+        guard let text = Base64.decode(encoded).flatMap({ String(checking: $0) }) else {
             throw ValidationError("\(entry): must be UTF-8 text")
         }
         guard !text.hasPrefix("#!") else {

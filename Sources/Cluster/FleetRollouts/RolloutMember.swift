@@ -38,7 +38,7 @@ struct RolloutMember {
         FleetRollout.Entry {
             $0.update = name
             $0.state = state
-            $0.message = String(decoding: message.utf8.prefix(500), as: UTF8.self)
+            $0.message = String(repairing: message.utf8.prefix(500))
         }
     }
 

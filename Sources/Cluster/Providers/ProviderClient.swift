@@ -34,7 +34,7 @@ struct ProviderClient: Sendable {
 extension ProviderError {
     /// Creates an error with the start of what a server has said.
     init(_ reason: Reason, failed action: String, _ message: String) {
-        self.init(reason, "\(action) failed: " + String(decoding: message.utf8.prefix(400), as: UTF8.self))
+        self.init(reason, "\(action) failed: " + String(repairing: message.utf8.prefix(400)))
     }
 
     static func diskTooSmall(_ gibibytes: Int) -> ProviderError {

@@ -1,3 +1,5 @@
+import CorbelAPI
+
 /// The content of an XML element. It reads what EC2, vCenter and virsh write, which has no CDATA sections.
 ///
 /// The agent links neither Foundation nor its XML parser.
@@ -26,7 +28,7 @@ struct XMLFragment: Sendable {
     /// The name without the prefix of its namespace.
     var name: String { String(tag.prefix { !$0.isWhitespace && $0 != "/" }.split(separator: ":").last ?? "") }
     /// The content as it is written.
-    var markup: String { String(decoding: content, as: UTF8.self) }
+    var markup: String { String(repairing: content) }
     var text: String { Self.entities.reversed().reduce(markup) { $0.replacing($1.1, with: $1.0) } }
     /// The attribute `type`.
     var type: String { attribute(after: " type=") }
@@ -53,7 +55,7 @@ struct XMLFragment: Sendable {
             let tag = rest[(start + 1)..<end]
             rest = rest[(end + 1)...]
             if tag.first == UInt8(ascii: "?") || tag.first == UInt8(ascii: "!") { continue }
-            if depth == 0 { outer = (String(decoding: tag, as: UTF8.self), end + 1) }
+            if depth == 0 { outer = (String(repairing: tag), end + 1) }
             if tag.first == UInt8(ascii: "/") {
                 depth -= 1
             } else if tag.last != UInt8(ascii: "/") {

@@ -39,7 +39,7 @@ public struct ProviderAccess: Sendable {
             return .failure(ProviderError(.unauthorized, "the Secret \(name) does not exist"))
         }
         let encoded: [String: String] = credentials?.encodedData ?? [:]
-        let entries = encoded.mapValues { String(decoding: Base64.decode($0) ?? [], as: UTF8.self) }
+        let entries = encoded.mapValues { String(repairing: Base64.decode($0) ?? []) }
         let work: @Sendable () async throws -> Value = { try await body(make(settings, entries)) }
         let limit: @Sendable () async throws -> Value = {
             try await time.sleep(for: timeout)

@@ -56,7 +56,7 @@ struct ConfinedChart {
     /// Returns a path below the top directory, whose name Helm ignores. Helm also accepts backslashes as separators.
     private static func components(of path: String) throws -> [String] {
         let parts = path.utf8.split { $0 == UInt8(ascii: "/") || $0 == UInt8(ascii: "\\") }
-        let components = parts.dropFirst().map { String(decoding: $0, as: UTF8.self) }.filter { $0 != "." }
+        let components = parts.dropFirst().map { String(repairing: $0) }.filter { $0 != "." }
         guard !components.contains("..") else { throw StatusError(.invalid, "the chart has a path with ..: \(path)") }
         return components
     }

@@ -34,7 +34,7 @@ enum HelmOutput {
         for line in output.split(separator: UInt8(ascii: "\n")) {
             defer { previous = line }
             guard previous.elementsEqual("---".utf8), line.starts(with: marker) else { continue }
-            let source = String(decoding: line.dropFirst(marker.count), as: UTF8.self)
+            let source = String(repairing: line.dropFirst(marker.count))
             // A file that was itself rendered from another chart has such comments too.
             let chart = (starts.first?.source ?? source).prefix { $0 != "/" }
             if source.hasPrefix("\(chart)/") { starts.append((source, previous.startIndex)) }
@@ -54,7 +54,7 @@ enum HelmOutput {
         let limits = YAMLLimits(bytes: Helm.sizeLimit, values: 2_000_000, depth: 200)
         let documents: [YAMLDocument]
         do {
-            documents = try YAMLDocument.stream(parsing: String(decoding: text, as: UTF8.self), limits: limits)
+            documents = try YAMLDocument.stream(parsing: String(repairing: text), limits: limits)
         } catch {
             throw StatusError(.invalid, "\(source) renders invalid YAML: \(error.message)")
         }

@@ -48,7 +48,7 @@ struct HelmSandbox: Sendable {
         }
         if result.isTruncated { throw StatusError(.invalid, "the chart renders more than \(Helm.sizeLimit >> 20) MiB") }
         if code == 0 { return result.output }
-        let lines = String(decoding: result.errorOutput, as: UTF8.self).split(whereSeparator: \.isNewline)
+        let lines = String(repairing: result.errorOutput).split(whereSeparator: \.isNewline)
         if code != 1, lines.contains(where: { $0.contains("out of memory") || $0.contains("cannot allocate memory") }) {
             throw StatusError(.invalid, "the chart needs more than \(memoryLimitInMiB) MiB of memory")
         }

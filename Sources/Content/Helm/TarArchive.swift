@@ -73,7 +73,7 @@ extension TarArchive {
             if header.type == "0" {
                 budget.files -= 1
                 guard budget.files >= 0 else { throw Self.tooLarge }
-                let path = longName.map { String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self) } ?? header.name
+                let path = longName.map { String(repairing: $0.prefix { $0 != 0 }) } ?? header.name
                 try Self.check(path: path)
                 files[path] = Array(content)
             }
@@ -91,7 +91,7 @@ extension TarArchive {
     static func check(path: String) throws {
         let marks = path.unicodeScalars.lazy.filter { !$0.isASCII && $0.properties.isGraphemeExtend }
         guard path.utf8.count > pathLimit || marks.count > 30 else { return }
-        let start = String(decoding: path.utf8.prefix(60), as: UTF8.self)
+        let start = String(repairing: path.utf8.prefix(60))
         throw StatusError(
             .invalid, "the archive has a path of more than \(pathLimit) bytes or 30 combining marks: \(start)…")
     }

@@ -1,3 +1,5 @@
+import APICore
+
 /// The block before each member of a tar archive (POSIX.1-2017, pax, "ustar Interchange Format").
 public struct TarHeader: Sendable, Equatable {
     public static let blockSize = 512
@@ -28,7 +30,7 @@ public struct TarHeader: Sendable, Equatable {
         else { return nil }
         // GNU's format, whose magic ends with a space, has other fields in place of the prefix.
         let fields = block[Self.magicField.upperBound] == 0 ? [Self.prefixField, Self.nameField] : [Self.nameField]
-        let parts = fields.map { field in String(decoding: block[field].prefix { $0 != 0 }, as: UTF8.self) }
+        let parts = fields.map { field in String(repairing: block[field].prefix { $0 != 0 }) }
         let name = parts.filter { !$0.isEmpty }.joined(separator: "/")
         self.init(name: String(name.trimmingPrefix("./")), size: size)
         if block[Self.typeField] != 0 { type = Character(Unicode.Scalar(block[Self.typeField])) }
@@ -79,6 +81,6 @@ public struct TarHeader: Sendable, Equatable {
 
     private static func number(_ field: ArraySlice<UInt8>) -> Int64? {
         if field.first == 0x80 { return field.suffix(7).reduce(0) { $0 << 8 | Int64($1) } }
-        return Int64(String(decoding: field.filter { $0 > UInt8(ascii: " ") }, as: UTF8.self), radix: 8)
+        return Int64(String(repairing: field.filter { $0 > UInt8(ascii: " ") }), radix: 8)
     }
 }

@@ -33,7 +33,7 @@ extension Unstructured {
         var secret = self
         for (key, value) in data {
             guard let bytes = value.stringValue.flatMap(Base64.decode),
-                let text = String(validating: bytes, as: UTF8.self), text.containsMacro
+                let text = String(checking: bytes), text.containsMacro
             else { continue }
             secret.json["data", key] = nil
             secret.json["stringData", key] = .string(text)

@@ -1,3 +1,5 @@
+import CorbelAPI
+
 extension String {
     var containsMacro: Bool { !maskingMacros.utf8.elementsEqual(utf8) }
 
@@ -15,12 +17,12 @@ extension String {
             } else if let start = opening, bytes[index...].starts(with: "}}".utf8) {
                 result += bytes[copied..<start]
                 (copied, opening) = (index + 2, nil)
-                result += replacement(String(decoding: bytes[start..<copied], as: UTF8.self)).utf8
+                result += replacement(String(repairing: bytes[start..<copied])).utf8
             } else if byte == UInt8(ascii: "{"), opening == nil, bytes[index...].starts(with: "{{".utf8) {
                 let name = bytes[(index + 2)...].drop { " \t".utf8.contains($0) }
                 if name.starts(with: ".spectro.".utf8) || name.starts(with: ".corbel.".utf8) { opening = index }
             }
         }
-        return String(decoding: result + bytes[copied...], as: UTF8.self)
+        return String(repairing: result + bytes[copied...])
     }
 }

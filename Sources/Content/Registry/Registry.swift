@@ -73,7 +73,7 @@ public struct Registry: ContentStore {
         case .digest(let digest): return digest
         case .tag(let tag):
             let bytes = try await storage.bytes(key(ofTag: tag, in: repository))
-            return bytes.flatMap { Digest(String(decoding: $0, as: UTF8.self)) }
+            return bytes.flatMap { Digest(String(repairing: $0)) }
         }
     }
 

@@ -25,7 +25,7 @@ public struct RegistryCredentials: Sendable, Hashable, CustomStringConvertible {
     }
 
     private init?(entry: JSONValue) {
-        let pair = entry["auth"]?.stringValue.flatMap(Base64.decode).map { String(decoding: $0, as: UTF8.self) }
+        let pair = entry["auth"]?.stringValue.flatMap(Base64.decode).map { String(repairing: $0) }
         if let parts = pair?.split(separator: ":", maxSplits: 1), parts.count == 2 {
             self.init(username: String(parts[0]), password: String(parts[1]))
         } else if let username = entry["username"]?.stringValue, let password = entry["password"]?.stringValue {

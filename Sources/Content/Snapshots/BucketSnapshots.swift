@@ -20,7 +20,7 @@ public struct BucketSnapshots: Sendable {
             throw StatusError(.invalid, "\"\(bucket.url)\" is not of the form https://HOST[:PORT]/BUCKET[/PREFIX]")
         }
         let entries = secret.encodedData.compactMapValues(Base64.decode)
-        let values = entries.mapValues { String(decoding: $0, as: UTF8.self).filter { !$0.isWhitespace } }
+        let values = entries.mapValues { String(repairing: $0).filter { !$0.isWhitespace } }
         guard let credentials = try? AWSCredentials(environment: values) else {
             throw StatusError(
                 .invalid, "the Secret \(secret.name) needs the entries AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")

@@ -1,3 +1,5 @@
+import APICore
+
 /// A program to run, with its arguments, environment and input.
 public struct Command: Sendable, Hashable {
     /// The default environment of a command: the system directories, and messages in a fixed language.
@@ -65,7 +67,7 @@ extension CommandResult {
     /// The last line of kubeadm only says how to learn more, so the line before it is used. Failed preflight checks
     /// have lines of their own, which take precedence.
     public var failureReason: String {
-        let lines = String(decoding: errorOutput.suffix(16 << 10), as: UTF8.self).split(whereSeparator: \.isNewline)
+        let lines = String(repairing: errorOutput.suffix(16 << 10)).split(whereSeparator: \.isNewline)
             .map(Self.plain).filter { !$0.isEmpty && !$0.hasPrefix("To see the stack trace of this error") }
         let checks = lines.filter { $0.hasPrefix("[ERROR ") }
         return String(checks.isEmpty ? (lines.last ?? "").suffix(400) : checks.joined(separator: "; ").prefix(1000))

@@ -31,7 +31,7 @@ public enum PercentEncoding {
             default: bytes.append(byte)
             }
         }
-        return String(validating: bytes, as: UTF8.self)
+        return String(checking: bytes)
     }
 
     private static func digit(_ byte: UInt8) -> UInt8? {

@@ -38,6 +38,6 @@ public struct ARPAnnouncer: AddressAnnouncer {
     /// Returns the hardware address of an interface of this machine.
     static func hardware(of interface: String) async throws -> [UInt8] {
         let text = try await LinuxFiles().read("/sys/class/net/\(interface)/address", limit: 256)
-        return octets(of: String(decoding: text, as: UTF8.self))
+        return octets(of: String(repairing: text))
     }
 }

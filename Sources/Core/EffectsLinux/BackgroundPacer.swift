@@ -1,3 +1,4 @@
+import APICore
 import Glibc
 import Synchronization
 
@@ -40,6 +41,6 @@ enum BackgroundPacer {
         var line = [UInt8](repeating: 0, count: 64)
         _ = read(file, &line, 64)
         let runnable = line.prefix { $0 != UInt8(ascii: "/") }.split(separator: UInt8(ascii: " ")).last ?? []
-        return (Int(String(decoding: runnable, as: UTF8.self)) ?? 0) - sysconf(Int32(_SC_NPROCESSORS_ONLN))
+        return (Int(String(repairing: runnable)) ?? 0) - sysconf(Int32(_SC_NPROCESSORS_ONLN))
     }
 }

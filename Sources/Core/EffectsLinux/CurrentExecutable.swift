@@ -1,3 +1,4 @@
+import APICore
 public import Effects
 import Glibc
 import SystemPackage
@@ -10,7 +11,7 @@ public enum CurrentExecutable {
         var buffer = [CChar](repeating: 0, count: Int(PATH_MAX))
         let count = readlink(link, &buffer, buffer.count)
         guard count > 0 else { throw EffectError(Errno(rawValue: errno), cannot: "read", link) }
-        return String(decoding: buffer.prefix(count).map { UInt8(bitPattern: $0) }, as: UTF8.self)
+        return String(repairing: buffer.prefix(count).map { UInt8(bitPattern: $0) })
     }
 
     /// Gives this process the lowest processor priority, if it leads its process group. The priority is set for the

@@ -1,3 +1,4 @@
+import APICore
 import Glibc
 import SystemPackage
 
@@ -30,5 +31,5 @@ extension FileDescriptor {
 
 extension [CChar] {
     /// The name as text, with replacement characters for invalid UTF-8.
-    var decoded: String { String(decoding: dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self) }
+    var decoded: String { String(repairing: dropLast().map { UInt8(bitPattern: $0) }) }
 }

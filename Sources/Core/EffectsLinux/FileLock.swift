@@ -1,3 +1,4 @@
+import APICore
 import Effects
 import Glibc
 import SystemPackage
@@ -65,7 +66,7 @@ public struct FileLock: Sendable {
     private func holder(of descriptor: FileDescriptor) -> String {
         var buffer = [UInt8](repeating: 0, count: 32)
         let count = buffer.withUnsafeMutableBytes { pread(descriptor.rawValue, $0.baseAddress, $0.count, 0) }
-        let text = String(decoding: buffer.prefix(max(count, 0)).prefix { $0 != UInt8(ascii: "\n") }, as: UTF8.self)
+        let text = String(repairing: buffer.prefix(max(count, 0)).prefix { $0 != UInt8(ascii: "\n") })
         return Int32(text).map { "process \($0)" } ?? "another process"
     }
 }

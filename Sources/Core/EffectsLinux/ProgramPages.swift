@@ -1,3 +1,4 @@
+import APICore
 import Effects
 import Glibc
 
@@ -8,7 +9,7 @@ public enum ProgramPages {
     ///
     /// If the kernel rejects the advice, nothing changes. Mappings with modified pages are left alone.
     public static func releaseCode() async throws {
-        let maps = String(decoding: try await LinuxFiles().read("/proc/self/maps", limit: 16 << 20), as: UTF8.self)
+        let maps = String(repairing: try await LinuxFiles().read("/proc/self/maps", limit: 16 << 20))
         let program = try CurrentExecutable.path()
         for line in maps.split(separator: "\n") {
             guard let mapping = Mapping(line), mapping.path == program, mapping.isCode else { continue }

@@ -4,7 +4,7 @@ import APICore
 enum Base64URL {
     static func encode(_ bytes: [UInt8]) -> String {
         let standard = Base64.encode(bytes).utf8.prefix { $0 != UInt8(ascii: "=") }
-        return String(decoding: standard.map(exchanged), as: UTF8.self)
+        return String(repairing: standard.map(exchanged))
     }
 
     /// Returns the bytes of a text, or `nil` unless ``encode(_:)`` would return exactly this text. A token thus has a
@@ -12,7 +12,7 @@ enum Base64URL {
     static func decode(_ text: Substring) -> [UInt8]? {
         var standard = text.utf8.map(exchanged)
         while standard.count % 4 != 0 { standard.append(UInt8(ascii: "=")) }
-        guard let bytes = Base64.decode(String(decoding: standard, as: UTF8.self)), encode(bytes) == text else {
+        guard let bytes = Base64.decode(String(repairing: standard)), encode(bytes) == text else {
             return nil
         }
         return bytes

@@ -14,7 +14,7 @@ public struct OneTimePassword: Sendable {
 
     /// Returns a key in Base32, given ``keyLength`` random bytes.
     public static func key(from random: [UInt8]) -> String {
-        String(decoding: random.map { alphabet[Int($0) % 32] }, as: UTF8.self)
+        String(repairing: random.map { alphabet[Int($0) % 32] })
     }
 
     /// Returns `nil` unless the key is ``keyLength`` characters of Base32.
@@ -35,7 +35,7 @@ public struct OneTimePassword: Sendable {
     /// Returns the time step of a code; `nil` if it is wrong. Clocks may differ by one step, and spaces are ignored.
     public func step(of code: String, at time: Timestamp) -> Int64? {
         let digits = code.utf8.filter { $0 != UInt8(ascii: " ") }
-        guard digits.count == 6, let given = Int(String(decoding: digits, as: UTF8.self)) else { return nil }
+        guard digits.count == 6, let given = Int(String(repairing: digits)) else { return nil }
         let now = Self.step(time)
         return [now + 1, now, now - 1].first { number(of: $0) == given }
     }

@@ -13,7 +13,7 @@ public struct PEM: Sendable, Hashable {
     public init(text: String) { self.text = text }
 
     /// Creates a text from the content of a file.
-    public init(bytes: [UInt8]) { text = String(decoding: bytes, as: UTF8.self) }
+    public init(bytes: [UInt8]) { text = String(repairing: bytes) }
 
     /// The content to write to a file.
     public var bytes: [UInt8] { Array(text.utf8) }

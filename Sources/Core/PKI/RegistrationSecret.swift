@@ -1,3 +1,4 @@
+import APICore
 import Digests
 public import Effects
 
@@ -23,8 +24,8 @@ public struct RegistrationSecret: Sendable, CustomStringConvertible {
         guard bytes.count == 23, bytes[6] == UInt8(ascii: "."),
             bytes.enumerated().allSatisfy({ $0 == 6 || Self.alphabet.contains($1) })
         else { return nil }
-        id = String(decoding: bytes[..<6], as: UTF8.self)
-        secret = String(decoding: bytes[7...], as: UTF8.self)
+        id = String(repairing: bytes[..<6])
+        secret = String(repairing: bytes[7...])
     }
 
     /// The whole token, to be shown once to the user who requested it.
@@ -50,6 +51,6 @@ public struct RegistrationSecret: Sendable, CustomStringConvertible {
         while letters.count < count {
             letters += random.bytes(count).filter { $0 < 252 }.map { alphabet[Int($0) % 36] }
         }
-        return String(decoding: letters.prefix(count), as: UTF8.self)
+        return String(repairing: letters.prefix(count))
     }
 }

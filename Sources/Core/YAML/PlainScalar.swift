@@ -19,7 +19,7 @@ enum PlainScalar {
             return checked(implicit, text).flatMap { expecting($0.doubleValue != nil, $0, text, tag) }
         case prefix + "binary":
             let bytes = Base64.decode(text.filter { !$0.isWhitespace })
-            return expecting(bytes != nil, .string(String(decoding: bytes ?? [], as: UTF8.self)), text, tag)
+            return expecting(bytes != nil, .string(String(repairing: bytes ?? [])), text, tag)
         default: return .success(.string(text))
         }
     }

@@ -1,3 +1,4 @@
+import CorbelAPI
 public import Effects
 import HostStateMachine
 
@@ -25,7 +26,7 @@ public struct DatastoreEffects: Sendable {
     func lines(of command: Command, named name: String) async throws -> [String] {
         let result = try await commands.run(command)
         guard result.isSuccess else { throw HostFailure(.unavailable, "\(name): \(result.failureReason)") }
-        return result.output.split(separator: UInt8(ascii: "\n")).map { String(decoding: $0, as: UTF8.self) }
+        return result.output.split(separator: UInt8(ascii: "\n")).map { String(repairing: $0) }
     }
 
     /// Copies a snapshot to where a distribution loads it from.

@@ -1,3 +1,4 @@
+import CorbelAPI
 import Effects
 import HostStateMachine
 
@@ -40,6 +41,6 @@ struct TrialMonitor: Sendable {
     /// Returns the content of a file without white space; `nil` if it cannot be read.
     private func word(in path: String) async -> String? {
         guard let bytes = try? await effects.files.read(path, limit: 4096) else { return nil }
-        return String(decoding: bytes, as: UTF8.self).filter { !$0.isWhitespace }
+        return String(repairing: bytes).filter { !$0.isWhitespace }
     }
 }

@@ -31,7 +31,7 @@ public struct GrubEnvironment: Sendable, Hashable {
     /// Parses a copy. Returns `nil` for any bytes that are not a complete copy.
     public init?(_ bytes: [UInt8]) {
         guard bytes.count == Self.size else { return nil }
-        let lines = bytes.split(separator: UInt8(ascii: "\n")).map { String(decoding: $0, as: UTF8.self) }
+        let lines = bytes.split(separator: UInt8(ascii: "\n")).map { String(repairing: $0) }
         guard lines.first == Self.signature else { return nil }
         var fields: [String: String] = [:]
         for line in lines.dropFirst() {

@@ -1,3 +1,4 @@
+import CorbelAPI
 public import Effects
 
 /// The standard programs that build images and media.
@@ -45,6 +46,6 @@ public struct RequiredTools: Sendable {
         guard result.isSuccess else {
             throw EffectError(.ioError, "\(command.program) failed: \(result.failureReason)")
         }
-        return String(decoding: result.output, as: UTF8.self)
+        return String(repairing: result.output)
     }
 }

@@ -1,3 +1,4 @@
+import CorbelAPI
 import Effects
 import FoundationEssentials
 
@@ -59,7 +60,7 @@ struct RootTree: Sendable {
     /// Splits bytes, as the kernel does. A slash beside a combining character is no `Character` of its own, and would
     /// hide the link before it.
     private static func components(of path: String) -> [String] {
-        path.utf8.split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self) }
+        path.utf8.split(separator: UInt8(ascii: "/")).map { String(repairing: $0) }
     }
 
     func has(_ path: String) async throws -> Bool { try await files.exists(resolve(path)) }
@@ -98,7 +99,7 @@ struct RootTree: Sendable {
     func text(of path: String) async throws -> String {
         let place = try resolve(path)
         guard try await files.entry(at: place)?.kind == .file else { return "" }
-        return String(decoding: try await files.read(place, limit: 4 << 20), as: UTF8.self)
+        return String(repairing: try await files.read(place, limit: 4 << 20))
     }
 
     func makeDirectory(_ path: String) async throws { try await files.makeDirectory(resolve(path), mode: 0o755) }
@@ -147,7 +148,7 @@ struct RootTree: Sendable {
             let command = words.prefix(2).joined(separator: " ")
             throw EffectError(.ioError, "\(command) failed in the image: \(result.failureReason)")
         }
-        return String(decoding: result.output, as: UTF8.self)
+        return String(repairing: result.output)
     }
 
     /// Like ``resolve(_:)``, but does not follow the last component.

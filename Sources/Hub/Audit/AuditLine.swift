@@ -45,7 +45,7 @@ struct AuditLine: Sendable, Hashable {
         guard tail.starts(with: Self.infix), tail.suffix(Self.suffix.count).elementsEqual(Self.suffix) else {
             return nil
         }
-        digest = String(decoding: tail.dropFirst(Self.infix.count).prefix(64), as: UTF8.self)
+        digest = String(repairing: tail.dropFirst(Self.infix.count).prefix(64))
         let body = bytes.dropLast(Self.tailLength) + [UInt8(ascii: "}")]
         guard SHA256Digest.hexadecimal(of: Array(body)) == digest, let json = try? JSONValue(parsing: body),
             let sequence = json["sequence"]?.intValue, let previous = json["previous"]?.stringValue

@@ -50,7 +50,7 @@ public struct AuditRecord: Sendable {
             room -= byte < 0x20 ? 6 : byte == UInt8(ascii: "\"") || byte == UInt8(ascii: "\\") ? 2 : 1
             return room < 0
         }
-        return end.map { String(decoding: text.utf8[..<$0], as: UTF8.self) } ?? text
+        return end.map { String(repairing: text.utf8[..<$0]) } ?? text
     }
 
     private static func user(_ user: UserInfo) -> JSONValue {

@@ -11,7 +11,7 @@ struct SecretMask: Sendable {
     init(_ secrets: [Secret] = []) {
         for encoded in secrets.flatMap(\.encodedData.values) {
             guard let value = Base64.decode(encoded), value.count >= Self.minimumLength else { continue }
-            let text = String(decoding: value, as: UTF8.self)
+            let text = String(repairing: value)
             let escaped = JSONValue.string(text).encodedText.dropFirst().dropLast()
             let lines = text.split(whereSeparator: \.isNewline).map { $0.drop(while: \.isWhitespace) }
             for form in [value, Array(encoded.utf8), Array(escaped.utf8)] + lines.map({ Array($0.utf8) })
@@ -34,7 +34,7 @@ struct SecretMask: Sendable {
             }
             if index >= hiddenUntil { masked.append(bytes[index]) }
         }
-        return String(decoding: masked, as: UTF8.self)
+        return String(repairing: masked)
     }
 
     private static func key(of bytes: ArraySlice<UInt8>) -> UInt64 {

@@ -41,7 +41,7 @@ struct DesiredSite {
     private var credentials: String? {
         let parts = ["username", "password"].compactMap { secret?.encodedData[$0].flatMap(Base64.decode) }
         guard parts.count == 2 else { return nil }
-        return parts.map { PercentEncoding.encode(String(decoding: $0, as: UTF8.self)) }.joined(separator: ":")
+        return parts.map { PercentEncoding.encode(String(repairing: $0)) }.joined(separator: ":")
     }
 
     /// What to send to the host; `nil` while the credentials are missing, and the host keeps what it has.
@@ -79,7 +79,7 @@ struct DesiredSite {
         guard let result else {
             return make(.unknown, .trying, "the host tries the properties as soon as no task is disrupting it")
         }
-        let reason = String(decoding: outcome.message.utf8.prefix(1000), as: UTF8.self)
+        let reason = String(repairing: outcome.message.utf8.prefix(1000))
         guard hasFailed else { return make(.isTrue, ConditionReason(named: result), reason) }
         let remedy = "correct the properties, or give the annotation \(SiteAssignment.retryAnnotation) a new value"
         return make(.isFalse, ConditionReason(named: result), "\(reason); the previous properties apply; \(remedy)")

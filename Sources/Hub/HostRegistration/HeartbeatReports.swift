@@ -36,7 +36,7 @@ struct HeartbeatReports: Sendable {
         where report.name.hasPrefix(Self.namePrefix) && !report.isDeleting {
             try await client.delete(report.key)
             for entry in (report.data["hosts"] ?? "").utf8.split(separator: UInt8(ascii: " ")) {
-                let parts = entry.split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self) }
+                let parts = entry.split(separator: UInt8(ascii: "/")).map { String(repairing: $0) }
                 if parts.count == 2 { hosts.append(HostIdentity(namespace: parts[0], name: parts[1])) }
             }
         }

@@ -121,6 +121,6 @@ extension ResourceClient {
     /// Returns the logs or the state of the site that a host has sent last; `nil` if they have been deleted.
     public func response(to kind: HostRequest.Kind, of host: EdgeHost) async throws -> String? {
         let secret = try await find(host.responseKey(kind)).map { Secret($0) }
-        return secret?.encodedData["logs"].flatMap(Base64.decode).map { String(decoding: $0, as: UTF8.self) }
+        return secret?.encodedData["logs"].flatMap(Base64.decode).map { String(repairing: $0) }
     }
 }

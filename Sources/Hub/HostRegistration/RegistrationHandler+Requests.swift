@@ -15,7 +15,7 @@ extension RegistrationHandler {
         guard var request = host.pendingRequests(at: time.now).first(where: { $0.id == id }) else {
             throw StatusError(.conflict, "id: no request \"\(id.prefix(80))\" to this host is pending")
         }
-        let text = String(decoding: sent.utf8.prefix(request.kind.responseLimit), as: UTF8.self)
+        let text = String(repairing: sent.utf8.prefix(request.kind.responseLimit))
         if request.kind.respondsInSecret { try await store(text, in: host.responseKey(request.kind), of: host, user) }
         request.response = request.kind.respondsInSecret ? "" : text
         try await client.replace(request, of: host, by: request.patch)

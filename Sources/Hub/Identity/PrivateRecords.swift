@@ -41,7 +41,7 @@ struct PrivateRecords: Sendable {
 
     private func record(_ entry: StoreEntry) -> Record {
         Record(
-            name: String(entry.key.text.dropFirst(prefix.count)), text: String(decoding: entry.value, as: UTF8.self),
+            name: String(entry.key.text.dropFirst(prefix.count)), text: String(repairing: entry.value),
             revision: entry.revision)
     }
 }

@@ -19,7 +19,7 @@ extension Mutation {
 extension StatusError {
     /// Returns the error without the secrets, whether it has them as they are, escaped, or to or from Base64.
     fileprivate func masking(_ secrets: [String]) -> StatusError {
-        let decoded = secrets.compactMap { Base64.decode($0).map { String(decoding: $0, as: UTF8.self) } }
+        let decoded = secrets.compactMap { Base64.decode($0).map { String(repairing: $0) } }
         let forms = (secrets + decoded).flatMap { text -> [String] in
             [text, String(JSONValue.string(text).encodedText.dropFirst().dropLast()), Base64.encode(Array(text.utf8))]
         }

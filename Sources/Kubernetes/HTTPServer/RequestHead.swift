@@ -68,7 +68,7 @@ extension RequestHead {
         if let token = credentials(scheme: "bearer ") { return token }
         guard isForRegistry, let pair = credentials(scheme: "basic ").flatMap(Base64.decode) else { return nil }
         let password = pair.drop { $0 != UInt8(ascii: ":") }.dropFirst()
-        return password.isEmpty ? nil : String(decoding: password, as: UTF8.self)
+        return password.isEmpty ? nil : String(repairing: password)
     }
 
     /// Returns the credentials of a scheme, whose name is case-insensitive (RFC 9110, section 11.1).

@@ -1,3 +1,5 @@
+import APICore
+
 /// The key of an object in a store: `/default/<group>/<resource>/<namespace>/<name>`.
 ///
 /// Keys are compared and sorted by their UTF-8 bytes, regardless of Unicode equivalence: an `é` in one scalar and an
@@ -14,7 +16,7 @@ public struct StoreKey: Sendable {
 
     /// Creates a key from its bytes; `nil` if they are not valid UTF-8.
     public init?(utf8 bytes: some Sequence<UInt8>) {
-        guard let text = String(validating: Array(bytes), as: UTF8.self) else { return nil }
+        guard let text = String(checking: bytes) else { return nil }
         self.text = text
     }
 

@@ -25,7 +25,7 @@ struct Credentials: Hashable {
     /// is none.
     func certificateInfo() throws -> CertificateInfo? {
         guard !certificate.isEmpty else { return nil }
-        let text = String(decoding: certificate, as: UTF8.self)
+        let text = String(repairing: certificate)
         let end = text.firstRange(of: "-----END CERTIFICATE-----")?.upperBound ?? text.endIndex
         do {
             return try CertificateInfo(pem: PEM(text: String(text[..<end])))

@@ -54,7 +54,7 @@ public struct KubeconfigLoader: Sendable {
             var found: [KubeconfigFile] = []
             let paths = candidate.paths.map { $0.hasPrefix("/") ? $0 : "\(directory)/\($0)" }
             for path in paths where try await files.exists(path) {
-                let text = String(decoding: try await files.read(path, limit: 4 << 20), as: UTF8.self)
+                let text = String(repairing: try await files.read(path, limit: 4 << 20))
                 found.append(try KubeconfigFile(parsing: text, from: path))
             }
             if !found.isEmpty { return KubeconfigFile(merging: found) }
@@ -105,7 +105,7 @@ public struct KubeconfigLoader: Sendable {
                 privateKey: try await bytes(context.privateKey, relativeTo: path))
         }
         if let file = context.tokenFile {
-            let text = String(decoding: try await bytes(.file(file), relativeTo: path), as: UTF8.self)
+            let text = String(repairing: try await bytes(.file(file), relativeTo: path))
             found.token = text.filter { !$0.isWhitespace }
             found.expiry = time.now + Self.tokenFileInterval
         }

@@ -110,7 +110,7 @@ public struct CurlRequest: Sendable {
             guard var bytes = secret.encodedData[key].flatMap(Base64.decode) else { continue }
             // A Secret that was made from a file usually ends with a line break.
             if bytes.last == UInt8(ascii: "\n") { bytes.removeLast() }
-            entries[key] = String(decoding: bytes, as: UTF8.self)
+            entries[key] = String(repairing: bytes)
         }
         guard keys.contains(where: { entries[$0] != nil }) else {
             throw DeliveryError("the Secret \(secret.name) has none of the entries \(keys.joined(separator: ", "))")

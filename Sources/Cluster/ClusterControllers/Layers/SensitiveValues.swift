@@ -29,7 +29,7 @@ struct SensitiveValues: Equatable {
     }
 
     var values: [String: String] {
-        entries.compactMapValues { entry in Base64.decode(entry.encoded).map { String(decoding: $0, as: UTF8.self) } }
+        entries.compactMapValues { entry in Base64.decode(entry.encoded).map { String(repairing: $0) } }
     }
 
     /// The substitutes for the values of variables in hashes.

@@ -19,7 +19,7 @@ extension Wait {
     /// Truncates `text` to `textLimit` bytes. Messages may quote other components at any length.
     static func truncated(_ text: String) -> String {
         guard text.utf8.count > textLimit else { return text }
-        return String(decoding: text.utf8.prefix(textLimit - 3), as: UTF8.self) + "..."
+        return String(repairing: text.utf8.prefix(textLimit - 3)) + "..."
     }
 
     /// Returns the waits up to the limit, followed by the number of those left out.

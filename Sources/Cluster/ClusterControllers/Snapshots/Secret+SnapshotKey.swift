@@ -15,6 +15,6 @@ extension Secret {
     public var snapshotRecipient: String? { entry(SnapshotKeyEntry.recipient) }
 
     private func entry(_ key: String) -> String? {
-        self.encodedData[key].flatMap { Base64.decode($0) }.map { String(decoding: $0, as: UTF8.self) }
+        self.encodedData[key].flatMap { Base64.decode($0) }.map { String(repairing: $0) }
     }
 }

@@ -67,7 +67,7 @@ struct MacroExpander {
             guard let range = ranges.first(where: { $0.contains(byte) }) else { return byte }
             return byte == range.upperBound ? byte - 1 : byte + 1
         }
-        let altered = String(decoding: bytes, as: UTF8.self)
+        let altered = String(repairing: bytes)
         return altered == text && !text.isEmpty ? String(repeating: "x", count: text.count) : altered
     }
 }

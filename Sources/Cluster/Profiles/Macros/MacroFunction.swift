@@ -86,7 +86,7 @@ enum MacroFunction: String, CaseIterable {
             matched = 0
             if result.count > MacroEvaluator.insertionLimit { return nil }
         }
-        return String(decoding: result, as: UTF8.self)
+        return String(repairing: result)
     }
 }
 
@@ -94,5 +94,5 @@ extension String {
     var base64Encoded: String { Base64.encode(Array(utf8)) }
 
     /// The text that this string encodes; `nil` if it is not base64, or does not encode text.
-    var base64Decoded: String? { Base64.decode(self).flatMap { String(validating: $0, as: UTF8.self) } }
+    var base64Decoded: String? { Base64.decode(self).flatMap { String(checking: $0) } }
 }

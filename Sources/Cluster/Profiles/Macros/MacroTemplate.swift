@@ -133,7 +133,7 @@ public struct MacroTemplate: Sendable {
             let bytes = remaining[remaining.index(after: start)..<end].split(separator: "_").compactMap {
                 UInt8(String($0), radix: 16)
             }
-            pieces.append(.macro(String(decoding: bytes, as: UTF8.self), isAligned: remaining[start] == alignedMark))
+            pieces.append(.macro(String(repairing: bytes), isAligned: remaining[start] == alignedMark))
             remaining = remaining[remaining.index(after: end)...]
         }
         return remaining.isEmpty ? pieces : pieces + [.text(String(remaining))]

@@ -1,3 +1,5 @@
+import CorbelAPI
+
 /// Finds macros in texts: what is between `{{` and `}}`, if it refers to `.corbel.…` or `.spectro.…`.
 ///
 /// Other templates, such as the `{{ $labels.pod }}` of an alert, stay as they are.
@@ -58,7 +60,7 @@ public enum MacroText {
 
     /// Whether a word starts like a macro, apart from its first dot and its case, as `Corbel.var.domain` does.
     private static func isMisspelt(_ word: Substring.UTF8View) -> Bool {
-        let parts = String(decoding: word.prefix(20), as: UTF8.self).lowercased().split(separator: ".")
+        let parts = String(repairing: word.prefix(20)).lowercased().split(separator: ".")
         guard parts.count >= 2, parts[0] == "corbel" || parts[0] == "spectro" else { return false }
         return ["var", "macro", "pack", "system"].contains { parts[1].hasPrefix($0) }
     }
@@ -66,7 +68,7 @@ public enum MacroText {
     /// Joins the lines into which a YAML writer has folded a macro.
     private static func unfolded(_ bytes: Substring.UTF8View) -> String {
         bytes.split(separator: UInt8(ascii: "\n")).compactMap { line in
-            line.lastIndex { !isSpace($0) }.map { String(decoding: line[...$0].drop(while: isSpace), as: UTF8.self) }
+            line.lastIndex { !isSpace($0) }.map { String(repairing: line[...$0].drop(while: isSpace)) }
         }.joined(separator: " ")
     }
 

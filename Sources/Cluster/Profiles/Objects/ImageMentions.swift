@@ -1,3 +1,4 @@
+import CorbelAPI
 import OCI
 
 /// Recognizes the names of images in text of any format, such as a command line, YAML, JSON or a script.
@@ -37,13 +38,13 @@ enum ImageMentions {
     }
 
     private static func image(_ word: ArraySlice<UInt8>, after label: ArraySlice<UInt8>) -> ImageReference? {
-        let name = String(decoding: word, as: UTF8.self)
+        let name = String(repairing: word)
         let components = name.split(separator: "/")
         guard components.last?.contains(":") == true, let image = reference(name),
             image.repository.description.split(separator: "/").last?.contains(where: \.isLetter) == true
         else { return nil }
         guard image.digest == nil, let tag = image.tag else { return image }
-        let label = String(decoding: label, as: UTF8.self).lowercased()
+        let label = String(repairing: label).lowercased()
         if label.hasSuffix("image") || label.hasSuffix("images") { return image }
         let isPort = tag.allSatisfy(\.isNumber)
         if label.contains("image"), components.count > 1 || !isPort { return image }

@@ -132,6 +132,6 @@ extension Secret {
     func text(_ key: String) -> String? {
         if let plain = json["stringData", key]?.stringValue { return plain }
         guard let bytes = encodedData[key].flatMap(Base64.decode) else { return nil }
-        return String(validating: bytes, as: UTF8.self)
+        return String(checking: bytes)
     }
 }

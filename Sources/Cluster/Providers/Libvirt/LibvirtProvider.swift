@@ -46,7 +46,7 @@ struct LibvirtProvider: MachineProvider {
     private func instances(of owner: String, _ virsh: Virsh) async throws -> [Instance] {
         func names(_ filter: String) async throws -> [String] {
             let lines = try await virsh("list", "--name", filter).split(separator: UInt8(ascii: "\n"))
-            return lines.map { String(decoding: $0, as: UTF8.self) }.filter { $0.hasPrefix(owner + "-") }
+            return lines.map { String(repairing: $0) }.filter { $0.hasPrefix(owner + "-") }
         }
         let (all, running) = (try await names("--all"), try await names("--state-running"))
         return all.map { Instance(id: $0, name: $0, power: running.contains($0) ? .on : .off) }
@@ -71,7 +71,7 @@ struct LibvirtProvider: MachineProvider {
     ) async throws {
         var identity = ""
         if exists {
-            let line = String(decoding: try await virsh("domuuid", request.name), as: UTF8.self)
+            let line = String(repairing: try await virsh("domuuid", request.name))
             identity = "<uuid>\(xml: String(line.prefix(36)))</uuid>"
         }
         let host = try await XMLFragment(virsh("domcapabilities")[...])["domainCapabilities"]

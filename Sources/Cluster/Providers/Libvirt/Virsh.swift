@@ -63,7 +63,7 @@ struct Virsh: Sendable {
             throw ProviderError(
                 .invalid, "\(program) is missing: install it at the hub, and in the system of the control plane")
         }
-        let message = String(decoding: result.errorOutput, as: UTF8.self)
+        let message = String(repairing: result.errorOutput)
         if result.isSuccess || accepted.contains(where: { message.contains($0) }) { return result.output }
         let reason = Self.reasons.first { message.contains($0.part) }?.reason ?? .unavailable
         // With the random path, a status would change at each attempt.

@@ -35,6 +35,6 @@ extension PlanRecord.Layer {
     private static func shortened(_ value: JSONValue) -> JSONValue {
         let bytes = value.encoded
         guard bytes.count > valueLimit else { return value }
-        return .string(String(decoding: bytes.prefix(valueLimit), as: UTF8.self) + "…")
+        return .string(String(repairing: bytes.prefix(valueLimit)) + "…")
     }
 }

@@ -50,6 +50,6 @@ public enum DryRunVerdict: Sendable, Hashable {
     /// Returns a message from a site in a form that is short and printable.
     static func excerpt(of message: String) -> String {
         let space = UInt8(ascii: " ")
-        return String(decoding: message.utf8.prefix(messageLimit).map { max($0, space) }, as: UTF8.self)
+        return String(repairing: message.utf8.prefix(messageLimit).map { max($0, space) })
     }
 }

@@ -21,7 +21,7 @@ public struct ClusterOrigin: Sendable {
     public func withFirstUID<Kind: Resource>(_ object: Kind) -> Kind {
         guard let bytes = secret.encodedData[Self.entry(object)].flatMap({ Base64.decode($0) }) else { return object }
         var changed = object
-        changed.uid = String(decoding: bytes, as: UTF8.self)
+        changed.uid = String(repairing: bytes)
         return changed
     }
 

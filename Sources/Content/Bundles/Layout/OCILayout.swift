@@ -132,7 +132,7 @@ public struct OCILayout: ContentSource {
             if header.type == "x" {
                 let records = try await files.read(path, at: offset, count: Int(min(header.size, 4096)))
                 let digits = TarHeader.value(of: "size", in: records[...]) ?? []
-                extendedSize = UInt64(String(decoding: digits, as: UTF8.self)).map { Int64(min($0, 1 << 56)) }
+                extendedSize = UInt64(String(repairing: digits)).map { Int64(min($0, 1 << 56)) }
             }
             offset += header.size + Int64(header.padding)
         }

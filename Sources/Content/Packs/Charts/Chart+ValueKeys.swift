@@ -38,7 +38,7 @@ extension Chart {
         while let dot = rest.firstIndex(of: UInt8(ascii: ".")) {
             rest = rest[(dot + 1)...]
             guard rest.starts(with: "Values".utf8) else { continue }
-            let following = String(decoding: rest.dropFirst("Values".count).prefix(256), as: UTF8.self)
+            let following = String(repairing: rest.dropFirst("Values".count).prefix(256))
             let match = following.prefixMatch(of: #/\)?\.(\w+)| +"([^"]+)"/#)?.output
             let key = String(match?.1 ?? match?.2 ?? "")
             keys.insert(key == "AsMap" ? "" : key)

@@ -72,7 +72,7 @@ extension PackCatalog {
     static let indexing = WorkerJob("reading the index of the Helm repository") { input in
         let (url, names) = (input.json["url"]?.stringValue ?? "", Set(input.json["names"]?.stringList ?? []))
         let limits = YAMLLimits(bytes: sizeLimit, values: 4_000_000)
-        let index = try? JSONValue(yaml: String(decoding: input.blob, as: UTF8.self), limits: limits, isStrict: false)
+        let index = try? JSONValue(yaml: String(repairing: input.blob), limits: limits, isStrict: false)
         guard let charts = index?["entries"]?.objectValue else {
             throw StatusError(.invalid, "\(url)/index.yaml is not the index of a Helm repository; check spec.url")
         }

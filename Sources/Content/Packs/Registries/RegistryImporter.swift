@@ -98,7 +98,7 @@ public struct RegistryImporter: PackImporter {
     private static func credentials(of registry: PackRegistry, in secret: Secret?) throws -> RegistryCredentials? {
         guard let name = registry.secretName else { return nil }
         let entries = ["username", "password"].compactMap { secret?.encodedData[$0].flatMap(Base64.decode) }
-            .map { String(decoding: $0, as: UTF8.self) }
+            .map { String(repairing: $0) }
         guard entries.count == 2 else {
             throw StatusError(.invalid, "spec.secretName: create the Secret \(name) with a username and a password")
         }

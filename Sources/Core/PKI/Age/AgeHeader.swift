@@ -105,7 +105,7 @@ enum AgeHeader {
     /// Accepts only what ``encode(_:)`` returns, so that a header has one spelling.
     private static func decode(_ text: ArraySlice<UInt8>) throws -> [UInt8] {
         let padded = Array(text) + [UInt8](repeating: UInt8(ascii: "="), count: -text.count & 3)
-        guard text.allSatisfy({ $0 < 0x80 }), let bytes = Base64.decode(String(decoding: padded, as: UTF8.self)),
+        guard text.allSatisfy({ $0 < 0x80 }), let bytes = Base64.decode(String(repairing: padded)),
             encode(bytes).utf8.elementsEqual(text)
         else { throw malformed }
         return bytes

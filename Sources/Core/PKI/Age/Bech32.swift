@@ -1,3 +1,5 @@
+import APICore
+
 /// The encoding of age's keys (BIP 173), in lower case.
 enum Bech32 {
     private static let alphabet = Array("qpzry9x8gf2tvdw0s3jn54khce6mua7l".utf8)
@@ -7,7 +9,7 @@ enum Bech32 {
         let groups = regroup(bytes + [0], from: 8, to: 5).prefix((bytes.count * 8 + 4) / 5)
         let sum = checksum(prefix, Array(groups) + [0, 0, 0, 0, 0, 0]) ^ 1
         let check = (0..<6).map { (index: Int) in UInt8((sum >> UInt32(25 - 5 * index)) & 31) }
-        return prefix + "1" + String(decoding: (Array(groups) + check).map { alphabet[Int($0)] }, as: UTF8.self)
+        return prefix + "1" + String(repairing: (Array(groups) + check).map { alphabet[Int($0)] })
     }
 
     /// Returns `nil` unless `text` is what ``encode(_:prefix:)`` returns for some bytes.

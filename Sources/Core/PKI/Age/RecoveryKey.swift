@@ -32,7 +32,7 @@ public struct RecoveryKey: Sendable, CustomStringConvertible {
     ///
     /// - Throws: `invalid`, naming `source`, if the bytes contain no key.
     public init(parsing bytes: [UInt8], from source: String) throws {
-        guard let identity = AgeIdentity(String(decoding: bytes.filter { $0 < 0x80 }, as: UTF8.self)) else {
+        guard let identity = AgeIdentity(String(repairing: bytes.filter { $0 < 0x80 })) else {
             throw StatusError(
                 .invalid, "\(source): is not a recovery key, which has 74 characters and starts with AGE-SECRET-KEY-1")
         }

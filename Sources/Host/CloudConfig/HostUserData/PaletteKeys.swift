@@ -120,7 +120,7 @@ struct PaletteKeys {
         var certificates: [String] = []
         for (index, entry) in entries.enumerated() {
             let text = entry.stringValue ?? ""
-            let pem = Base64.decode(text).map { String(decoding: $0, as: UTF8.self) } ?? text
+            let pem = Base64.decode(text).map { String(repairing: $0) } ?? text
             if SiteProperties.certificates(in: pem) != nil {
                 certificates.append(pem)
             } else {

@@ -14,7 +14,7 @@ extension CloudConfigParser {
     mutating func hostname(_ field: FieldReader) -> [StageAction] {
         guard let name = template(field) else { return [] }
         let samples = Dictionary(uniqueKeysWithValues: name.values.map { ($0.name, "x") })
-        let sample = String(decoding: name.expanded(with: samples), as: UTF8.self)
+        let sample = String(repairing: name.expanded(with: samples))
         guard sample.utf8.count <= 64, sample.wholeMatch(of: /[a-zA-Z0-9]([-a-zA-Z0-9.]*[a-zA-Z0-9])?/) != nil else {
             refuse(field, "must be a host name of at most 64 letters, digits, `-` and `.`")
             return []

@@ -104,7 +104,7 @@ struct DqliteClient: Datastore {
         guard try await effects.files.exists(layout.trustStore) else { return names }
         for entry in try await effects.files.list(layout.trustStore) where entry.name.hasSuffix(suffix) {
             let bytes = try await effects.files.read("\(layout.trustStore)/\(entry.name)", limit: 64 << 10)
-            for line in String(decoding: bytes, as: UTF8.self).split(separator: "\n") where line.hasPrefix(key) {
+            for line in String(repairing: bytes).split(separator: "\n") where line.hasPrefix(key) {
                 let text = String(line.dropFirst(key.count)).filter { $0 != "'" && $0 != "\"" }
                 names[try SocketEndpoint(text).host] = String(entry.name.dropLast(suffix.count))
             }

@@ -1,3 +1,4 @@
+import CorbelAPI
 import Effects
 
 /// The files of `k8s-dqlite migrator`: `N.key` and `N.data` for each key, from 0 on. A restore ends at the first gap.
@@ -28,7 +29,7 @@ struct KeyDirectory: ScratchDatastore {
         var keys: [String] = []
         while try await files.exists(path(keys.count, "key")) {
             let bytes = try await files.read(path(keys.count, "key"), limit: 64 << 10)
-            keys.append(String(decoding: bytes, as: UTF8.self))
+            keys.append(String(repairing: bytes))
         }
         return keys
     }

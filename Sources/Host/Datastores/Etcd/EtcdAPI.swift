@@ -26,7 +26,7 @@ extension EtcdAPI {
         let name = "etcd_server_quota_backend_bytes "
         let response = try await httpClient.send(HTTPRequest("GET", url, timeout: timeout), limit: 4 << 20)
         let line = response.body.split(separator: UInt8(ascii: "\n")).first { $0.starts(with: name.utf8) } ?? []
-        guard let number = Double(String(decoding: line.dropFirst(name.count), as: UTF8.self)) else {
+        guard let number = Double(String(repairing: line.dropFirst(name.count))) else {
             throw HostFailure(.unavailable, "etcd: \(url) does not report the quota")
         }
         // A negative number turns the quota off.

@@ -1,3 +1,4 @@
+import CorbelAPI
 import Effects
 import HostStateMachine
 
@@ -42,7 +43,7 @@ struct ScratchEtcd: ScratchDatastore {
 
     func keys(below prefix: String) async throws -> [String] {
         let output = try await etcdctl(["get", prefix, "--prefix", "--keys-only"])
-        return output.split(separator: UInt8(ascii: "\n")).map { String(decoding: $0, as: UTF8.self) }
+        return output.split(separator: UInt8(ascii: "\n")).map { String(repairing: $0) }
     }
 
     func remove(_ keys: [String]) async throws {

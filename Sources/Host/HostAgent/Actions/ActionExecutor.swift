@@ -263,7 +263,7 @@ struct ActionExecutor: Sendable {
         guard let result = try? await effects.commands.run(Command("sh", ["-c", script])), result.isSuccess else {
             return ["the host's datastore member may stay upgraded"] + plan.cannotBeUndone
         }
-        let lines = String(decoding: result.output, as: UTF8.self).split(separator: "\n")
+        let lines = String(repairing: result.output).split(separator: "\n")
         return lines.map { String($0) } + plan.cannotBeUndone
     }
 

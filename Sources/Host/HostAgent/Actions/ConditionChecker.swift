@@ -42,7 +42,7 @@ struct ConditionChecker: Sendable {
         case .fileExists(let path): try await effects.files.exists(path)
         case .fileHasContent(let path): try await effects.files.entry(at: path).map { $0.size > 0 } ?? false
         case .fileContains(let path, let text):
-            String(decoding: try await effects.files.read(path, limit: 1 << 20), as: UTF8.self).contains(text)
+            String(repairing: try await effects.files.read(path, limit: 1 << 20)).contains(text)
         case .fileIs(let file):
             try await effects.files.read(file.path, limit: file.content.count) == file.content
         case .serviceRuns(let name): try await staysActive(name)
@@ -82,7 +82,7 @@ struct ConditionChecker: Sendable {
     /// Returns the version that a program prints, as in `Kubernetes v1.33.6`, without the leading `v`.
     func version(of program: String) async throws -> String {
         let result = try await effects.commands.run(Command(program, ["--version"]))
-        let words = String(decoding: result.output, as: UTF8.self).split(whereSeparator: \.isWhitespace)
+        let words = String(repairing: result.output).split(whereSeparator: \.isWhitespace)
         let word = words.first { $0.first == "v" && $0.dropFirst().first?.isNumber == true }
         guard result.isSuccess, let word else {
             throw HostFailure(.commandFailed, "\(program) did not print its version: \(result.failureReason)")

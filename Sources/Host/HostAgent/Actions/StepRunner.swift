@@ -84,7 +84,7 @@ struct StepRunner: Sendable {
     }
 
     private func setServer(_ url: String, inKubeconfig path: String) async throws {
-        let text = String(decoding: try await effects.files.read(path, limit: 1 << 20), as: UTF8.self)
+        let text = String(repairing: try await effects.files.read(path, limit: 1 << 20))
         let lines = text.split(separator: "\n", omittingEmptySubsequences: false).map { line -> String in
             let indentation = line.prefix { $0 == " " }
             return line.hasPrefix("\(indentation)server: ") ? "\(indentation)server: \(url)" : String(line)

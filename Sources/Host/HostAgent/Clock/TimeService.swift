@@ -60,13 +60,13 @@ struct TimeService: Sendable {
     private func text(of paths: [String]) async -> String {
         var text = ""
         for path in paths {
-            text += String(decoding: (try? await effects.files.read(path, limit: 64 << 10)) ?? [], as: UTF8.self) + "\n"
+            text += String(repairing: (try? await effects.files.read(path, limit: 64 << 10)) ?? []) + "\n"
         }
         return text
     }
 
     private func output(of program: String, _ arguments: [String]) async -> String {
         let output = try? await effects.commands.output(of: program, arguments, timeout: .seconds(10))
-        return String(decoding: output ?? [], as: UTF8.self)
+        return String(repairing: output ?? [])
     }
 }

@@ -1,4 +1,5 @@
 public import CloudConfig
+import CorbelAPI
 public import Effects
 import HostStateMachine
 public import Logging
@@ -55,7 +56,7 @@ public struct StageRunner: Sendable {
             let reason = action.printsSecrets ? await keepMessages(of: result) : result.failureReason
             throw HostFailure(.commandFailed, "\(action.field) ended with \(result.termination): \(reason)")
         }
-        var text = String(decoding: result.output, as: UTF8.self).drop(while: \.isWhitespace)
+        var text = String(repairing: result.output).drop(while: \.isWhitespace)
         while text.last?.isWhitespace == true { text.removeLast() }
         return String(text)
     }

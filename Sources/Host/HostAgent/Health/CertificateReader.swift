@@ -39,7 +39,7 @@ struct CertificateReader: Sendable {
     private func info(ofFirstIn paths: [String]) async -> CertificateInfo? {
         for path in paths {
             guard let bytes = try? await files.read(path, limit: Self.limit),
-                let pem = Self.certificate(in: String(decoding: bytes, as: UTF8.self)),
+                let pem = Self.certificate(in: String(repairing: bytes)),
                 let info = try? CertificateInfo(pem: pem)
             else { continue }
             return info

@@ -30,7 +30,7 @@ struct ResourceWatcher: Sendable {
     }
 
     private func processorTime() async throws -> ProcessorTime? {
-        ProcessorTime(stat: String(decoding: try await effects.files.read("/proc/stat", limit: 4 << 20), as: UTF8.self))
+        ProcessorTime(stat: String(repairing: try await effects.files.read("/proc/stat", limit: 4 << 20)))
     }
 
     /// Memory that the kernel can reclaim, such as its cache of files, counts as free.
@@ -76,7 +76,7 @@ extension FileReader {
     /// Returns a field of `/proc/meminfo`, such as `MemTotal`, in bytes; `nil` if there is none.
     func memory(_ field: String) async throws -> Int64? {
         guard try await exists("/proc/meminfo") else { return nil }
-        let text = String(decoding: try await read("/proc/meminfo", limit: 1 << 20), as: UTF8.self)
+        let text = String(repairing: try await read("/proc/meminfo", limit: 1 << 20))
         let line = text.split(separator: "\n").first { $0.hasPrefix("\(field):") }
         let kilobytes = line?.split(separator: " ").dropFirst().first.flatMap { Int64($0) }
         return kilobytes.map { $0 * 1024 }

@@ -182,7 +182,7 @@ actor HubLink {
         guard let file = configuration.tokenFile else { return nil }
         // The hub recognizes a host that has lost its certificate by its key.
         if try await !files.exists(file), try await store.hasKey() { return nil }
-        let text = String(decoding: try await files.read(file, limit: 4096), as: UTF8.self)
+        let text = String(repairing: try await files.read(file, limit: 4096))
         return text.filter { !$0.isWhitespace }
     }
 

@@ -79,7 +79,7 @@ struct InventoryReporter: Sendable {
         guard let files = try? await changes.discardedFiles() else { return inventory }
         var completed = inventory
         completed.discardedFiles = files.prefix(HostInventory.discardedFileLimit).map {
-            String(decoding: $0.utf8.prefix(200), as: UTF8.self)
+            String(repairing: $0.utf8.prefix(200))
         }
         completed.discardedFileCount = files.count
         return completed
@@ -94,12 +94,12 @@ struct InventoryReporter: Sendable {
 
     private func containerdVersion() async -> String? {
         guard let result = try? await effects.commands.run(Command("containerd", ["--version"])) else { return nil }
-        return SemanticVersion(firstIn: String(decoding: result.output, as: UTF8.self))?.description
+        return SemanticVersion(firstIn: String(repairing: result.output))?.description
     }
 
     private func text(at path: String) async -> String? {
         guard let bytes = try? await effects.files.read(path, limit: 64 << 10) else { return nil }
-        return String(decoding: bytes, as: UTF8.self)
+        return String(repairing: bytes)
     }
 }
 
@@ -109,7 +109,7 @@ extension FileReader {
         var inventory = HostInventory()
         inventory.memoryBytes = try await memory("MemTotal")
         guard try await exists("/proc/cpuinfo") else { return inventory }
-        let lines = String(decoding: try await read("/proc/cpuinfo", limit: 4 << 20), as: UTF8.self)
+        let lines = String(repairing: try await read("/proc/cpuinfo", limit: 4 << 20))
         let processors = lines.split(separator: "\n").count { $0.hasPrefix("processor") }
         if processors > 0 { inventory.processors = processors }
         return inventory

@@ -62,7 +62,7 @@ actor RegistrationScreen {
         guard let url else { return [] }
         if let qrCode, qrCode.url == url { return qrCode.lines }
         let output = try? await effects.commands.output(of: "qrencode", ["--type=UTF8", "--margin=2", url])
-        let lines = String(decoding: output ?? [], as: UTF8.self).split(separator: "\n").map { String($0) }
+        let lines = String(repairing: output ?? []).split(separator: "\n").map { String($0) }
         qrCode = (url, lines)
         return lines
     }

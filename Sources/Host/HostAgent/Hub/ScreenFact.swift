@@ -1,3 +1,5 @@
+import CorbelAPI
+
 /// A value with its label, on the machine's screen.
 struct ScreenFact: Sendable, Hashable {
     let label: String
@@ -26,7 +28,7 @@ struct ScreenFact: Sendable, Hashable {
     static func wrap(_ text: String, to width: Int) -> [String] {
         let words = text.utf8.split { !(0x21...0x7E).contains($0) || $0 == UInt8(ascii: "\\") }
         var lines: [String] = []
-        for word in words.map({ String(decoding: $0, as: UTF8.self) }) {
+        for word in words.map({ String(repairing: $0) }) {
             if let last = lines.last, last.count + 1 + word.count <= width {
                 lines[lines.count - 1] += " " + word
             } else {

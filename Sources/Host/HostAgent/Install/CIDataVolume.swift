@@ -16,7 +16,7 @@ struct CIDataVolume: Sendable {
         for label in ["cidata", "CIDATA"] {
             let search = ["--cache-file", "/dev/null", "--output", "device", "--match-token", "LABEL=\(label)"]
             let found = try await commands.run(Command("blkid", search))
-            devices += String(decoding: found.output, as: UTF8.self).split(separator: "\n")
+            devices += String(repairing: found.output).split(separator: "\n")
         }
         guard let device = devices.min().map(String.init) else { return nil }
         // A disk and its first partition may be the same volume.

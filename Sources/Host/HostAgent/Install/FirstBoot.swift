@@ -196,6 +196,6 @@ public struct FirstBoot: Sendable {
 
     /// Returns the content of a small file; empty if the machine does not have it.
     private func text(at path: String) async -> String {
-        String(decoding: (try? await files.read(path, limit: 64 << 10)) ?? [], as: UTF8.self)
+        String(repairing: (try? await files.read(path, limit: 64 << 10)) ?? [])
     }
 }

@@ -13,7 +13,7 @@ enum GuestPlatform: String, Sendable {
     static func detect(files: any FileReader) async -> GuestPlatform? {
         for name in ["sys_vendor", "product_name"] {
             let line = (try? await files.read("/sys/class/dmi/id/\(name)", limit: 64 << 10)) ?? []
-            if let platform = GuestPlatform(rawValue: String(decoding: line.dropLast(), as: UTF8.self)) {
+            if let platform = GuestPlatform(rawValue: String(repairing: line.dropLast())) {
                 return platform
             }
         }
@@ -24,7 +24,7 @@ enum GuestPlatform: String, Sendable {
     static func guestInfo(commands: any CommandRunner) async -> CIDataVolume? {
         let arguments = ["info-get guestinfo.userdata"]
         let output = try? await commands.output(of: "vmware-rpctool", arguments, timeout: .seconds(10))
-        let text = String(decoding: output ?? [], as: UTF8.self).filter { !$0.isWhitespace }
+        let text = String(repairing: output ?? []).filter { !$0.isWhitespace }
         guard !text.isEmpty, let content = Base64.decode(text) else { return nil }
         return CIDataVolume(device: "guestinfo.userdata", content: content)
     }
@@ -46,7 +46,7 @@ enum GuestPlatform: String, Sendable {
             let lifetime = HTTPRequest.Header("X-aws-ec2-metadata-token-ttl-seconds", "60")
             guard let token = try await read("PUT", "/latest/api/token", lifetime) else { return nil }
             path = "/latest/user-data"
-            header = HTTPRequest.Header("X-aws-ec2-metadata-token", String(decoding: token, as: UTF8.self))
+            header = HTTPRequest.Header("X-aws-ec2-metadata-token", String(repairing: token))
         }
         return try await read("GET", path, header).map { CIDataVolume(device: "the metadata service", content: $0) }
     }

@@ -122,8 +122,8 @@ public struct Installer: Sendable {
 
     private func checkHardware(with disk: MachineDisk, policy: InstallOptions.HardwarePolicy) async throws {
         let shortfalls = MinimumHardware.shortfalls(
-            processors: String(decoding: try await files.read("/proc/cpuinfo", limit: 8 << 20), as: UTF8.self),
-            memory: String(decoding: try await files.read("/proc/meminfo", limit: 1 << 20), as: UTF8.self), disk: disk)
+            processors: String(repairing: try await files.read("/proc/cpuinfo", limit: 8 << 20)),
+            memory: String(repairing: try await files.read("/proc/meminfo", limit: 1 << 20)), disk: disk)
         guard !shortfalls.isEmpty else { return }
         let text = (["This machine is below the minimum (install.minimumHardware)."] + shortfalls).joined(
             separator: "\n")

@@ -91,7 +91,7 @@ struct HubArchive: Sendable {
     private func requireRoom() async throws {
         let arguments = ["--summarize", "--bytes", "--exclude=*.tar", "--exclude=*.age", hub.layout.directory]
         let usage = try await hub.effects.commands.run(Command("du", arguments))
-        let size = Int64(String(decoding: usage.output, as: UTF8.self).prefix { $0.isNumber }) ?? 0
+        let size = Int64(String(repairing: usage.output).prefix { $0.isNumber }) ?? 0
         let (needed, free) = (size + HostRecordFiles.reserve, try await files.freeBytes(at: hub.layout.hub))
         guard needed > free else { return }
         throw StatusError(

@@ -123,7 +123,7 @@ struct LocalHub: Sendable {
         do {
             let output = try await corbel(["kubeconfig", name, "--kubeconfig=\(path)"], timeout: .seconds(100))
             try await files.remove(path)
-            return String(decoding: output, as: UTF8.self)
+            return String(repairing: output)
         } catch {
             try? await files.remove(path)
             throw error
@@ -139,7 +139,7 @@ struct LocalHub: Sendable {
         command.environment["KUBECONFIG"] = layout.hub + "/admin.kubeconfig"
         let result = try await effects.commands.run(command)
         if result.isSuccess { return result.output }
-        let errors = Self.errors(in: String(decoding: result.errorOutput, as: UTF8.self))
+        let errors = Self.errors(in: String(repairing: result.errorOutput))
         throw StatusError(.invalid, errors.isEmpty ? "corbel \(arguments[0]) failed: \(result.failureReason)" : errors)
     }
 

@@ -135,7 +135,7 @@ final class LocalManagement: LocalHubControl {
         // The hub records that the key is saved. But a hub that does not start is one of the reasons for a restore.
         if status.isReady { _ = try? await hub.corbel(["system", "recovery-key"], timeout: .seconds(10)) }
         if try await !effects.files.exists(hub.layout.recoveryKey) { try requireOwnHub() }
-        return String(decoding: try await effects.files.read(hub.layout.recoveryKey, limit: 4096), as: UTF8.self)
+        return String(repairing: try await effects.files.read(hub.layout.recoveryKey, limit: 4096))
     }
 
     func prepareRestore(with key: RecoveryKey) throws {

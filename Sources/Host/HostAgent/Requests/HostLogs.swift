@@ -50,7 +50,7 @@ struct HostLogs: Sendable {
             let bytes = (try? await effects.bootLoader.readCopy(copy)) ?? []
             let variables = BootVariables.decode(bytes).map { _ in bytes.prefix { $0 != UInt8(ascii: "#") } }
             text += "\nboot variables, copy \(copy):\n"
-            text += variables.map { String(decoding: $0, as: UTF8.self) } ?? "damaged or missing\n"
+            text += variables.map { String(repairing: $0) } ?? "damaged or missing\n"
         }
         return text
     }
@@ -61,7 +61,7 @@ extension CommandRunner {
     func maskedOutput(of line: String, limit: Int) async -> String {
         let command = Command("sh", ["-c", "\(line) 2>&1 | tail --bytes=\(limit)"], outputLimit: limit)
         do {
-            return CredentialMask.mask(String(decoding: try await run(command).output, as: UTF8.self))
+            return CredentialMask.mask(String(repairing: try await run(command).output))
         } catch {
             // What the other commands print may still help.
             return CredentialMask.mask("\(error)\n")

@@ -90,7 +90,7 @@ struct RestorePreparer: Sendable {
     private func key(in name: String) async throws -> AgeKey {
         let secret = Secret(try await hub.client().get(Secret.key(namespace: registration.namespace, name: name)))
         guard let bytes = secret.encodedData[SnapshotKeyEntry.identity].flatMap(Base64.decode),
-            let identity = AgeIdentity(String(decoding: bytes, as: UTF8.self))
+            let identity = AgeIdentity(String(repairing: bytes))
         else {
             throw HostFailure(
                 .invalid, "the Secret \(name) has no private key of age in its entry \(SnapshotKeyEntry.identity)")

@@ -85,7 +85,7 @@ struct HostRecordFiles: Sendable {
     /// Returns the last known number of datastore members: a member that starts without a quorum cannot report it.
     func datastoreMemberCount() async throws -> Int? {
         guard try await files.exists(memberCountPath) else { return nil }
-        return Int(String(decoding: try await files.read(memberCountPath, limit: 64), as: UTF8.self))
+        return Int(String(repairing: try await files.read(memberCountPath, limit: 64)))
     }
 
     func save(datastoreMemberCount count: Int) async throws {

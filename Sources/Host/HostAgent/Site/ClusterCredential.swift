@@ -25,7 +25,7 @@ struct ClusterCredential: Sendable {
 
     /// Returns the token that a command prints.
     func issueToken(with words: [String]) async throws -> String {
-        String(decoding: try await output(of: words), as: UTF8.self).filter { !$0.isWhitespace }
+        String(repairing: try await output(of: words)).filter { !$0.isWhitespace }
     }
 
     private func output(of words: [String]) async throws -> [UInt8] {

@@ -63,7 +63,7 @@ struct HeldAddress: Sendable {
     func release() async -> String? {
         do {
             guard try await effects.files.exists(Self.markerPath) else { return nil }
-            let address = String(decoding: try await effects.files.read(Self.markerPath, limit: 256), as: UTF8.self)
+            let address = String(repairing: try await effects.files.read(Self.markerPath, limit: 256))
             if let interface = try await interface(with: address) {
                 try await interfaces.run(["address", "delete", Self.prefixed(address), "dev", interface])
                 logger.notice("released the site's endpoint", metadata: ["address": "\(address)"])

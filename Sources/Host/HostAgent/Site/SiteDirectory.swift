@@ -82,7 +82,7 @@ actor SiteDirectory {
     /// Returns the value of `HostMachine.status.apiServer`; `nil` on a host without an API server.
     func ownAPIServer() async throws -> APIServerAddress? {
         guard await hasAPIServer(), let caBundle = try await caBundle() else { return nil }
-        return APIServerAddress(endpoint: "\(ownServer)", caBundle: String(decoding: caBundle, as: UTF8.self))
+        return APIServerAddress(endpoint: "\(ownServer)", caBundle: String(repairing: caBundle))
     }
 
     private func address() async throws -> SiteAddress? {

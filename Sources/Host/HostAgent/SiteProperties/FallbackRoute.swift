@@ -27,7 +27,7 @@ struct FallbackRoute: Sendable {
     private func isMissing() async throws -> Bool {
         let path = isIPv6 ? "/proc/net/ipv6_route" : "/proc/net/route"
         guard try await effects.files.exists(path) else { return false }
-        let table = String(decoding: try await effects.files.read(path, limit: 8 << 20), as: UTF8.self)
+        let table = String(repairing: try await effects.files.read(path, limit: 8 << 20))
         return !Self.hasDefaultRoute(table, isIPv6: isIPv6)
     }
 

@@ -112,7 +112,7 @@ struct BootStages: Sendable {
     func failure(among stages: [StageName] = Self.all) async throws -> String? {
         for name in ["fallback", "persistent-paths"] + stages.map(\.rawValue) {
             guard let bytes = try await read("\(records)/\(name)"), !bytes.isEmpty else { continue }
-            return String(decoding: bytes, as: UTF8.self).split(separator: "\n").joined(separator: " ")
+            return String(repairing: bytes).split(separator: "\n").joined(separator: " ")
         }
         return nil
     }

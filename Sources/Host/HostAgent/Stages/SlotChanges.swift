@@ -1,4 +1,5 @@
 import CloudConfig
+import CorbelAPI
 import Effects
 
 /// The changes to `/etc` in the booted slot, as the script `persistent-paths` tracks them. The installer and a host in
@@ -15,7 +16,7 @@ struct SlotChanges: Sendable {
     func discardedFiles() async throws -> [String]? {
         guard try await files.exists(Self.label) else { return nil }
         let output = try await commands.output(of: Self.script, ["discarded"])
-        return String(decoding: output, as: UTF8.self).split(separator: "\n").map(String.init)
+        return String(repairing: output).split(separator: "\n").map(String.init)
     }
 
     /// Records that the slot is committed, so that the other slot gets its units when that boots.

@@ -1,3 +1,4 @@
+import CorbelAPI
 public import Effects
 import HostDisk
 import HostStateMachine
@@ -66,7 +67,7 @@ public struct GrubBootLoader: BootLoader {
     /// belong to the slot, where neither the boot loader nor the other slot's system would see it.
     private func exists(_ path: String) async throws -> Bool {
         if try await files.exists(path) { return true }
-        let mounts = MountTable(String(decoding: try await files.read(mountTable, limit: 4 << 20), as: UTF8.self))
+        let mounts = MountTable(String(repairing: try await files.read(mountTable, limit: 4 << 20)))
         guard mounts.isOnSeparateFileSystem(path) else {
             throw EffectError(.notFound, "there is no \(path): is the partition of the boot variables mounted?")
         }

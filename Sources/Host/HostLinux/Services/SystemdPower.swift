@@ -1,3 +1,4 @@
+import CorbelAPI
 public import Effects
 
 /// The power control of a machine that runs systemd.
@@ -12,7 +13,7 @@ public struct SystemdPower: MachinePower {
 
     public func bootID() async throws -> String {
         let bytes = try await files.read("/proc/sys/kernel/random/boot_id", limit: 256)
-        return String(decoding: bytes, as: UTF8.self).filter { !$0.isWhitespace }
+        return String(repairing: bytes).filter { !$0.isWhitespace }
     }
 
     public func reboot() async throws {
@@ -36,7 +37,7 @@ public struct SystemdPower: MachinePower {
         // The shutdown ends all processes of this service, and systemctl may not have finished by then.
         if case .signalled = result.termination { return true }
         if result.isSuccess { return true }
-        let reason = String(decoding: result.errorOutput.suffix(300), as: UTF8.self)
+        let reason = String(repairing: result.errorOutput.suffix(300))
         if reason.contains("timed out") { return false }
         throw EffectError(.ioError, "cannot reboot: \(reason.split(separator: "\n").joined(separator: "; "))")
     }

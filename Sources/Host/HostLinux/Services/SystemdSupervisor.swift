@@ -1,3 +1,4 @@
+import CorbelAPI
 public import Effects
 
 /// The services of a machine that runs systemd. A name without a dot is a service's: `kubelet` is `kubelet.service`.
@@ -26,7 +27,7 @@ public struct SystemdSupervisor: ServiceSupervisor {
             Command("systemctl", ["show", "--property=LoadState,ActiveState,Job", "--", unit]))
         guard result.isSuccess else { throw Self.error(result, cannot: "query", unit) }
         var properties: [String: String] = [:]
-        for line in String(decoding: result.output, as: UTF8.self).split(separator: "\n") {
+        for line in String(repairing: result.output).split(separator: "\n") {
             let parts = line.split(separator: "=", maxSplits: 1)
             if parts.count == 2 { properties[String(parts[0])] = String(parts[1]) }
         }
@@ -68,7 +69,7 @@ public struct SystemdSupervisor: ServiceSupervisor {
 
     private static func error(_ result: CommandResult, cannot action: String, _ unit: String) -> EffectError {
         let isUnknown = result.termination == .exited(notLoadedStatus)
-        let reason = String(decoding: result.errorOutput.suffix(300), as: UTF8.self)
+        let reason = String(repairing: result.errorOutput.suffix(300))
         return EffectError(
             isUnknown ? .notFound : .ioError,
             "cannot \(action) \(unit): \(reason.split(separator: "\n").joined(separator: "; "))")

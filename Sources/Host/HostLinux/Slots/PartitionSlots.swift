@@ -23,7 +23,7 @@ public final class PartitionSlots: SlotStore {
     }
 
     public func bootedSlot() async throws -> Slot {
-        let line = String(decoding: try await files.read("/proc/cmdline", limit: 64 << 10), as: UTF8.self)
+        let line = String(repairing: try await files.read("/proc/cmdline", limit: 64 << 10))
         guard let slot = KernelCommandLine(line).slot else {
             throw EffectError(
                 .notFound,

@@ -25,7 +25,7 @@ extension BootVariables {
         guard bytes.count == blockSize else { return nil }
         let payload = Array(bytes[..<payloadSize])
         guard Array(bytes[payloadSize...]) == Array(Checksum.text(of: payload).utf8) else { return nil }
-        let lines = payload.split(separator: UInt8(ascii: "\n")).map { String(decoding: $0, as: UTF8.self) }
+        let lines = payload.split(separator: UInt8(ascii: "\n")).map { String(repairing: $0) }
         guard lines.first == header else { return nil }
         var fields: [String: String] = [:]
         for line in lines.dropFirst() {

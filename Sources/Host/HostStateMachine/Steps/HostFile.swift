@@ -1,3 +1,5 @@
+import CorbelAPI
+
 /// A file that the agent installs atomically: it writes a temporary file next to the path, then renames it.
 public struct HostFile: Sendable, Hashable {
     public var path: String
@@ -15,5 +17,5 @@ public struct HostFile: Sendable, Hashable {
         self.init(path: path, content: Array(text.utf8), mode: mode)
     }
 
-    public var text: String { String(decoding: content, as: UTF8.self) }
+    public var text: String { String(repairing: content) }
 }

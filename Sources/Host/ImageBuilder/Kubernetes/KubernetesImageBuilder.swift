@@ -95,7 +95,7 @@ public struct KubernetesImageBuilder: Sendable {
         for file in try await writer.files.list(source)
         where file.name.contains("images") && file.name.hasSuffix(".txt") {
             let path = "\(source)/\(file.name)"
-            let text = String(decoding: try await writer.files.read(path, limit: 64 << 10), as: UTF8.self)
+            let text = String(repairing: try await writer.files.read(path, limit: 64 << 10))
             for line in text.split(whereSeparator: \.isNewline) {
                 guard let image = ImageReference(String(line)) else {
                     throw EffectError(.invalid, "\(path): \"\(line)\" is not an image: expected one name on each line")

@@ -1,3 +1,4 @@
+import CorbelAPI
 import Effects
 
 /// The directory with the operator's keys for Secure Boot (`docs/decisions/trusted-boot.md`).
@@ -64,7 +65,7 @@ struct SecureBootKeys: Sendable {
         let (hashTree, hashFile) = ("\(image).verity", "\(image).hash")
         let options = ["--no-superblock", "--hash=sha256", "--salt=-", "--root-hash-file", hashFile]
         try await tools.run("veritysetup", ["format"] + options + [image, hashTree])
-        let hash = String(decoding: try await files.read(hashFile, limit: 128), as: UTF8.self)
+        let hash = String(repairing: try await files.read(hashFile, limit: 128))
         let signature = try await gpg(["--armor", "--detach-sign"], input: "corbel-system \(blocks) \(hash)\n")
         let text = Array("\(hash)\n\(signature)".utf8)
         try await files.append(image, text + [UInt8](repeating: 0, count: Self.blockSize - text.count), mode: 0o644)

@@ -1,3 +1,4 @@
+import CorbelAPI
 import Distributions
 import Effects
 
@@ -69,7 +70,7 @@ struct SystemSetup {
         if (try? await tree.run([path] + arguments)) != nil { return }
         // A debug build needs the libraries of Swift's toolchain, and the hub needs SQLite.
         let listed = try await tree.tools.commands.run(Command("ldd", [program])).output
-        for word in String(decoding: listed, as: UTF8.self).split(whereSeparator: \.isWhitespace) {
+        for word in String(repairing: listed).split(whereSeparator: \.isWhitespace) {
             guard word.hasPrefix("/"), try await !tree.has(String(word)) else { continue }
             try await tree.install(String(word), as: String(word), mode: "755")
         }

@@ -18,7 +18,7 @@ struct AuditLog: Sendable {
     func record(_ action: String, by user: String, from source: String, result: String) async {
         var entry: JSONValue = [:]
         for (field, value) in zip(Self.fields, [time.now.rfc3339, user, source, action, result]) {
-            entry[field] = .string(String(decoding: value.utf8.prefix(400), as: UTF8.self))
+            entry[field] = .string(String(repairing: value.utf8.prefix(400)))
         }
         await lock.enter()
         defer { lock.leave() }

@@ -1,3 +1,5 @@
+import CorbelAPI
+
 /// Limits the guessing of passwords, for each user name and for each address. Times are the host's uptime.
 struct Lockout {
     /// How long failures count after the last one.
@@ -25,6 +27,6 @@ struct Lockout {
     }
 
     private static func key(of user: String) -> String {
-        "user " + String(decoding: user.utf8.prefix(33), as: UTF8.self)
+        "user " + String(repairing: user.utf8.prefix(33))
     }
 }

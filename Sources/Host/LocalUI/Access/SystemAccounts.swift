@@ -49,6 +49,6 @@ public struct SystemAccounts: Sendable {
     }
 
     private func output(of command: Command) async throws -> String {
-        String(decoding: try await commands.run(command).output, as: UTF8.self)
+        String(repairing: try await commands.run(command).output)
     }
 }

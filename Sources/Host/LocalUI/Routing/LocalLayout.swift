@@ -1,4 +1,5 @@
 import APIServer
+import CorbelAPI
 import Effects
 import HTML
 import WebUI
@@ -29,7 +30,7 @@ struct LocalLayout {
                 main: HTML("main", Attribute("id", "main"), Attribute("tabindex", "-1")) { content })
             if !stored.isEmpty { document.fields.append(("set-cookie", Self.noticeCookie.field(holding: ""))) }
         case .redirect(let path):
-            let notice = PercentEncoding.encode(String(decoding: response.notice.utf8.prefix(1000), as: UTF8.self))
+            let notice = PercentEncoding.encode(String(repairing: response.notice.utf8.prefix(1000)))
             document.fields.append(("location", path))
             document.fields.append(("set-cookie", Self.noticeCookie.field(holding: notice, lifetime: 60)))
         case .largeFile(let name, var content):

@@ -26,7 +26,7 @@ struct EditConflict: Error, Hashable {
         if object.groupKind == Secret.groupKind {
             manifest["metadata", "resourceVersion"] = .string(object.resourceVersion)
         }
-        return String(decoding: manifest.encoded, as: UTF8.self)
+        return String(repairing: manifest.encoded)
     }
 
     private static func yaml(_ json: String) -> String { (try? JSONValue(parsing: Array(json.utf8)))?.yamlText ?? "" }

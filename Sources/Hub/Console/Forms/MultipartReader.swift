@@ -60,7 +60,7 @@ actor MultipartReader {
             guard fieldBytes <= Self.maxFieldBytes else {
                 throw StatusError(.requestEntityTooLarge, "the form's fields exceed \(Self.maxFieldBytes) bytes")
             }
-            if isLast { return String(decoding: text, as: UTF8.self) }
+            if isLast { return String(repairing: text) }
         }
     }
 

@@ -63,7 +63,7 @@ struct ProfileImport: Sendable {
             guard context.form["text"].isEmpty else {
                 throw FormError("Paste a text or choose a file, not both.", field: "text")
             }
-            text = String(decoding: try await upload.bytes(limit: Manifest.fileLimit), as: UTF8.self)
+            text = String(repairing: try await upload.bytes(limit: Manifest.fileLimit))
         }
         let parsed = try ProfileImport(text)
         let profiles = try await context.profiles(in: project)

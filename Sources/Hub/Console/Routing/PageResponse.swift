@@ -1,4 +1,5 @@
 import APIServer
+import CorbelAPI
 import Effects
 import WebUI
 
@@ -35,7 +36,7 @@ struct PageResponse: Sendable {
     private func fields(notice: String?) -> [(name: String, value: String)] {
         var cookies = outcome.cookies
         if let notice {
-            let text = String(decoding: notice.utf8.prefix(Self.maxNoticeLength), as: UTF8.self)
+            let text = String(repairing: notice.utf8.prefix(Self.maxNoticeLength))
             cookies.append(HostCookie.notice.field(holding: PercentEncoding.encode(text), lifetime: 60))
         }
         if navigation.request.chosenProject != nil {

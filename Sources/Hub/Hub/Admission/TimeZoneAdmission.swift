@@ -52,7 +52,7 @@ struct TimeZoneAdmission: AdmissionPlugin {
         do {
             let content = try await files.read("\(Self.database)/\(zone)", limit: 65_536)
             let lines = content.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
-            let rule = String(decoding: lines.dropLast().last ?? [], as: UTF8.self)
+            let rule = String(repairing: lines.dropLast().last ?? [])
             return TimeZoneRule(rule) == nil ? nil : rule
         } catch is EffectError {
             return nil

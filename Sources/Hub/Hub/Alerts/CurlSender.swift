@@ -23,7 +23,7 @@ struct CurlSender: Sendable {
             guard result.isSuccess else { throw DeliveryError(Self.reason(for: result)) }
             guard !result.isTruncated else { throw DeliveryError("the response exceeds 4 MiB") }
             // Redirections are not followed, since they could lead to any address.
-            let status = String(decoding: result.output.suffix(3), as: UTF8.self)
+            let status = String(repairing: result.output.suffix(3))
             guard status.hasPrefix("2") else { throw DeliveryError("\(request.host) responded with \(status)") }
             return Array(result.output.dropLast(3))
         } catch let error as StatusError {
@@ -35,7 +35,7 @@ struct CurlSender: Sendable {
 
     /// After some errors, curl prints advice below the line with the reason.
     private static func reason(for result: CommandResult) -> String {
-        let lines = String(decoding: result.errorOutput, as: UTF8.self).split(separator: "\n")
+        let lines = String(repairing: result.errorOutput).split(separator: "\n")
         return lines.first { $0.hasPrefix("curl: (") }.map { String($0) } ?? "curl has failed"
     }
 

@@ -44,7 +44,7 @@ struct BackupReader {
         var missing: Set = ["VERSION", BackupManifest.store, "pki/ca.pem", "pki/ca.key"]
         while let header = try await nextHeader() {
             let parts = header.name.utf8.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
-                .map { String(decoding: $0, as: UTF8.self) }
+                .map { String(repairing: $0) }
             // Prevents path traversal.
             guard missing.remove(header.name) != nil || parts.count > 1 && ["pki", "registry"].contains(parts[0]),
                 parts.allSatisfy({ !$0.isEmpty && $0.utf8.first != UInt8(ascii: ".") })
@@ -94,7 +94,7 @@ struct BackupReader {
         if let long = header, long.type == BackupWriter.longNameType, long.size <= 4096 {
             let name = try await smallContent(of: long).prefix { $0 != 0 }
             header = TarHeader(try await take(TarHeader.blockSize))
-            header?.name = String(decoding: name, as: UTF8.self)
+            header?.name = String(repairing: name)
         }
         guard header?.type == "0" else { throw invalid("it is not a backup of a hub") }
         return header

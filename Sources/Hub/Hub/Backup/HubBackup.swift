@@ -162,7 +162,7 @@ extension DataDirectory {
     func lastBackup() async throws -> Timestamp? {
         let file = "\(path)/\(Self.lastBackupName)"
         guard try await files.exists(file) else { return nil }
-        let text = String(decoding: try await files.read(file, limit: 64), as: UTF8.self)
+        let text = String(repairing: try await files.read(file, limit: 64))
         return Timestamp(rfc3339: text.filter { !$0.isWhitespace })
     }
 

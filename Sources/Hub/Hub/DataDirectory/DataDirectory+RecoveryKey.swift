@@ -16,7 +16,7 @@ extension DataDirectory {
                 "\(recoveryKeyPath) is missing: copy the hub's recovery key there, or pass it with --recovery-key")
         }
         guard try await files.exists(recoveryIDPath) else { return key }
-        let used = String(decoding: try await files.read(recoveryIDPath, limit: 64), as: UTF8.self)
+        let used = String(repairing: try await files.read(recoveryIDPath, limit: 64))
         guard used == key.id else {
             throw StatusError(
                 .invalid, "\(path) needs the recovery key \(used), not \(key.id): pass it with --recovery-key")

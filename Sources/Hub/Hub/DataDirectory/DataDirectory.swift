@@ -53,7 +53,7 @@ struct DataDirectory: Sendable {
     }
 
     private func writtenVersion(_ versionPath: String) async throws -> Int {
-        let text = String(decoding: try await files.read(versionPath, limit: 64), as: UTF8.self)
+        let text = String(repairing: try await files.read(versionPath, limit: 64))
         guard let found = Int(text.filter { !$0.isWhitespace }) else {
             throw StatusError(.invalid, "\(versionPath): \"\(text.prefix(20))\" is not a version of a data directory")
         }
@@ -220,7 +220,7 @@ struct DataDirectory: Sendable {
 
     /// Returns the hub's URL and its CA, as the administrator's kubeconfig has them.
     func endpoint() async throws -> (url: String, ca: [UInt8]) {
-        let text = String(decoding: try await files.read(kubeconfigPath, limit: 1 << 20), as: UTF8.self)
+        let text = String(repairing: try await files.read(kubeconfigPath, limit: 1 << 20))
         let kubeconfig = try Kubeconfig(json: try JSONValue(yaml: text))
         return (kubeconfig.server, kubeconfig.caBundle)
     }

@@ -15,7 +15,7 @@ struct HubKeys: Sendable, Hashable, CustomStringConvertible {
 
     init(json: JSONValue) { files = (json.stringMap ?? [:]).mapValues { Array($0.utf8) } }
 
-    var json: JSONValue { JSONValue(files.mapValues { String(decoding: $0, as: UTF8.self) }) }
+    var json: JSONValue { JSONValue(files.mapValues { String(repairing: $0) }) }
 
     /// The certificate of the hub CA, which identifies a hub to its hosts.
     var ca: [UInt8]? { files["ca.pem"] }
@@ -45,7 +45,7 @@ struct HubKeys: Sendable, Hashable, CustomStringConvertible {
     /// - Throws: `conflict` if the hubs of `store` use another recovery key.
     func decrypted(with key: RecoveryKey, of store: String) throws -> HubKeys {
         try mapPrivateKeys { name, text in
-            if let plain = key.decrypt(Base64.decode(String(decoding: text, as: UTF8.self)) ?? [], named: name) {
+            if let plain = key.decrypt(Base64.decode(String(repairing: text)) ?? [], named: name) {
                 return plain
             }
             throw StatusError(

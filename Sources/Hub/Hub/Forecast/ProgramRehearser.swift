@@ -54,7 +54,7 @@ final class ProgramRehearser: UpdateRehearser {
             return Self.refused("StartFailed", error.message)
         }
         guard result.isSuccess, !result.isTruncated else {
-            let errors = String(decoding: result.errorOutput, as: UTF8.self).trimmingLineEnd
+            let errors = String(repairing: result.errorOutput).trimmingLineEnd
             return Self.refused("Failed", errors.isEmpty ? "the rehearsal ended with \(result.termination)" : errors)
         }
         return Self.outcome(result.output)

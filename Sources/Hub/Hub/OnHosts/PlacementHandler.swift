@@ -69,6 +69,6 @@ struct PlacementHandler: RequestHandler {
 
     private func text(of path: String?) async throws -> String? {
         guard let path else { return nil }
-        return String(decoding: try await replica.environment.files.read(path, limit: 64 << 10), as: UTF8.self)
+        return String(repairing: try await replica.environment.files.read(path, limit: 64 << 10))
     }
 }

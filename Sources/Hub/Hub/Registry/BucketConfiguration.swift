@@ -1,3 +1,4 @@
+import CorbelAPI
 import Effects
 import Networking
 public import Registry
@@ -29,7 +30,7 @@ public struct BucketConfiguration: Sendable {
         }
         let credentials = try AWSCredentials(
             environment: environment,
-            file: String(decoding: try await read(credentialsFile) + self.credentials, as: UTF8.self))
+            file: String(repairing: try await read(credentialsFile) + self.credentials))
         let http = try TLSHTTPClient(ClientIdentity(caBundle: try await read(caFile) + caBundle), usesHTTP2: false)
         let storage = S3Storage(location, credentials: credentials, http: http, time: time)
         _ = try await storage.file("blobs")

@@ -83,7 +83,7 @@ struct ContentUse {
             guard bytes.count <= 512, bytes.dropLast().contains(colon), seen.insert(Array(bytes)).inserted else {
                 continue
             }
-            let (word, user) = (String(decoding: bytes, as: UTF8.self), "\(object.kind) \(object.name)")
+            let (word, user) = (String(repairing: bytes), "\(object.kind) \(object.name)")
             if let digest = Digest(String(word.suffix(71))) {
                 if roots.digests[digest] == nil { roots.digests[digest] = user }
             } else if let image = ImageReference(word), let tag = image.tag, let mirror = image.mirror(in: project) {

@@ -42,7 +42,7 @@ public enum HubWorker {
     /// Parses an ``EncodedResult``.
     private static func result(_ json: JSONValue, _ bytes: [UInt8]) -> ResolutionResult {
         if let message = json["failure"]?.stringValue { return .failure(message) }
-        guard let digest = json["digest"]?.stringValue else { return .text(String(decoding: bytes, as: UTF8.self)) }
+        guard let digest = json["digest"]?.stringValue else { return .text(String(repairing: bytes)) }
         let warnings = json["warnings"]?.stringList ?? []
         if let known = renderings[digest] { return .objects(known, warnings: warnings) }
         do {

@@ -1,4 +1,5 @@
 import APIServer
+import CorbelAPI
 import Effects
 import HTTPServer
 import HostRegistration
@@ -56,7 +57,7 @@ struct HubListener: Sendable {
         if let address = configuration.advertisedAddress { return address }
         if !Self.wildcards.contains(configuration.host) { return SocketEndpoint(host: configuration.host, port: port) }
         let line = try await hub.environment.files.read("/proc/sys/kernel/hostname", limit: 256)
-        let name = String(decoding: line, as: UTF8.self).prefix { !$0.isNewline }
+        let name = String(repairing: line).prefix { !$0.isNewline }
         return try SocketEndpoint("\(name):\(port)")
     }
 

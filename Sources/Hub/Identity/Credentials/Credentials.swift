@@ -57,7 +57,7 @@ struct Credentials: Sendable {
         let expiry = store.time.now + Session.lifetime
         var session = session
         session.source = origin.source
-        session.userAgent = String(decoding: origin.userAgent.utf8.prefix(200), as: UTF8.self)
+        session.userAgent = String(repairing: origin.userAgent.utf8.prefix(200))
         session.expires = expiry
         return try await issue(session, until: expiry)
     }

@@ -187,7 +187,7 @@ final class IdentityProviders: Sendable {
                 .unauthorized,
                 "the Secret that the IdentityProvider names does not exist, or lacks \(IdentityProvider.secretEntry)")
         }
-        return String(decoding: bytes, as: UTF8.self).trimmingLineEnd
+        return String(repairing: bytes).trimmingLineEnd
     }
 
     /// Refreshes the keys of the IdentityProviders that have been used, until it is cancelled.

@@ -11,7 +11,7 @@ extension OIDCConfiguration {
         var configuration = self
         if let clientSecretFile {
             let secret = try await files.read(clientSecretFile, limit: 1 << 16)
-            configuration.clientSecret = String(decoding: secret, as: UTF8.self).trimmingLineEnd
+            configuration.clientSecret = String(repairing: secret).trimmingLineEnd
             guard !configuration.clientSecret.isEmpty else {
                 throw StatusError(.invalid, "--oidc-client-secret-file: \(clientSecretFile) is empty")
             }

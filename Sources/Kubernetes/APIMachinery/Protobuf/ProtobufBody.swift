@@ -152,7 +152,7 @@ private enum MessageDecoder {
     }
 
     static func text(_ bytes: ArraySlice<UInt8>) throws -> String {
-        guard let text = String(validating: bytes, as: UTF8.self) else {
+        guard let text = String(checking: bytes) else {
             throw WireReader.Malformed(message: "a string is not valid UTF-8")
         }
         return text

@@ -59,7 +59,7 @@ struct SigningRequestAdmission: AdmissionPlugin {
 
     private static func encodingProblems(of object: Kind) -> [FieldError] {
         guard object.json["spec", "request"]?.stringValue != nil else { return [] }
-        let text = String(decoding: object.request, as: UTF8.self)
+        let text = String(repairing: object.request)
         if text.contains("-----BEGIN CERTIFICATE REQUEST-----") { return [] }
         return [
             FieldError(

@@ -1,3 +1,4 @@
+import CorbelAPI
 public import Effects
 
 extension Metric {
@@ -9,7 +10,7 @@ extension Metric {
     public static func ofProcess(_ files: any FileReader) async -> [Metric] {
         func words(in name: String) async -> [Substring] {
             let bytes = (try? await files.read("/proc/self/\(name)", limit: 1 << 16)) ?? []
-            return String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isWhitespace)
+            return String(repairing: bytes).split(whereSeparator: \.isWhitespace)
         }
         // In proc_pid_stat(5), utime and stime are the 12th and 13th field after the name, which may contain spaces.
         let stat = await words(in: "stat").split { $0.hasSuffix(")") }.last ?? []

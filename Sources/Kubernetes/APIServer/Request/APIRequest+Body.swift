@@ -49,8 +49,9 @@ extension APIRequest {
     private func documentInYAML(_ mediaType: String) throws -> JSONValue? {
         let isApply = mediaType == PatchType.apply.rawValue
         guard let readYAML, mediaType == "application/yaml" || (isApply && !startsAsJSON) else { return nil }
-        guard let text = String(validating: body, as: UTF8.self) else {
-            throw StatusError(.badRequest, "the body is not a YAML document: invalid UTF-8")
+        guard let text = String(checking: body) else {
+            throw StatusError(
+                .badRequest, "the body is not a YAML document: invalid UTF-8, or has too many combining marks in a row")
         }
         do {
             return try readYAML(text)

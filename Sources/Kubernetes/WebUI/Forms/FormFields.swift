@@ -20,7 +20,7 @@ public struct FormFields: Sendable {
             throw StatusError(.badRequest, "the form has more than \(Self.maxCount) fields")
         }
         for part in parts {
-            guard let text = String(validating: part, as: UTF8.self) else {
+            guard let text = String(checking: part) else {
                 throw StatusError(.badRequest, "the form is not valid UTF-8")
             }
             for (name, value) in try FormEncoding.decode(text) { append(name, value) }
@@ -32,6 +32,6 @@ public struct FormFields: Sendable {
 
     /// Browsers send every line break as CR LF, which would show up as a change of each line.
     private mutating func append(_ name: String, _ value: String) {
-        pairs.append((name, String(decoding: value.utf8.filter { $0 != UInt8(ascii: "\r") }, as: UTF8.self)))
+        pairs.append((name, String(repairing: value.utf8.filter { $0 != UInt8(ascii: "\r") })))
     }
 }

@@ -9,7 +9,7 @@ extension CommandContext {
     /// - Parameter extraLines: How many more lines standard input may have.
     func readPasswords(_ prompts: [String], extraLines: Int = 0) async throws -> [String] {
         guard terminal.isInteractive else {
-            let input = String(decoding: try await terminal.readInput(limit: 1 << 14), as: UTF8.self)
+            let input = String(repairing: try await terminal.readInput(limit: 1 << 14))
             let lines = input.split(whereSeparator: Self.isLineEnd).map(String.init)
             guard (0...extraLines).contains(lines.count - prompts.count) else {
                 throw UserFacingError(

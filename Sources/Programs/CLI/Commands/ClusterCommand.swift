@@ -124,7 +124,7 @@ struct ClusterCommand: ParsableCommand {
         private func identity(_ context: CommandContext) async throws -> String? {
             guard let key else { return nil }
             let bytes = try await context.files.read(context.absolute(key), limit: 64 << 10)
-            guard let identity = RestorePlan.identity(in: String(decoding: bytes, as: UTF8.self)) else {
+            guard let identity = RestorePlan.identity(in: String(repairing: bytes)) else {
                 throw UserFacingError(
                     "--key \(key): the file has no line that starts with AGE-SECRET-KEY-1",
                     hint: "pass the unencrypted file that `age-keygen` has written")

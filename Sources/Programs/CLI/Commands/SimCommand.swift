@@ -98,7 +98,7 @@ struct SimCommand: TerminalCommand {
         guard let script else { return nil }
         let bytes = try await context.files.read(context.absolute(script), limit: 1 << 20)
         do {
-            return try Script(parsing: String(decoding: bytes, as: UTF8.self))
+            return try Script(parsing: String(repairing: bytes))
         } catch {
             throw UserFacingError(
                 "\(script), \(error)", hint: "run `corbel sim --seed N --shrink` to see what a script looks like")

@@ -59,7 +59,7 @@ extension SystemCommand {
 
         private func changed(_ current: HubBackupPolicy, in context: CommandContext) async throws -> HubBackupPolicy {
             func text(of file: String) async throws -> String {
-                String(decoding: try await context.files.read(context.absolute(file), limit: 1 << 20), as: UTF8.self)
+                String(repairing: try await context.files.read(context.absolute(file), limit: 1 << 20))
             }
             var policy = current
             if let interval { policy.intervalMinutes = Int(interval.components.seconds / 60) }

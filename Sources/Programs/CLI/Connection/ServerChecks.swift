@@ -17,7 +17,7 @@ enum ServerChecks {
     static func ready(_ response: HTTPResponse) -> CheckResult {
         let name = "the server is ready"
         guard response.status != 200 else { return .ok(name) }
-        let failed = String(decoding: response.body, as: UTF8.self).split(whereSeparator: \.isNewline)
+        let failed = String(repairing: response.body).split(whereSeparator: \.isNewline)
             .filter { $0.hasPrefix("[-]") }.map { $0.dropFirst("[-]".count) }.joined(separator: "; ")
         return .failure(
             name, failed.isEmpty ? "it responds with \(response.status)" : failed,

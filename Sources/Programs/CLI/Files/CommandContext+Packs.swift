@@ -75,7 +75,7 @@ extension CommandContext {
                     let reason = result.isTruncated ? "it prints more than 16 MiB" : result.failureReason
                     throw UserFacingError("\(program) \(verb) \(source) failed: \(reason)")
                 }
-                return try Manifest.parse(String(decoding: result.output, as: UTF8.self), file: source)
+                return try Manifest.parse(String(repairing: result.output), file: source)
             } catch let error as EffectError where error.code == .notFound {
                 continue
             }

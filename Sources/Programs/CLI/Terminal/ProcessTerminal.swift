@@ -1,3 +1,4 @@
+import CorbelAPI
 import Glibc
 import Reports
 import Synchronization
@@ -36,7 +37,7 @@ struct ProcessTerminal: Terminal {
     }
 
     /// A terminal delivers one line at a time.
-    func readLine() async throws -> String { String(decoding: try await Self.readChunk(), as: UTF8.self) }
+    func readLine() async throws -> String { String(repairing: try await Self.readChunk()) }
 
     func readSecret(after prompt: String) async throws -> String {
         var original = termios()

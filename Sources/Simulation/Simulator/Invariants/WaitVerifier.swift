@@ -79,9 +79,9 @@ struct WaitVerifier {
         let words = Array(subject.utf8).split(separator: UInt8(ascii: " "))
         guard words.count == 2 else { return nil }
         let kind = words[0].split(separator: UInt8(ascii: "."), maxSplits: 1).map {
-            String(decoding: $0, as: UTF8.self)
+            String(repairing: $0)
         }
-        let path = words[1].split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self) }
+        let path = words[1].split(separator: UInt8(ascii: "/")).map { String(repairing: $0) }
         return ObjectKey(
             GroupKind(kind.count > 1 ? kind[1] : "", kind[0]), namespace: path.count > 1 ? path[0] : "",
             name: path.last ?? "")

@@ -41,7 +41,7 @@ struct FileIndex: Sendable {
     }
 
     private static func file(in entry: StoreEntry) -> StoredFile {
-        let line = String(decoding: entry.value.prefix { $0 != newline }, as: UTF8.self)
+        let line = String(repairing: entry.value.prefix { $0 != newline })
         let numbers = line.split(separator: " ").compactMap { Int64($0) }
         return StoredFile(
             key: String(entry.key.text.dropFirst(prefix.count)), size: numbers.first ?? 0,

@@ -41,7 +41,7 @@ struct S3Bucket: Sendable {
         if response.status == (offset > 0 ? 206 : 200) { return response.body }
         let body = try await response.body.nextChunk() ?? []
         if response.status == 416 { return .empty }
-        throw failure(response.status, String(decoding: body, as: UTF8.self)[...], of: request)
+        throw failure(response.status, String(repairing: body)[...], of: request)
     }
 
     /// Creates the object `target` from `parts` without downloading them. All parts but the last have at least 5 MiB.
@@ -73,7 +73,7 @@ struct S3Bucket: Sendable {
     ) async throws -> Substring {
         let request = request(method, key, query: query, fields: fields, body: body)
         let response = try await http.send(request, limit: 4 << 20)
-        let text = String(decoding: response.body, as: UTF8.self)[...]
+        let text = String(repairing: response.body)[...]
         // A copy that fails after it has started has the status 200.
         guard (200..<300).contains(response.status), text.elements("Error").isEmpty else {
             throw failure(response.status, text, of: request)

@@ -18,7 +18,7 @@ public struct TSIGKey: Sendable, Hashable {
         guard let source else { throw problem("does not exist; create it with the entries name and secret") }
         func entry(_ key: String) -> String? {
             source.encodedData[key].flatMap { Base64.decode($0) }
-                .map { String(decoding: $0, as: UTF8.self).filter { !$0.isWhitespace } }
+                .map { String(repairing: $0).filter { !$0.isWhitespace } }
         }
         guard let name = entry("name"), name.wholeMatch(of: /[-A-Za-z0-9_.]{1,253}/) != nil else {
             throw problem("needs the entry name, with the name that the key has at the name server")

@@ -105,6 +105,6 @@ public struct TenantName: Sendable, Hashable, Comparable, CustomStringConvertibl
         let rest = subject.utf8.dropFirst(subjectPrefix.utf8.count)
         let tenant = rest.prefix { $0 != UInt8(ascii: ":") }
         let name = rest.dropFirst(tenant.count + 1)
-        return (String(decoding: tenant, as: UTF8.self), String(decoding: name, as: UTF8.self))
+        return (String(repairing: tenant), String(repairing: name))
     }
 }
