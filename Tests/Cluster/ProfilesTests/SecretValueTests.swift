@@ -105,6 +105,26 @@ struct SecretValueTests {
         #expect(try #require(fixture.resolved).spec.encodedText.contains("length-") == false)
     }
 
+    @Test(
+        "A layer is marked, with a warning, if a sensitive value is outside its Secrets, unless as a checksum",
+        arguments: [
+            ("Secret", "stringData: {a: PW}", false), ("ConfigMap", "data: {a: PW}", true),
+            ("X", "spec: {template: {metadata: {annotations: {checksum/secret: SUM}}}}", false),
+            ("X", "spec: {template: {metadata: {annotations: {checksum/secret: PW}}}}", true),
+        ])
+    func marksExposure(kind: String, fields: String, isExposed: Bool) throws {
+        let fixture = sensitive { password in
+            let sum = String(repeating: password == "hunter2" ? "a" : "b", count: 64)
+            return StackFixture.object(
+                "v1", kind, "c", fields.replacing("SUM", with: sum).replacing("PW", with: password))
+        }
+        let resolved = try #require(fixture.resolved, "\(fixture.problems)")
+        #expect(fixture.revision?.layers.last?.exposesSensitiveValues == isExposed)
+        let warning = resolved.warnings.first { $0.reason == "SensitiveValueOutsideSecret" }
+        #expect((warning?.message.contains("\(kind) c, ") == true) == isExposed)
+        #expect(!JSONValue.array(filled(resolved)).encodedText.contains("aaaaaaaa"))
+    }
+
     @Test("A random name does not carry a secret into the revision")
     func refusesSecretInGeneratedName() {
         let fixture = sensitive { "{apiVersion: v1, kind: Pod, metadata: {generateName: \($0)-}}" }

@@ -2,6 +2,7 @@ import APIMachinery
 import CorbelAPI
 import KubeClient
 import ResourceClient
+import Revisions
 import TestKubernetes
 import TestSupport
 import Testing
@@ -29,20 +30,41 @@ struct SitePermissionTests {
         }
     }
 
-    @Test("Viewers read nodes and Corbel's kinds, but nothing with sensitive values, and write nothing")
+    @Test("Viewers write nothing and read no Secrets, and read workloads until a layer exposes sensitive values")
     func viewersAreReadOnly() async throws {
         try await SiteRoles.write(to: try controlPlane.client())
         let viewer = try controlPlane.client(as: "vera", groups: ["corbel:viewers"])
-        for kind in [Node.groupKind, EdgeCluster.groupKind, Machine.groupKind, HostMachine.groupKind] {
-            // Roles take effect shortly after they are written.
+        for kind in [Node.groupKind, Pod.groupKind, EdgeCluster.groupKind, Machine.groupKind, HostMachine.groupKind] {
+            // Roles are aggregated, and take effect, shortly after they are written.
             try await until { try await isAllowed { try await viewer.list(kind, ListOptions()) } }
         }
-        for kind in [Secret.groupKind, ConfigMap.groupKind, Pod.groupKind] {
-            #expect(try await !isAllowed { try await viewer.list(kind, ListOptions(namespace: namespace)) })
-        }
+        #expect(try await !isAllowed { try await viewer.list(Secret.self, namespace: namespace) })
         #expect(try await !isAllowed { try await viewer.delete(EdgeCluster.key(namespace: namespace, name: "edge")) })
         let other = try controlPlane.client(as: "eve", groups: ["corbel:hosts"])
         #expect(try await !isAllowed { try await other.list(Node.self) })
+
+        let admin = try controlPlane.client()
+        var revision = ClusterRevision(namespace: namespace, name: "r1")
+        revision.spec = [
+            "clusterName": "edge", "epoch": 1, "sequence": 1, "distribution": "kubeadm", "kubernetesVersion": "1.34.0",
+            "os": ["pack": "os", "version": "1.0.0", "image": "os:1"],
+        ]
+        revision.layers = [("a", "value-1"), ("b", RevisionLayer.exposureKey)].map { name, key in
+            var layer = RevisionLayer(profile: "apps", name: name, type: .addon)
+            layer.content = BlobReference(digest: "sha256:" + String(repeating: name, count: 64), size: 1)
+            layer.secretKeys = [key]
+            return layer
+        }
+        _ = try await admin.create(revision, by: "test")
+        for (layer, subjects) in zip(revision.layers, [1, 0]) {
+            try await SiteRoles.restrictViewers(before: try #require(layer.content), in: namespace, at: admin)
+            // As the next leader does.
+            try await SiteRoles.write(to: admin)
+            let binding = try await admin.find(ClusterRoleBinding.self, name: "corbel:viewers:view")
+            #expect(binding?.subjects.count == subjects)
+        }
+        try await until { try await !isAllowed { try await viewer.list(Pod.groupKind, ListOptions()) } }
+        #expect(try await isAllowed { try await viewer.list(EdgeCluster.groupKind, ListOptions()) })
     }
 
     @Test("A host writes only the status of its own machine, and reads only its own Secret")

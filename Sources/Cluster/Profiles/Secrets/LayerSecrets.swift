@@ -44,6 +44,7 @@ struct LayerSecrets {
             source.stabilize { key(for: "\(request.archive.digest) \(request.values.encodedText)") }
         }
         guard let sensitive = concealablePaths(in: source) else { return }
+        let checksums = noteExposure(of: sensitive, in: source)
         concealGenerated(in: &source, charts: &charts)
         for index in source.objects.indices {
             for path in Self.dataPaths(of: source.objects[index]) {
@@ -51,6 +52,14 @@ struct LayerSecrets {
                     words.insert(text)
                 }
                 conceal(at: path, of: index, in: &source)
+            }
+            // A plain checksum would let viewers test guesses. One with a key restarts the pods just as well.
+            for path in checksums[index] {
+                guard let text = source.objects[index].json[at: path]?.stringValue, !text.hasPlaceholder else {
+                    continue
+                }
+                let keyed = SHA256Digest.hmac(of: Array(text.utf8), key: fingerprintKey)
+                source.objects[index].json[at: path] = .string(keyed.hexadecimal)
             }
             for path in sensitive[index] { conceal(at: path, of: index, in: &source) }
         }
@@ -89,6 +98,41 @@ struct LayerSecrets {
         return nil
     }
 
+    /// Marks the layer, with a warning, if viewers could read a sensitive value at the site. Returns the paths of each
+    /// object's checksums, which do not count.
+    private mutating func noteExposure(of sensitive: [[ValuePath]], in source: ObjectSource) -> [[ValuePath]] {
+        var checksums: [[ValuePath]] = sensitive.map { _ in [] }
+        var places: [String] = []
+        for (index, object) in source.objects.enumerated() where !object.hasKind(Secret.groupKind) {
+            // Charts generate the CA bundles of their webhooks, which are public.
+            for path in sensitive[index] where path.components.last != .field("caBundle") {
+                guard let text = object.json[at: path]?.stringValue, !text.isEmpty else { continue }
+                if Self.isChecksum(text, at: path) {
+                    checksums[index].append(path)
+                } else {
+                    places.append("\(object.kind) \(object.name), \(path)")
+                }
+            }
+        }
+        guard let first = places.first else { return checksums }
+        entries[RevisionLayer.exposureKey] = "true"
+        let more = places.count > 1 ? " (and \(places.count - 1) more)" : ""
+        let message =
+            "\(first)\(more) may contain a sensitive variable, so viewers lose their access to the workloads of the "
+            + "cluster; to avoid that, put the value into a Secret, and refer to that Secret"
+        warnings.append(layer.warning("SensitiveValueOutsideSecret", message))
+        return checksums
+    }
+
+    /// Whether the text is an annotation such as `checksum/secret`, with which a chart restarts its pods.
+    private static func isChecksum(_ text: String, at path: ValuePath) -> Bool {
+        guard case .field(let name)? = path.components.last, name.lowercased().contains("checksum") else {
+            return false
+        }
+        return path.components.dropLast().suffix(3) == [.field("template"), .field("metadata"), .field("annotations")]
+            && text.utf8.count == 64 && text.allSatisfy(\.isHexDigit)
+    }
+
     private mutating func refuse(_ path: ValuePath, in kind: String) {
         let place = "\(kind), \(path)"
         if !refusedPlaces.contains(place) { refusedPlaces.append(place) }
@@ -119,7 +163,7 @@ struct LayerSecrets {
     }
 
     private static let identifyingPaths = ["apiVersion", "kind", "metadata.name", "metadata.namespace"]
-    /// The kinds that viewers read at a site.
+    /// The kinds that viewers read at every site.
     private static let publicKinds = [Namespace.groupKind, Node.groupKind]
 
     private static func dataPaths(of object: Unstructured) -> [ValuePath] {

@@ -70,7 +70,11 @@ struct SiteLeader: Sendable {
         let runner = ControllerRunner(
             client: site, reconcilers: Reconcilers.site(term: term), time: effects.time, random: effects.random,
             name: "corbel-site", logger: logger, reading: Reconcilers.siteQueries,
-            layerContent: layerContent)
+            layerContent: { blob in
+                // No reconciler can apply a layer before it has the content.
+                try await SiteRoles.restrictViewers(before: blob, in: registration.namespace, at: site)
+                return try await layerContent(blob)
+            })
         let publisher = JoinPublisher(
             namespace: registration.namespace, address: access.directory.ownServer.host, effects: effects, site: site,
             logger: logger)

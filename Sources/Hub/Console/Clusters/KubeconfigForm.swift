@@ -83,7 +83,7 @@ enum KubeconfigForm {
     private static func choice(_ role: Role) -> Choice {
         switch role {
         case .admin: Choice(role.verb, "Administrator", detail: "Full access to the cluster.")
-        case .view: Choice(role.verb, "Read-only", detail: "Reads nodes, namespaces and Corbel's objects.")
+        case .view: Choice(role.verb, "Read-only", detail: "Reads everything except secret values.")
         }
     }
 

@@ -25,7 +25,7 @@ struct SiteAccessOptions: ParsableArguments, Sendable {
     @Argument(help: "The cluster.")
     var cluster: String
 
-    @Option(help: "The role at the site: admin has full access, and view reads nodes, namespaces and Corbel's kinds.")
+    @Option(help: "The role at the site: admin has full access, and view reads everything except secret values.")
     var role = Role.admin
 
     @Option(
