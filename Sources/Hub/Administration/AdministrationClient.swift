@@ -54,7 +54,7 @@ public struct AdministrationClient: Sendable {
         return Garbage(json: try await send(request))
     }
 
-    /// Returns the content that clusters, snapshots and packs need, and that the registry lacks.
+    /// Returns the content that clusters and packs need, and that the registry lacks.
     ///
     /// - Parameter project: `nil` for all projects.
     public func lostContent(in project: String?) async throws -> [LostContent] {

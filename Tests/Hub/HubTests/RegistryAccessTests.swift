@@ -171,6 +171,22 @@ struct RegistryAccessTests {
         #expect(try await remaining() == [true, true, false, false])
     }
 
+    @Test("Only a user who may change a project's keys adds unsigned blobs, and no images")
+    func administratorRestoresUnsignedBlobs() async throws {
+        var project = Namespace(name: "shop")
+        project.annotations[ContentPolicy.keysAnnotation] = "none"
+        _ = try await client.create(project, by: "test")
+        let policy = ContentPolicy(registry: registry, client: client, authorizer: MastersAuthorizer())
+        let (admin, ada) = (HubServer.systemUser, UserInfo(name: "ada", groups: []))
+        try await policy.admit(Digest(of: [1]), tag: nil, to: .content(of: "shop"), by: admin)
+        for (user, name) in [(ada, "shop/content"), (admin, "shop/quay.io/web")] {
+            let repository = try #require(Repository(name))
+            await #expect(throws: StatusError.self) {
+                try await policy.admit(Digest(of: [1]), tag: nil, to: repository, by: user)
+            }
+        }
+    }
+
     @Test("A new project does not inherit content; a dry run, or creating an existing one, removes nothing")
     func newProjectIsEmpty() async throws {
         _ = try await createShop()

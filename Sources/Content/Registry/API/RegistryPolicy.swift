@@ -1,3 +1,4 @@
+public import APIServer
 public import OCI
 
 /// What a registry's owner knows about content, beyond who may push and delete.
@@ -8,5 +9,5 @@ public protocol RegistryPolicy: Sendable {
     /// Throws `forbidden` unless a blob or a manifest may be stored.
     ///
     /// - Parameter tag: The tag that a manifest gets.
-    func admit(_ digest: Digest, tag: String?, to repository: Repository) async throws
+    func admit(_ digest: Digest, tag: String?, to repository: Repository, by user: UserInfo) async throws
 }

@@ -73,7 +73,7 @@ struct RegistryWriter {
                 .tooManyRequests, "the registry receives \(Self.uploadLimit) uploads already", retryAfter: .seconds(5))
         }
         let key = StorageKey.upload(id, in: repository)
-        if let digest { try await policy?.admit(digest, tag: nil, to: repository) }
+        if let digest { try await policy?.admit(digest, tag: nil, to: repository, by: request.user) }
         let progress = try await registry.append(body, toUpload: key, at: offset)
         guard let digest else {
             return RegistryHandler.response(202, fields(ofUpload: id, in: repository, size: progress.count))
@@ -114,7 +114,7 @@ struct RegistryWriter {
                 throw RegistryError(
                     400, .digestInvalid, "the manifest has the digest \(manifest.digest), not \(digest)")
             }
-            try await policy?.admit(manifest.digest, tag: tag, to: repository)
+            try await policy?.admit(manifest.digest, tag: tag, to: repository, by: request.user)
             try await registry.writeManifest(manifest, tag: tag, in: repository)
         } catch let error as StatusError where [.badRequest, .notFound].contains(error.reason) {
             throw RegistryError(400, error.reason == .notFound ? .manifestBlobUnknown : .manifestInvalid, error.message)

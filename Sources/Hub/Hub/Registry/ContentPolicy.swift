@@ -14,17 +14,22 @@ struct ContentPolicy: RegistryPolicy {
 
     let registry: Registry
     let client: any ResourceClient
+    let authorizer: any Authorizer
 
     func roots(in project: String) async throws -> ContentRoots {
         try await ContentUse(in: project, client: client, registry: registry).roots
     }
 
-    func admit(_ digest: Digest, tag: String?, to repository: Repository) async throws {
+    func admit(_ digest: Digest, tag: String?, to repository: Repository, by user: UserInfo) async throws {
         let project = repository.project
         guard repository != .bundles(of: project) else {
             throw StatusError(.forbidden, "only the hub writes to \(repository): choose another name")
         }
         guard let trusted = try await trustedKeys(of: project)?.map(\.keyID) else { return }
+        // A restore brings a snapshot and layers, which nobody signs. This user could also remove the keys.
+        let change = RequestAttributes(
+            user: user, verb: "patch", resource: Namespace.definition.groupResource, namespace: project, name: project)
+        if repository == .content(of: project), await authorizer.allows(change) { return }
         for name in try await registry.tags(in: .bundles(of: project)) {
             guard let receipt = try await BundleReceipt.read(name, of: project, in: registry) else { continue }
             if trusted.contains(receipt.keyID), receipt.covers(digest, tag: tag, in: repository) { return }

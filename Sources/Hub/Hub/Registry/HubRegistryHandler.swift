@@ -25,13 +25,13 @@ struct HubRegistryHandler: RequestHandler {
         registry: Registry, bandwidth: ImageBandwidth, client: any ResourceClient, authorizer: any Authorizer,
         imageRetention: Duration = Garbage.imageRetention
     ) {
+        policy = ContentPolicy(registry: registry, client: client, authorizer: authorizer)
         let authorizer = RegistryAuthorizer(registry: registry, client: client, authorizer: authorizer)
         distribution = RegistryHandler(
             registry: registry, projects: { try await client.list(Namespace.self).map(\.name) },
             authorize: { try await authorizer.authorize($0, $1) })
         self.authorizer = authorizer
         collector = BlobCollector(registry: registry, client: client, imageRetention: imageRetention)
-        policy = ContentPolicy(registry: registry, client: client)
         distribution.policy = policy
         self.bandwidth = bandwidth
         self.client = client

@@ -7,7 +7,7 @@ import Registry
 import ResourceClient
 import Revisions
 
-/// Finds what the packs, the stored snapshots and the clusters of a project need, and the registry lacks.
+/// Finds what the packs and the clusters of a project need, and the registry lacks.
 struct LostContentSearch {
     private let project: String
     private let registry: Registry
@@ -19,7 +19,6 @@ struct LostContentSearch {
     init(in project: String, client: any ResourceClient, registry: Registry) async throws {
         // Content is written before the objects that refer to it, so they are read first.
         let clusters = try await client.list(EdgeCluster.self, namespace: project)
-        let snapshots = try await client.list(EtcdSnapshot.self, namespace: project)
         var packs: [(name: String, blobs: [BlobReference])] = []
         try await client.forEachObject(of: Pack.groupKind, namespace: project) {
             packs.append(($0.name, Pack($0).blobs))
@@ -31,11 +30,6 @@ struct LostContentSearch {
             for blob in pack.blobs where !blobs.contains(blob.digest) {
                 add("the blob \(blob.digest)", of: "Pack \(pack.name)", in: nil, "push the pack or its bundle again")
             }
-        }
-        for snapshot in snapshots where snapshot.phase == .stored && snapshot.bucket == nil {
-            guard let digest = snapshot.digest, !blobs.contains(digest) else { continue }
-            let remedy = "the snapshot cannot be restored: take a new one, and delete this one"
-            add("the archive \(digest)", of: "EtcdSnapshot \(snapshot.name)", in: snapshot.clusterName, remedy)
         }
         for cluster in clusters {
             let names = Set([cluster.currentRevision, cluster.latestRevision].compactMap(\.self)).sorted()
