@@ -22,9 +22,10 @@ struct ContentUse {
             add([object.spec, Self.completed(revision.layers.flatMap(\.images))], for: object)
             resolved.formUnion(revision.profiles.map { "\($0.name):\($0.version)" })
         }
-        for kind in [EtcdSnapshot.groupKind, PackRegistry.groupKind] {
-            try await client.forEachObject(of: kind, namespace: project) { add($0.json, for: $0) }
+        try await client.forEachObject(of: EtcdSnapshot.groupKind, namespace: project) {
+            add([$0.json, Self.completed(EtcdSnapshot($0).images)], for: $0)
         }
+        try await client.forEachObject(of: PackRegistry.groupKind, namespace: project) { add($0.json, for: $0) }
         // Hosts write the status of these, so only the spec counts.
         for kind in [EdgeCluster.groupKind, EdgeHost.groupKind] {
             try await client.forEachObject(of: kind, namespace: project) { add($0.spec, for: $0) }
