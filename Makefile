@@ -59,7 +59,7 @@ test: debug-tests ## everything that needs no cluster, no virtual machine and no
 	swift test --skip-build --filter '$(SERVER_TESTS)'
 	swift test --skip-build --skip '$(PURE_TESTS)|$(SERVER_TESTS)|$(WORLD_TESTS)'
 	$(MAKE) seeds
-	$(FUZZ_PYTHON) -m unittest test_survival
+	$(FUZZ_PYTHON) -W ignore::ResourceWarning -m unittest test_survival
 	$(MAKE) fuzz-hub REQUESTS=1000 SEED=1
 
 check: install-test ## formatting, layering and style rules

@@ -4,6 +4,7 @@ import EffectsLinux
 import Helm
 import TestSupport
 import Testing
+import Workers
 
 @testable import Packs
 
@@ -39,7 +40,8 @@ struct ChartTests {
             let chart = try await Chart(normalizing: package, commands: SubprocessRunner())
             #expect(chart.files.keys.sorted() == ["Chart.yaml"] + paths)
             let release = Helm.Release(name: "a", namespace: "a", kubernetesVersion: "1.33.0")
-            #expect(try await Helm.installed.render(release, archive: chart.bytes).objects.count == 2)
+            let (objects, _) = try await Helm.installed.render(release, archive: chart.bytes, workers: .inProcess)
+            #expect(try JSONValue(parsing: objects).arrayValue?.count == 2)
         }
     }
 

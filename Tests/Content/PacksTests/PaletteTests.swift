@@ -4,6 +4,7 @@ import EffectsLinux
 import Helm
 import TestSupport
 import Testing
+import Workers
 import YAML
 
 @testable import Packs
@@ -53,8 +54,9 @@ struct PaletteTests {
 
         let values = try JSONValue(yaml: pack.values.replacingMacros { _ in "north" })["manifests", "menu"] ?? [:]
         let release = Helm.Release(name: "a", namespace: "a", kubernetesVersion: "1.33.0", values: values)
-        let (objects, _) = try await Helm.installed.render(release, archive: try #require(draft.blobs.last).bytes)
-        #expect(objects.first?.json["data"] == ["dish": "SOUP", "site": "north"])
+        let (objects, _) = try await Helm.installed.render(
+            release, archive: try #require(draft.blobs.last).bytes, workers: .inProcess)
+        #expect(try JSONValue(parsing: objects).arrayValue?.first?["data"] == ["dish": "SOUP", "site": "north"])
     }
 
     @Test("A pack cannot name files outside its directory")
