@@ -114,9 +114,9 @@ extension BannedCallRule {
 
     private static let safetyBans = [
         Ban(
-            "String ( decoding", .modules(except: ["APICore", "YAML"]), "Use String(repairing:), which is stream-safe"),
+            "String ( decoding", .modules(except: ["APICore", "YAML"]), "Use String(repairing:)"),
         Ban(
-            "String ( validating", .modules(except: ["APICore", "YAML"]), "Use String(checking:), which is stream-safe"),
+            "String ( validating", .modules(except: ["APICore", "YAML"]), "Use String(checking:)"),
         Ban("fatalError ( )", .modules(except: []), "State in a message what is impossible"),
         Ban("preconditionFailure ( )", .modules(except: []), "State in a message what is impossible"),
         Ban("print (", outsideCommands, "Log it, or return it to the command"),

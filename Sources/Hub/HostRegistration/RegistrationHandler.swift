@@ -220,7 +220,7 @@ public struct RegistrationHandler: RequestHandler {
             try checkValidity(of: token)
             try checkUses(of: token)
             // A user may have written any number to the status, and an overflow would crash the hub.
-            token.uses = min(token.uses, .max - 1) + 1
+            token.uses = min(token.uses + 1, Int(Int32.max))
             token.lastUsed = time.now
             do {
                 _ = try await client.updateStatus(token, by: "registration")

@@ -38,7 +38,8 @@ struct ProviderTests {
             _, _ in ScriptedHTTPClient { _ in HTTPResponse(status: status, body: Array(text.utf8)) }
         }
         let credentials = Dictionary(uniqueKeysWithValues: type.credentialKeys.map { ($0, "secret") })
-        let provider = try factory.make(InfrastructureSpec { $0.provider = type }, credentials: credentials)
+        let provider = try factory.make(
+            InfrastructureSpec { ($0.provider, $0.endpoint) = (type, "https://provider") }, credentials: credentials)
         let error = await #expect(throws: ProviderError.self) { _ = try await provider.find(owner: "corbel-0") }
         #expect(error?.reason == reason && files.texts.isEmpty && !commands.lines.joined().contains("secret"))
     }
@@ -47,7 +48,9 @@ struct ProviderTests {
         let factory = ProviderFactory(
             files: MemoryFiles(), commands: RecordedCommands(.exited(0)), time: ManualClock(), random: CountedRandom()
         ) { _, _ in ScriptedHTTPClient { _ in HTTPResponse(status: status, body: Array(text.utf8)) } }
-        return try factory.make(InfrastructureSpec(json: ["provider": "Webhook"]), credentials: ["token": "secret"])
+        return try factory.make(
+            InfrastructureSpec(json: ["provider": "Webhook", "endpoint": "https://provider"]),
+            credentials: ["token": "secret"])
     }
 
     @Test("The machines of other owners are not found, even if a server lists them")

@@ -45,7 +45,8 @@ struct QuotaTests {
             let file: JSONValue = ["token_uri": "https://gcp.example/token", "private_key": .string(key)]
             credentials["key.json"] = file.encodedText
         }
-        let provider = try factory.make(InfrastructureSpec { $0.provider = type }, credentials: credentials)
+        let provider = try factory.make(
+            InfrastructureSpec { ($0.provider, $0.endpoint) = (type, "https://provider") }, credentials: credentials)
         let request = InstanceRequest(
             name: "vm", owner: "corbel-0", template: InstanceTemplate(json: [:]), userData: "")
         let error = await #expect(throws: ProviderError.self) { try await provider.create(request) }

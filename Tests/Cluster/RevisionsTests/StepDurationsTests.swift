@@ -123,7 +123,7 @@ struct StepDurationsTests {
         #expect(StepDurations(json: durations.json) == durations)
         for entry: JSONValue in [
             ["step": "Download", "atLeastSeconds": 9, "atMostSeconds": 3],
-            ["step": "Download", "atLeastSeconds": -9, "atMostSeconds": 3], ["step": "Fly"], "none",
+            ["step": "Download", "atLeastSeconds": 3, "atMostSeconds": -9], ["step": "Fly"], "none",
         ] {
             #expect(StepDurations(json: [entry]) == .defaults)
         }

@@ -22,7 +22,7 @@ public struct FuzzTarget: Sendable, CustomStringConvertible {
     private static func text(
         _ name: String, _ samples: String..., parse: @escaping @Sendable (String) throws -> Void
     ) -> FuzzTarget {
-        FuzzTarget(name: name, samples: { samples.map { Array($0.utf8) } }) { try parse(String(repairing: $0)) }
+        FuzzTarget(name: name, samples: { samples.map { Array($0.utf8) } }, parse: { try parse(String(repairing: $0)) })
     }
 
     private static let object: JSONValue = [
@@ -40,9 +40,9 @@ public struct FuzzTarget: Sendable, CustomStringConvertible {
         _ = try JSONValue(yaml: $0).yamlText
     }
 
-    private static let protobuf = FuzzTarget(name: "protobuf", samples: { [try ProtobufBody.encode(object)] }) {
-        _ = try ProtobufBody.encode(ProtobufBody.decode($0))
-    }
+    private static let protobuf = FuzzTarget(
+        name: "protobuf", samples: { [try ProtobufBody.encode(object)] },
+        parse: { _ = try ProtobufBody.encode(ProtobufBody.decode($0)) })
 
     private static let patches = text(
         "patches", #"[{"op":"copy","from":"/data/a","path":"/metadata/finalizers/1"},{"op":"remove","path":"/data"}]"#,

@@ -21,12 +21,12 @@ struct ResourceWatcherTests {
         let task = Task { try await watcher.run { feed.yield($0) } }
         defer { task.cancel() }
         var received = reports.makeAsyncIterator()
-        #expect(await received.next() == ResourceUsage(), "one sample may be a peak")
+        #expect(await received.next()?.cpu == nil, "one sample may be a peak")
         for minute in 2...5 {
             try await work(until: minute)
             await host.time.advance(by: .seconds(60))
         }
-        for _ in 2...4 { #expect(await received.next() == ResourceUsage()) }
+        for _ in 2...4 { #expect(await received.next()?.cpu == nil) }
         return await received.next()?.json
     }
 

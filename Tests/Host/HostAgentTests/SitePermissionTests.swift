@@ -95,7 +95,9 @@ struct SitePermissionTests {
     func refusesKubeletsOfOthers() async throws {
         var cluster = EdgeCluster(namespace: namespace, name: "edge")
         (cluster.owner, cluster.members, cluster.revokedHosts) = (.site, ["kept", "stolen"], ["stolen"])
-        let admin = try controlPlane.client()
+        let admin = KubeClient(
+            server: controlPlane.kubeconfig.server, httpClient: try controlPlane.httpClient, registry: .site,
+            discoversKinds: true)
         func registers(_ host: String) async throws -> Bool {
             let kubelet = try controlPlane.client(as: "system:node:\(host)", groups: ["system:nodes"])
             var options = WriteOptions(fieldManager: "test")

@@ -93,11 +93,11 @@ struct HostWriteTests {
     func countsRegistrations() async throws {
         let hub = try await InMemoryHub()
         var host = EdgeHost(namespace: "default", name: "h1")
-        host.json["spec", "consumerRef"] = ["name": .string(String(repeating: "x", count: 1 << 20))]
+        host.json["spec", "consumerRef"] = ["name": .string(String(repeating: "x", count: 1 << 18))]
         _ = try await hub.client.create(host, by: "test")
         let (key, token) = (PrivateKey(), try await hub.token())
         var statuses: Set<Int> = []
-        for round in 0..<20 {
+        for round in 0..<80 {
             let changes: JSONValue = ["address": .string("192.0.2.\(round)")]
             statuses.insert(try await hub.register("h1", key, token: token, changes).status)
         }

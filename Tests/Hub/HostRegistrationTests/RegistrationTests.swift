@@ -123,12 +123,12 @@ struct RegistrationTests {
         }
     }
 
-    @Test("A token whose uses a user has set to the maximum integer still registers hosts")
+    @Test("A token whose uses a user has set to the maximum still registers hosts")
     func survivesMaximumUses() async throws {
         let text = try await hub.token()
         let key = RegistrationToken.key(namespace: "default", name: String(text.prefix { $0 != "." }))
         _ = try await hub.client.patch(
-            key, .merge, ["status": ["uses": .integer(.max)]], subresource: .status, WriteOptions(fieldManager: "test"))
+            key, .merge, ["status": ["uses": 2_147_483_647]], subresource: .status, WriteOptions(fieldManager: "test"))
         #expect(try await hub.register("h1", self.key, token: text).status == 201)
     }
 

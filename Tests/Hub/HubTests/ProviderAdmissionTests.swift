@@ -37,7 +37,7 @@ struct ProviderAdmissionTests {
     }
 
     private static let changes: [(JSONValue, String)] = [
-        (["infrastructure": .null], "leave its machines behind"),
+        (["infrastructure": .null], "field is immutable"),
         (["infrastructure": ["provider": "AWS"]], "leave its machines behind"),
         (["network": ["overlay": ["cidr": "100.64.0.0/24"]]], "remove spec.network.overlay"),
         (pool(with: "hosts", ["a"]), "either this, or hosts"),

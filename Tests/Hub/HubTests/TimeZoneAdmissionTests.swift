@@ -46,7 +46,7 @@ struct TimeZoneAdmissionTests {
 
     @Test(
         "A name without a rule is refused, and no other file is read",
-        arguments: ["Europe/Munich", "leapseconds", "../zoneinfo/Europe/Berlin", "/Europe/Berlin", ""])
+        arguments: ["Europe/Munich", "leapseconds", "../zoneinfo/Europe/Berlin", "/Europe/Berlin", " "])
     func rejectsUnknownTimeZone(name: String) async throws {
         let hub = hub(Self.database)
         _ = try await hub.create(Namespace(name: "default"), by: "test")

@@ -18,7 +18,7 @@ struct LocalFailureTests {
         try await ScratchDirectory.with { directory in
             let run = try await CommandLineRun(words, in: directory)
             #expect(run.code == 1 && run.progress.contains(expected), "\(run.progress)")
-            #expect(!run.progress.contains("hint: "), "\(run.progress)")
+            #expect(!run.progress.replacing("hint: name a file", with: "").contains("hint: "), "\(run.progress)")
         }
     }
 

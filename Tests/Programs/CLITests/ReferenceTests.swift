@@ -46,6 +46,7 @@ private enum APIReference {
         let introduction = """
             Every kind also has `apiVersion`, `kind` and `metadata`, as in Kubernetes. In a path, `[]` stands for each
             item of an array and `*` for each value of a map. `kubectl explain` shows the same descriptions.
+            Unless a field names others, its limits are: \(defaultLimits.joined(separator: "; ")).
             """
         let index = kinds.map { "- [\($0.kind)](#\($0.singular))" }.joined(separator: "\n")
         return ["# API reference", introduction, index] + kinds.flatMap(section)
@@ -84,6 +85,8 @@ private enum APIReference {
         return schema.format.map { "\(schema.type.rawValue) (\($0))" } ?? schema.type.rawValue
     }
 
+    private static let defaultLimits = ["0 to \(Int32.max)", "at most 262144 characters", "at most 100000 items"]
+
     private static func limits(of schema: Schema) -> [String] {
         let values = schema.allowedValues.map { "`\($0)`" }.joined(separator: ", ")
         let own: [String?] = [
@@ -95,7 +98,8 @@ private enum APIReference {
             range(schema.minItems, schema.maxItems).map { "\($0) items" },
         ]
         let element = (schema.items ?? schema.additionalProperties).map { limits(of: $0.schema) } ?? []
-        return own.compactMap { $0 } + (element.isEmpty ? [] : ["each: \(element.joined(separator: "; "))"])
+        return own.compactMap { $0 }.filter { !defaultLimits.contains($0) }
+            + (element.isEmpty ? [] : ["each: \(element.joined(separator: "; "))"])
     }
 
     private static func range(_ minimum: Int?, _ maximum: Int?) -> String? {

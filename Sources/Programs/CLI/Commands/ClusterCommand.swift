@@ -35,7 +35,7 @@ struct ClusterCommand: ParsableCommand {
                   corbel cluster restore site --snapshot site.before-migration
                   corbel cluster restore site --lost host-2,host-3
                   corbel cluster restore site --replace host-1=new-1 --key snapshots.key
-                  corbel cluster restore site --from https://s3.example.com/backups --key snapshots.key
+                  corbel cluster restore site --from https://s3.example.com/b --key site.key
                 """)
 
         @OptionGroup var options: GlobalOptions

@@ -41,7 +41,7 @@ struct SitePropertiesTests {
             "httpProxy": "http://[2001:db8::1]/", "httpsProxy": "https://tls.example",
             "noProxy": ["hub.example", "*.inner.test", "10.0.0.0/8"],
         ])
-        #expect(proxy.url(for: server)?.text == (usesProxy ? "http://[2001:db8::1]:80" : nil))
+        #expect(proxy.url(for: server)?.proxySetting == (usesProxy ? "http://[2001:db8::1]:80" : nil))
     }
 
     @Test("A property replaces the one below it as a whole, even if it is empty")

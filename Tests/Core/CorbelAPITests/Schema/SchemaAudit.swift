@@ -77,10 +77,12 @@ struct SchemaAudit {
         for case (let low?, let high?) in bounds {
             expect(low <= high, path, "allows nothing between \(low) and \(high)")
         }
-        let isText = schema.type == .string
+        let isText = schema.type == .string || schema.type == .intOrString
         let textRules = schema.pattern != nil || schema.format != nil || schema.maxLength != nil
         expect(isText || !textRules && schema.allowedValues.isEmpty, path, "has rules for strings but is not a string")
-        expect(schema.type == .integer || schema.minimum == nil, path, "has a range but is not an integer")
+        expect(
+            [.integer, .intOrString].contains(schema.type) || schema.minimum == nil, path,
+            "has a range but is not an integer")
         expect(schema.type == .array || schema.maxItems == nil, path, "has a number of items but is not an array")
         expect(Set(schema.allowedValues).count == schema.allowedValues.count, path, "allows a value twice")
     }

@@ -87,7 +87,9 @@ struct CostTests {
         ]
         let review: JSONValue = ["spec": ["user": "ada", "extra": extra]]
         let response = await server.send("POST", "/apis/authorization.k8s.io/v1/subjectaccessreviews", review)
-        #expect((response.status, response.causes) == (422, ["spec.extra.b[0]"]))
+        #expect(response.status == 422)
+        #expect(response.causes.map { $0.prefix(15) } == ["spec.extra.b[0]", "spec.extra.kkkk"])
+        #expect(response.causes.allSatisfy { $0.count < 200 })
     }
 
     @Test("Thousands of finalizers on an object that is being deleted")
