@@ -61,7 +61,7 @@ def mutate_requests(client: Client, paths: list[str], count: int, random: Random
             case 2:
                 name, form = random.choice([("range", "bytes={0}-{0}"), ("range", "bytes=-{0}"), ("cookie", "{0}"),
                                             ("content-range", "0-{0}"), ("authorization", "Bearer {0}"), ("accept", "{0}")])
-                headers = [(name, form.format(text.strip("\r\n")))]
+                headers = [(name, form.format(" ".join(text.splitlines())))]
             case _:
                 body, headers = text.encode(), BROWSER[1:]
         client.send(random.choice(["POST", "PUT", "PATCH"] if body else ["GET", "GET", "POST"]), "/".join(segments), body, headers)
