@@ -11,6 +11,7 @@ import unittest
 from pathlib import Path
 from unittest.mock import patch
 
+import catalogue
 from catalogue import manifest
 from fleet import API, Fleet
 from hub_api import JSON, connect, new_cluster
@@ -104,3 +105,15 @@ class SurvivalTests(unittest.TestCase):
         subprocess.run([self.hub.program, "registry", "gc", "--grace-period", "0s", "--kubeconfig", self.hub.kubeconfig],
                        check=True, stdout=subprocess.DEVNULL)
         self.assertEqual(write()[0], 201)
+
+    def test_a_backup_that_lacks_the_registry_displaces_no_complete_one(self):
+        self.start()
+        self.hub.add_project("shops", catalogue.objects())
+        self.hub.create("shops", manifest("EdgeCluster", "a", new_cluster(["a"])))
+        self.wait(lambda: self.client.get(f"{API}/clusterrevisions")["items"])
+        target = self.directory / "backups"
+        command = [self.hub.program, "backup", "--data-dir", self.hub.data, "--to", target, "--keep", "1"]
+        subprocess.run(command, check=True, capture_output=True)
+        (self.hub.data / "registry").rename(self.directory / "unmounted")
+        self.assertIn("missing", subprocess.run(command, capture_output=True, text=True).stderr)
+        self.assertEqual(sorted("partial" in file.name for file in target.iterdir()), [False, True])

@@ -31,12 +31,14 @@ public struct BackupReport: Sendable {
     public var location: String
     public var files = 0
     public var bytes: Int64 = 0
-    /// How many objects and registry files were already damaged at the hub. They are restored as they are.
+    /// How many objects and registry files were already damaged or missing at the hub. They are restored as they are.
     public private(set) var damagedCount = 0
     /// The first few of them.
     public private(set) var damaged: [String] = []
     /// The cluster that was left out, because a local hub has run on it.
     public var formerCluster: EdgeCluster?
+    /// The hash values of the blobs' paths in the registry. A million paths would take ten times the memory.
+    var blobs: Set<Int> = []
 
     init(_ manifest: BackupManifest, at location: String) {
         self.manifest = manifest
@@ -51,8 +53,9 @@ public struct BackupReport: Sendable {
     /// What is damaged, and what to do; `nil` if nothing is.
     public var warning: String? {
         guard damagedCount > 0 else { return nil }
-        return "\(damagedCount) of the hub's objects and files were damaged before the backup, such as "
-            + "\(damaged.joined(separator: ", ")): create them again, or use an older backup"
+        return "\(damagedCount) of the hub's objects and files were damaged or missing before the backup, such as "
+            + "\(damaged.joined(separator: ", ")): create them again, or use an older backup. If the registry is in "
+            + "a bucket, a backup needs --registry-bucket"
     }
 
     public var json: JSONValue {

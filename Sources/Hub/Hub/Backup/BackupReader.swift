@@ -52,6 +52,9 @@ struct BackupReader {
             let digest = try await copy(header, to: target(header.name), files: files)
             let isNamedByDigest = parts.starts(with: ["registry", "blobs"]) || parts.dropLast().last == "_manifests"
             if isNamedByDigest, parts.last != digest { report.addDamaged(header.name) }
+            if parts.starts(with: ["registry", "blobs"]) {
+                report.blobs.insert(parts.dropFirst().joined(separator: "/").hashValue)
+            }
             report.files += 1
             report.bytes += header.size
         }

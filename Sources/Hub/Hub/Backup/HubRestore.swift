@@ -2,6 +2,7 @@ public import CorbelAPI
 public import Effects
 import EffectsLinux
 public import PKI
+import Registry
 import ResourceStore
 
 /// Restores a backup into a data directory that has no store.
@@ -142,6 +143,13 @@ public struct HubRestore: Sendable {
     /// Revokes hosts, and marks the objects of which sites may have newer versions, before any controller runs.
     private func prepare(_ store: EncryptedStore, _ found: inout BackupReport) async throws {
         var objects = try await RestoredObjects(in: store) { found.addDamaged($0.text) }
+        if !found.manifest.excludesRegistry {
+            // Otherwise a backup of a registry that is not mounted would count as complete, and displace the others.
+            let needed = objects.neededBlobs.union(try await ReplicatedStorage.blobPaths(in: store))
+            for path in needed.sorted() where !found.blobs.contains(path.hashValue) {
+                found.addDamaged("registry/" + path)
+            }
+        }
         for host in revokedHosts {
             try await objects.revoke(host)
             report("\(host.namespace)/\(host.name) is revoked")

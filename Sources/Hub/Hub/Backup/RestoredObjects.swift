@@ -14,6 +14,8 @@ struct RestoredObjects {
 
     private let store: any ResourceStore
     private var entries: [ObjectKey: (key: StoreKey, revision: StoreRevision, object: Unstructured)] = [:]
+    /// The blobs that packs, revisions and snapshots consist of, as paths in the registry.
+    private(set) var neededBlobs: Set<String> = []
 
     /// Reads every object of the store, and reports those that cannot be decrypted or parsed.
     init(in store: any ResourceStore, onDamage: (StoreKey) -> Void) async throws {
@@ -27,10 +29,23 @@ struct RestoredObjects {
                     continue
                 }
                 let object = Unstructured(json: json)
+                neededBlobs.formUnion(Self.digests(of: object).map { "blobs/\(object.namespace)/\($0.suffix(64))" })
                 if Self.kinds.contains(object.groupKind) { entries[object.key] = (entry.key, entry.revision, object) }
             }
             last = page.last?.key
         } while last != nil
+    }
+
+    private static func digests(of object: Unstructured) -> [String] {
+        switch object.groupKind {
+        case Pack.groupKind: return Pack(object).blobs.map { $0.digest }
+        case ClusterRevision.groupKind: return ClusterRevision(object).layers.compactMap { $0.content?.digest }
+        case EtcdSnapshot.groupKind:
+            let saved = EtcdSnapshot(object)
+            guard saved.isRestorable, saved.bucket == nil, let digest = saved.digest else { return [] }
+            return [digest]
+        default: return []
+        }
     }
 
     private var snapshot: Snapshot {

@@ -1,6 +1,5 @@
 import CorbelAPI
 import Effects
-import Registry
 import ResourceStore
 import StoreEtcd
 import StoreSQLite
@@ -12,11 +11,11 @@ struct SharedStoreExport: Sendable {
 
     /// Writes the objects of one revision to a store in a new directory.
     ///
-    /// - Throws: `conflict` unless the data directory has the store's CA, and all blobs that the store lists.
+    /// - Throws: `conflict` unless the data directory has the store's CA.
     func write(to directory: String, for dataDirectory: String, files: any FileStore) async throws {
         let ca = try await files.read(dataDirectory + "/pki/ca.pem", limit: 64 << 10)
         try await files.makeDirectory(directory, mode: 0o700)
-        let blobs = try await etcd.connect(files: files, time: time) { cluster -> [String] in
+        try await etcd.connect(files: files, time: time) { cluster in
             let found = try await HubRecord.find(in: try await cluster.store())
             guard let record = found?.record, record.keys.ca == ca else {
                 throw StatusError(.conflict, "--store: \(etcd.address.text) is not the store of \(dataDirectory)")
@@ -27,11 +26,6 @@ struct SharedStoreExport: Sendable {
             let copy = try await StoreMigration.open(directory, after: revision)
             defer { try? copy.close() }
             _ = try await StoreComparison(source: source, target: copy, sourceRevision: revision).synchronize { _ in }
-            return try await ReplicatedStorage.blobPaths(in: copy)
-        }
-        for blob in blobs where try await !files.exists("\(dataDirectory)/registry/\(blob)") {
-            throw StatusError(
-                .conflict, "this hub has yet to copy \(blob): try again later, or push it again if no hub has it")
         }
     }
 }
