@@ -112,5 +112,12 @@ struct SitePermissionTests {
         try await until { try await !registers("stolen") }
         #expect(try await !registers("deleted"))
         #expect(try await registers("kept"))
+
+        let nodes = try await [
+            admin.create(Node(name: "kept"), by: "test"), admin.create(Node(name: "deleted"), by: "test"),
+        ]
+        cluster.json[path: EdgeCluster.fields.restoredFrom.path] = ["snapshot": "edge.old"]
+        try await access.enforce(try #require(NodeAccess.Rules(of: cluster)))
+        #expect(try await [admin.exists(nodes[0].key), admin.exists(nodes[1].key)] == [true, false])
     }
 }

@@ -22,12 +22,17 @@ struct NodeAccess: Sendable {
     struct Rules: Equatable {
         var members: [String]
         var revoked: [String]
+        /// After a restore, the only hosts that may have a Node. A host that was revoked since the snapshot is in no
+        /// list, and may have registered before the policy was back.
+        var known: Set<String>?
 
         /// Returns `nil` unless the site owns the cluster, and so knows its members.
         init?(of cluster: EdgeCluster) {
             guard cluster.owner == .site, !cluster.isDeleting, !cluster.members.isEmpty else { return nil }
             members = Set(cluster.members).subtracting(cluster.revokedHosts).sorted()
             revoked = cluster.revokedHosts
+            let pooled: [String] = cluster.acceptedPools.flatMap { $0.hosts + $0.spares }
+            known = cluster.restoredFrom == nil ? nil : Set(cluster.members + pooled)
         }
 
         /// A ValidatingAdmissionPolicy and its binding. JSON's literals are also those of CEL.
@@ -94,7 +99,11 @@ struct NodeAccess: Sendable {
         for object in rules.policy {
             try await attempt { _ = try await site.apply(object, by: "corbel-agent", force: true) }
         }
-        for host in rules.revoked {
+        var ended = Set(rules.revoked)
+        if let known = rules.known {
+            ended.formUnion(Set(try await site.list(Node.self).map(\.name)).subtracting(known))
+        }
+        for host in ended.sorted() {
             // The Node goes first, or DaemonSets would replace its pods.
             try await attempt { try await delete(Node.key(name: host)) }
             var bound = ListOptions()
