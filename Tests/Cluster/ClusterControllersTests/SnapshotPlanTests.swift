@@ -110,4 +110,13 @@ struct SnapshotPlanTests {
         }
         #expect(SnapshotRetention.expired(all, of: cluster).map(\.name) == ["s2", "s5"])
     }
+
+    @Test("Archives that lack their revision never displace the last complete one")
+    func keepsCompleteArchive() {
+        var cluster = EdgeCluster(namespace: "default", name: "shop")
+        cluster.backup.keep = 1
+        var all = (0..<4).map { snapshot("s\($0)", .schedule, .stored, age: $0) }
+        for index in 0..<2 { all[index].omission = "a layer" }
+        #expect(SnapshotRetention.expired(all, of: cluster).map(\.name) == ["s1", "s3"])
+    }
 }

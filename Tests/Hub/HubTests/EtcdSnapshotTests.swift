@@ -219,4 +219,17 @@ struct EtcdSnapshotTests {
         try await checker.checkAll()
         #expect(try await stored()?.phase == .stored)
     }
+
+    @Test("Revoking a provider's machine, which deletes its disks, takes a confirmation")
+    func confirmsRevocationOfMachine() async throws {
+        let pool: JSONValue = ["name": "a", "role": "worker", "hosts": ["scale"], "machineTemplate": ["image": "a"]]
+        try await client.amend(EdgeCluster.key(namespace: "default", name: "shop"), by: "test") { _ in
+            ["spec": ["pools": [pool]]]
+        }
+        let key = EdgeHost.key(namespace: "default", name: "scale")
+        func revoke() async throws { try await editor.amend(key, by: "test") { _ in ["spec": ["revoked": true]] } }
+        await #expect(throws: StatusError.self) { try await revoke() }
+        try await confirm(key, naming: key.name)
+        try await revoke()
+    }
 }

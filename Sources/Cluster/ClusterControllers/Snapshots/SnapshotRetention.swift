@@ -36,8 +36,10 @@ public enum SnapshotRetention {
     private static func expired(_ snapshots: [EtcdSnapshot], keeping count: Int) -> [EtcdSnapshot] {
         // A lost archive may return, such as with a disk that is mounted again, so its snapshot stays for as long.
         let withLost: [EtcdSnapshot] = snapshots.filter { $0.isRestorable || $0.phase == .lost }
-        let kept = Set(snapshots.filter(\.isRestorable).prefix(count).map(\.name))
-            .union(withLost.prefix(count).map(\.name))
+        let restorable = snapshots.filter(\.isRestorable)
+        // Only an archive that lacks nothing restores at another hub.
+        let complete: [EtcdSnapshot] = restorable.filter { $0.omission == nil }
+        let kept = Set([restorable.prefix(count), withLost.prefix(count), complete.prefix(1)].joined().map(\.name))
         let unstored: [EtcdSnapshot] = snapshots.prefix { !$0.isRestorable }.filter {
             !$0.isDeleting && !kept.contains($0.name)
         }

@@ -50,13 +50,13 @@ struct HostConsequences {
 
     var revocation: [String] {
         var effects = [
-            "The hub accepts nothing from the machine, and sends it nothing. Its disk is not erased.",
+            "The hub accepts nothing from the machine, and sends it nothing. It does not reset the machine.",
             "This is for a machine that was stolen or is gone for good. Do not revoke one that you want to use again.",
         ]
         if let name = host.consumerCluster {
             effects.append("Its site ends its access, and deletes its Node and its pods without a drain.")
             effects.append("It stays in its pool of `\(name)` until you replace it there. Nothing waits for its reset.")
-            effects.append("If a provider has created the machine, the provider deletes it and creates another.")
+            effects.append("If a provider has created the machine, it is deleted with its disks, and replaced.")
         }
         return effects
     }

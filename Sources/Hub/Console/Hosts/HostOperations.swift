@@ -1,3 +1,4 @@
+import ClusterControllers
 import CorbelAPI
 import Effects
 import HTML
@@ -84,7 +85,9 @@ enum HostOperations {
     static func revoke(_ context: PageContext) async throws -> Submission {
         let host = try await context.read(EdgeHost.self)
         try context.form.requireConfirmation(of: host.name)
-        var writes = [Write.patch(host.key, EdgeHost.mergePatch { $0.isRevoked = true })]
+        var patch = EdgeHost.mergePatch { $0.isRevoked = true }
+        patch["metadata", "annotations", Annotation.confirmDataLoss] = .string(host.name)
+        var writes = [Write.patch(host.key, patch)]
         if context.form.isChecked("token"), let name = host.registrationToken {
             let key = RegistrationToken.key(namespace: host.namespace, name: name)
             writes.append(.patch(key, RegistrationToken.mergePatch { $0.isRevoked = true }))

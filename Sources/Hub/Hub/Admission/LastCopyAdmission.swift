@@ -3,10 +3,10 @@ import ClusterControllers
 import CorbelAPI
 import ResourceClient
 
-/// Rejects a request that would destroy snapshots, or secret values that the hub has generated, as a side effect. The
-/// annotation `corbel.dev/confirm-data-loss` confirms the loss by name.
+/// Rejects a request that would destroy snapshots, a machine's disks, or secret values that the hub has generated, as a
+/// side effect. The annotation `corbel.dev/confirm-data-loss` confirms the loss by name.
 struct LastCopyAdmission: AdmissionPlugin {
-    let kinds: Set<GroupKind>? = [EdgeCluster.groupKind, Secret.groupKind, Namespace.groupKind]
+    let kinds: Set<GroupKind>? = [EdgeCluster.groupKind, EdgeHost.groupKind, Secret.groupKind, Namespace.groupKind]
     let client: any ResourceClient
 
     func admit(_ request: AdmissionRequest) async throws -> Unstructured {
@@ -14,6 +14,8 @@ struct LastCopyAdmission: AdmissionPlugin {
         guard let old = request.old, !request.isFromHub else { return object }
         if object.hasKind(EdgeCluster.groupKind) {
             try await checkRetention(of: EdgeCluster(object), over: EdgeCluster(old), request)
+        } else if object.hasKind(EdgeHost.groupKind), EdgeHost(object).isRevoked, !EdgeHost(old).isRevoked {
+            try await checkRevocation(of: EdgeHost(old), request)
         } else if object.hasKind(Secret.groupKind), !Self.confirms(object, object.name) {
             let kept = Secret(object).encodedData
             let losesEntry = Secret(old).encodedData.contains { kept[$0.key] != $0.value }
@@ -37,6 +39,16 @@ struct LastCopyAdmission: AdmissionPlugin {
                 Namespace.definition.groupResource, object.name,
                 "the project has the snapshots \(names.abridged), and their keys; \(remedy)")
         }
+    }
+
+    private func checkRevocation(of host: EdgeHost, _ request: AdmissionRequest) async throws {
+        guard let name = host.consumerCluster, !Self.confirms(request.object, host.name),
+            try await client.find(EdgeCluster.self, namespace: host.namespace, name: name)?.provisionedHosts.contains(
+                host.name) == true
+        else { return }
+        let detail =
+            "the provider would delete the machine with its disks; to confirm that, " + Self.remedy(request.object)
+        throw request.invalid([.forbidden("spec.revoked", detail)])
     }
 
     /// The confirmation names a snapshot, so one that stays in a manifest does not cover a later change.
