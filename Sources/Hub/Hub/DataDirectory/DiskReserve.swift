@@ -31,9 +31,11 @@ struct DiskReserve: Sendable {
         }
     }
 
-    private func releaseIfFull() async throws {
+    /// Anybody can try to sign in, so that gets only half of the files.
+    private func releaseIfFull(for user: UserInfo) async throws {
         guard try await directory.files.freeBytes(at: directory.path) < Self.fileSize / 4 else { return }
-        for path in paths where try await directory.files.exists(path) {
+        let allowed = paths.prefix(user.isAnonymous ? Self.fileCount / 2 : Self.fileCount)
+        for path in allowed where try await directory.files.exists(path) {
             logger.warning("the disk is full, and the hub uses its reserve; free some space")
             return try await directory.files.remove(path)
         }
@@ -46,7 +48,7 @@ struct DiskReserve: Sendable {
 
         func handle(_ request: APIRequest) async -> APIResponse {
             // If this fails, the request reports the full disk.
-            if Self.mayUseReserve(request) { try? await reserve.releaseIfFull() }
+            if Self.mayUseReserve(request) { try? await reserve.releaseIfFull(for: request.user) }
             return await next.handle(request)
         }
 

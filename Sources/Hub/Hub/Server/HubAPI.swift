@@ -62,7 +62,7 @@ struct HubAPI: Sendable {
         let bandwidth = ImageBandwidth(
             total: configuration.imageRate, perSite: configuration.imageRatePerSite, time: hub.environment.time)
         let registry = HubRegistryHandler(
-            registry: hub.registry, bandwidth: bandwidth, client: hub.client, authorizer: authorizer,
+            registry: hub.userRegistry, bandwidth: bandwidth, client: hub.client, authorizer: authorizer,
             imageRetention: configuration.imageRetention)
         let planning = PlanningHandler(resolver: hub.resolver, authorizer: authorizer) { [hub] in
             try await hub.description(for: $0)

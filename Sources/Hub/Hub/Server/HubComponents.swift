@@ -1,6 +1,7 @@
 import APIServer
 import Audit
 import CorbelAPI
+import Effects
 import HTTPServer
 import Helm
 import HostRegistration
@@ -21,7 +22,10 @@ struct HubComponents: Sendable {
     let handshakes: HandshakeQueue
     let replica: HubReplica?
     let quotas: QuotaStorage
+    /// The registry for snapshots and layers. They have room beyond a tenant's limits, so that pushes cannot stop them.
     let registry: Registry
+    /// The same registry for what users push and import.
+    let userRegistry: Registry
     let hostBudget: HostWriteBudget
     let server: APIServer
     /// The API, as ``HubServer/systemUser``.
@@ -46,11 +50,12 @@ struct HubComponents: Sendable {
         handshakes = HandshakeQueue(time: time, logger: environment.logger)
         let peerClients = PeerClients(ca: keys.ca, time: time, random: environment.random)
         replica = HubReplica(base, clients: peerClients, in: environment)
-        quotas = QuotaStorage(
-            of: try await environment.openRegistry(of: replica), time: time,
-            tenant: { [access] in try await access.reader.find(Tenant.self, name: $0.rawValue) },
-            projects: { [access] in try await access.reader.list(Namespace.self).map(\.name) })
-        registry = Registry(storage: quotas, time: time, random: environment.random)
+        let content = try await environment.openRegistry(of: replica)
+        quotas = QuotaStorage(of: content, limitsFrom: access.reader, hasHeadroom: false, time: time)
+        userRegistry = Registry(storage: quotas, time: time, random: environment.random)
+        registry = Registry(
+            storage: QuotaStorage(of: content, limitsFrom: access.reader, hasHeadroom: true, time: time), time: time,
+            random: environment.random)
         hostBudget = HostWriteBudget(time: time)
         let plugins = HubAdmission.plugins(access, store, registry, keys.revisionSigner, hostBudget, in: environment)
         server = environment.apiServer(for: store, access, plugins)
@@ -65,7 +70,8 @@ struct HubComponents: Sendable {
             clients: { try peerClients.client(of: $0, pool: $1) })
         messenger = SiteMessenger(sessions: sessions, peers: peers, time: time)
         importer = RegistryImporter(
-            store: registry, workers: environment.workers, policy: environment.configuration.destinations, time: time)
+            store: userRegistry, workers: environment.workers, policy: environment.configuration.destinations,
+            time: time)
         // Unlike the signing keys, the CA's key lasts as long as the hub. Its backups and its peers have it too.
         resolver = HubResolver(
             client: client, registry: registry, importer: importer, helm: Helm.installed, workers: environment.workers,
@@ -79,6 +85,23 @@ struct HubComponents: Sendable {
             directory: environment.directory, ca: keys.ca,
             ownNames: ["localhost", "127.0.0.1", "::1", configuration.host],
             alternativeNames: configuration.alternativeNames)
+    }
+}
+
+extension QuotaStorage {
+    fileprivate convenience init(
+        of registry: Registry, limitsFrom client: any ResourceClient, hasHeadroom: Bool, time: any TimeSource
+    ) {
+        self.init(
+            of: registry, time: time,
+            tenant: { name in
+                guard var tenant = try await client.find(Tenant.self, name: name.rawValue) else { return nil }
+                if hasHeadroom {
+                    tenant.storageLimit = tenant.storageLimit.map { $0 + max(1, $0 / 4) }
+                    tenant.uploadLimit = max(tenant.uploadLimit ?? 0, Tenant.defaultUploadLimit)
+                }
+                return tenant
+            }, projects: { try await client.list(Namespace.self).map(\.name) })
     }
 }
 

@@ -32,9 +32,11 @@ final class TenantLimitAdmission: AdmissionPlugin {
         let object = request.object
         let namespace = request.definition.isNamespaced ? object.namespace : object.name
         guard request.old == nil else { return object }
-        // The hub's own objects keep running clusters working, and the other limits bound their number.
+        // The hub's own objects, snapshots and restores keep clusters working, and other limits bound their number.
+        let isExempt =
+            request.isFromHub || [ClusterRestore.groupKind, EtcdSnapshot.groupKind].contains(object.groupKind)
         let limits = Tenant.Limit.allCases.filter {
-            $0.counts(request.definition) && ($0 != .objects || !request.isFromHub)
+            $0.counts(request.definition) && ($0 != .objects || !isExempt)
         }
         guard !limits.isEmpty, limits != [.projects] || TenantName.isProject(namespace),
             let tenant = try await usage.client.find(Tenant.self, name: TenantName(ofProject: namespace).rawValue)
