@@ -12,6 +12,9 @@ public struct ContentRoots: Sendable {
             self.repository = repository
             self.name = name
         }
+
+        /// How the tags of the images start that this tag has named while it was in use.
+        public var replacedPrefix: String { "\(name.prefix(100))-replaced-" }
     }
 
     /// Blobs and manifests.

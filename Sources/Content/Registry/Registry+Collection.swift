@@ -121,6 +121,12 @@ extension Registry {
         return garbage
     }
 
+    /// Removes a project's unfinished uploads that have received nothing for a while.
+    public func removeUploads(in project: String, idleFor age: Duration) async throws {
+        let files = try await storage.files(below: "\(StorageKey.blobs)/\(project)")
+        try await removeTemporary(files.filter { $0.key.contains(".upload") }, olderThan: age)
+    }
+
     private func removeTemporary(_ files: [StoredFile], olderThan age: Duration) async throws {
         // An upload may consist of several files.
         let groups = Dictionary(grouping: files.filter(\.isTemporary)) { $0.key.split(separator: "/").prefix(3) }

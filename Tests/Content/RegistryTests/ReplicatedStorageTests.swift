@@ -54,4 +54,20 @@ struct ReplicatedStorageTests {
         await #expect(throws: StatusError.self) { try await first.writeBlob(bytes, as: .bytes, in: repository) }
         #expect(try await first.size(ofBlob: Digest(of: bytes), in: repository) == nil)
     }
+
+    @Test func uploadsAreListedAndRemovalFreesTheDisk() async throws {
+        let (first, storage) = site.add("first")
+        let digest = try await first.writeBlob(bytes, as: .bytes, in: repository).digest
+        let directory = "blobs/\(repository.project)"
+        let chunks = ByteStream {
+            $0.yield([1])
+            $0.finish()
+        }
+        try await storage.append(chunks, toUpload: "\(directory)/.1.upload")
+        let files = try await storage.files(below: directory)
+        #expect(files.map(\.size) == [3, 1])
+        for file in files { try await storage.remove(file.key) }
+        #expect(try await storage.files(below: directory).isEmpty)
+        #expect(try await !storage.hasCopy("\(directory)/\(digest.hexadecimal)"))
+    }
 }

@@ -24,13 +24,15 @@ struct RegistryAccessTests {
     private static func digest(_ image: Int) -> String { Digest(of: [UInt8(image)]).description }
 
     /// Returns the status code of the response to a request below `/v2/`.
-    private func status(_ method: String, _ path: String, _ user: UserInfo, confirm: String = "") async -> Int {
+    private func status(
+        _ method: String, _ path: String, _ user: UserInfo, confirm: String = "", body: [UInt8] = []
+    ) async -> Int {
         let handler = HubRegistryHandler(
             registry: registry, bandwidth: ImageBandwidth(total: nil, perSite: nil, time: SystemClock()),
             client: client,
             authorizer: MastersAuthorizer())
         switch await handler.handle(
-            APIRequest(method: method, path: "/v2/" + path, query: [("confirm", confirm)], user: user))
+            APIRequest(method: method, path: "/v2/" + path, query: [("confirm", confirm)], body: body, user: user))
         {
         case .document(let document): return document.status
         case .content, .stream: return 200
@@ -315,5 +317,17 @@ struct RegistryAccessTests {
         spare.isApproved = true
         spare = try await client.create(spare, by: "test")
         #expect(await images(of: HostIdentity(namespace: "default", name: "spare").user(uid: spare.uid)).isEmpty)
+    }
+
+    @Test("An image stays while the tag that a push has taken from it is in use")
+    func keepsReplacedImage() async throws {
+        _ = try await createShop()
+        let (old, new) = (try await pushImage(tag: "1", layer: 20), try await pushImage(tag: "2", layer: 21))
+        let repository = try #require(Repository(String(new[0].dropLast("/manifests/2".count))))
+        let manifest = try #require(try await registry.manifest(.tag("2"), in: repository))
+        #expect(await status("PUT", old[0], HubServer.systemUser, body: manifest.bytes) == 201)
+        _ = try await BlobCollector(registry: registry, client: client, imageRetention: .zero)
+            .collect(in: "default", gracePeriod: .zero, isDryRun: false)
+        #expect(await status("GET", old[3], HubServer.systemUser) == 200)
     }
 }

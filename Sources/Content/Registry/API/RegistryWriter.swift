@@ -115,6 +115,7 @@ struct RegistryWriter {
                     400, .digestInvalid, "the manifest has the digest \(manifest.digest), not \(digest)")
             }
             try await policy?.admit(manifest.digest, tag: tag, to: repository, by: request.user)
+            if let tag { try await keepImage(of: .init(tag, in: repository), replacedBy: manifest) }
             try await registry.writeManifest(manifest, tag: tag, in: repository)
         } catch let error as StatusError where [.badRequest, .notFound].contains(error.reason) {
             throw RegistryError(400, error.reason == .notFound ? .manifestBlobUnknown : .manifestInvalid, error.message)
@@ -125,6 +126,19 @@ struct RegistryWriter {
         ]
         if let subject = manifest.subject { fields.append(("oci-subject", subject.digest.description)) }
         return RegistryHandler.response(201, fields)
+    }
+
+    /// A cluster may run the image that a tag names now, and need it again after a revert or a restore.
+    private func keepImage(of tag: ContentRoots.Tag, replacedBy new: ImageManifest) async throws {
+        do {
+            guard let old = try await registry.manifest(.tag(tag.name), in: tag.repository), old.digest != new.digest,
+                try await policy?.roots(in: tag.repository.project).tags[tag] != nil
+            else { return }
+            try await registry.writeManifest(
+                old, tag: tag.replacedPrefix + old.digest.hexadecimal.prefix(12), in: tag.repository)
+        } catch let error as StatusError where [.badRequest, .notFound].contains(error.reason) {
+            // The former image is damaged, and this push may be the repair.
+        }
     }
 
     private func manifestBytes() async throws -> [UInt8] {
@@ -162,6 +176,8 @@ struct RegistryWriter {
     /// Throws if the content is in use, unless the parameter `confirm` names it. Returns all that is in use.
     private func confirmDeletion(of reference: ManifestReference, in repository: Repository) async throws -> Set<Digest>
     {
+        // A damaged manifest may make the roots unreadable, and removing its tag repairs that.
+        if case .tag(let tag) = reference, request.parameter("confirm") == tag { return [] }
         guard let roots = try await policy?.roots(in: repository.project) else { return [] }
         let users = try await ContentGraph(of: repository.project, in: registry).users(from: roots)
         let user =

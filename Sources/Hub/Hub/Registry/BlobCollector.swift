@@ -39,25 +39,36 @@ struct BlobCollector: Sendable {
             throw StatusError(.notFound, "there is no project \"\(project)\"", kind: "namespaces", name: project)
         }
         var garbage: [Registry.Garbage] = []
+        var failures: [String] = []
         for name in projects where project == nil || project == name {
-            guard try await client.exists(Namespace.key(namespace: "", name: name)) else {
-                garbage += try await registry.removeProject(name, isDryRun: isDryRun)
-                continue
+            do {
+                garbage += try await collect(of: name, gracePeriod: gracePeriod, isDryRun: isDryRun)
+            } catch {
+                try Task.checkCancellation()
+                failures.append("\(name) (\(error))")
             }
-            // Until the sites have reported, a restored hub does not know what they use.
-            var isRestored = false
-            try await client.forEachObject(of: EdgeCluster.groupKind, namespace: name) { cluster in
-                if EdgeCluster(cluster).isRestored { isRestored = true }
-            }
-            if isRestored { continue }
-            let use = try await ContentUse(in: name, client: client, registry: registry)
-            let removed = try await registry.collectManifests(
-                in: name, keeping: use.roots, retention: max(imageRetention, gracePeriod), isDryRun: isDryRun,
-                keepsTag: use.keepsTag)
-            garbage += try await registry.collectGarbage(
-                in: name, keeping: Set(use.roots.digests.keys), ignoring: removed, gracePeriod: gracePeriod,
-                isDryRun: isDryRun)
         }
-        return garbage
+        if failures.isEmpty { return garbage }
+        throw StatusError(.internalError, "collected the garbage of all projects except \(failures.abridged)")
+    }
+
+    private func collect(of project: String, gracePeriod: Duration, isDryRun: Bool) async throws -> [Registry.Garbage] {
+        guard try await client.exists(Namespace.key(namespace: "", name: project)) else {
+            return try await registry.removeProject(project, isDryRun: isDryRun)
+        }
+        if !isDryRun { try await registry.removeUploads(in: project, idleFor: max(gracePeriod, .seconds(60))) }
+        // Until the sites have reported, a restored hub does not know what they use.
+        var isRestored = false
+        try await client.forEachObject(of: EdgeCluster.groupKind, namespace: project) { cluster in
+            if EdgeCluster(cluster).isRestored { isRestored = true }
+        }
+        if isRestored { return [] }
+        let use = try await ContentUse(in: project, client: client, registry: registry)
+        let removed = try await registry.collectManifests(
+            in: project, keeping: use.roots, retention: max(imageRetention, gracePeriod), isDryRun: isDryRun,
+            keepsTag: use.keepsTag)
+        return try await registry.collectGarbage(
+            in: project, keeping: Set(use.roots.digests.keys), ignoring: removed, gracePeriod: gracePeriod,
+            isDryRun: isDryRun)
     }
 }

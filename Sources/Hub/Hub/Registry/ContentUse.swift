@@ -58,6 +58,16 @@ struct ContentUse {
         }
         let unresolved = profiles.filter { !resolved.contains($0.key) }.values
         hasUnknown = (!unresolved.isEmpty, unresolved.contains { $0.hasMacros })
+        try await addReplacedImages(in: registry)
+    }
+
+    private mutating func addReplacedImages(in registry: Registry) async throws {
+        for (repository, used) in Dictionary(grouping: roots.tags.keys, by: \.repository) {
+            let users = Dictionary(used.map { ($0.replacedPrefix, roots.tags[$0]) }) { first, _ in first }
+            for name in try await registry.tags(in: repository) {
+                if let user = users[String(name.dropLast(12))] { roots.tags[.init(name, in: repository)] = user }
+            }
+        }
     }
 
     /// Whether a tag has to stay although no object names it.

@@ -17,7 +17,9 @@ struct HubRegistryHandler: RequestHandler {
     private let collector: BlobCollector
     private let policy: ContentPolicy
     /// Deletions and the hub's own operations read much of a project into memory, so only a few run at a time.
-    private let largeRequests = FairSemaphore(width: 4, clientWidth: 2, capacity: .max)
+    private let largeRequests = FairSemaphore(width: 4, clientWidth: 2, capacity: 1000)
+    /// These last for as long as their client takes to send them, and must not keep anybody from freeing the disk.
+    private let bundleRequests = FairSemaphore(width: 8, clientWidth: 1, capacity: 1000)
     private let bandwidth: ImageBandwidth
     private let client: any ResourceClient
 
@@ -49,8 +51,12 @@ struct HubRegistryHandler: RequestHandler {
             return await respond(to: request)
         }
         let tenant = TenantName(ofUser: request.user.name).rawValue
-        _ = await largeRequests.enter(tenant)
-        defer { largeRequests.leave(tenant) }
+        let requests = request.path == AdministrationClient.bundlePath ? bundleRequests : largeRequests
+        guard await requests.enter(tenant) else {
+            return .failure(
+                StatusError(.tooManyRequests, "too many requests wait for the registry", retryAfter: .seconds(5)))
+        }
+        defer { requests.leave(tenant) }
         return await respond(to: request)
     }
 

@@ -10,6 +10,9 @@ import Synchronization
 ///
 /// An upload can be continued only at the server that has started it.
 public final class ReplicatedStorage: RegistryStorage {
+    /// How long a new copy may wait for the second one, after which its blob is listed.
+    private static let listingDelay = Duration.seconds(900)
+
     private let index: FileIndex
     /// This server's blobs and uploads.
     private let own: Registry
@@ -30,12 +33,16 @@ public final class ReplicatedStorage: RegistryStorage {
 
     /// A blob that no reachable server has counts as absent, so that it can be pushed again.
     public func file(_ key: String) async throws -> StoredFile? {
+        if key.hasSuffix(".upload") { return try await own.storage.file(key) }
         guard let file = try await index.file(key) else { return nil }
         guard StorageKey.blob(at: key) != nil, try await !hasCopy(key) else { return file }
         return try await holder(of: key).peer == nil ? nil : file
     }
 
-    public func files(below directory: String) async throws -> [StoredFile] { try await index.files(below: directory) }
+    public func files(below directory: String) async throws -> [StoredFile] {
+        let uploads = try await own.storage.files(below: directory).filter { $0.key.hasSuffix(".upload") }
+        return try await index.files(below: directory) + uploads
+    }
 
     public func read(_ key: String, from offset: Int64) async throws -> ByteStream {
         guard let content = try await index.content(key) else { throw StatusError(.notFound, "\(key) does not exist") }
@@ -53,8 +60,11 @@ public final class ReplicatedStorage: RegistryStorage {
         try await index.write(StoredFile(key: key, size: Int64(bytes.count), modified: own.time.now), content: bytes)
     }
 
-    /// The copies of a blob stay until ``synchronize()`` removes them.
-    public func remove(_ key: String) async throws { try await index.remove(key) }
+    /// The other servers' copies of a blob stay until their ``synchronize()`` removes them.
+    public func remove(_ key: String) async throws {
+        try await index.remove(key)
+        try await own.storage.remove(key)
+    }
 
     public func size(ofUpload key: String) async throws -> Int64? { try await own.storage.size(ofUpload: key) }
 
@@ -91,12 +101,12 @@ public final class ReplicatedStorage: RegistryStorage {
         try await FileIndex(store: store).files(below: StorageKey.blobs).filter { !$0.isTemporary }.map(\.key)
     }
 
-    /// Copies the blobs that this server lacks, and removes its copies of collected ones that are a day old.
+    /// Copies the blobs that this server lacks, and removes its copies of collected ones.
     public func synchronize() async throws {
         let listed = try await index.files(below: StorageKey.blobs).filter { !$0.isTemporary }
         for project in try await own.projects() {
             let used = Set(listed.filter { $0.project == project }.compactMap(\.digest))
-            try await own.collectGarbage(in: project, keeping: used, gracePeriod: Registry.uploadLifetime)
+            try await own.collectGarbage(in: project, keeping: used, gracePeriod: Self.listingDelay)
         }
         let present = Set(try await own.storage.files(below: StorageKey.blobs).map(\.key))
         let absent = listed.filter { !present.contains($0.key) }
