@@ -15,6 +15,7 @@ from scenarios.site_operations import HOST_CERTIFICATE, HOST_KEY, KUBELET_CERTIF
 IS_SMALL = True
 REQUESTS = "/apis/certificates.k8s.io/v1/certificatesigningrequests"
 SECRETS = "/api/v1/namespaces/default/secrets"
+MACHINES = "/apis/infrastructure.cluster.x-k8s.io/v1beta1/namespaces/default/hostmachines"
 REFUSAL = "is revoked, or is no member"
 
 
@@ -24,8 +25,9 @@ class Thief:
     def __init__(self, test: Scenario, control: Host, label: str, pem: str):
         self._pem = test.lab.directory / f"{label}.pem"
         self._pem.write_text(pem)
+        self._server = f"https://{control.address}:6443"
         self._options = [
-            "--server", f"https://{control.address}:6443", "--client-certificate", self._pem, "--client-key", self._pem,
+            "--server", self._server, "--client-certificate", self._pem, "--client-key", self._pem,
             "--insecure-skip-tls-verify"]
 
     def kubectl(self, *words, **options) -> str:
@@ -33,6 +35,11 @@ class Thief:
 
     def read(self, path: str) -> dict:
         return json.loads(self.kubectl("get", "--raw", path))
+
+    def patch(self, path: str, change: dict):
+        """kubectl would first read the subresource, which a host may not."""
+        shell("curl", "--fail-with-body", "--silent", "--insecure", "--noproxy", "*", "--cert", self._pem, "--request", "PATCH",
+              "--header", "content-type: application/merge-patch+json", "--data", json.dumps(change), self._server + path)
 
     def request_certificate(self, node: Host) -> str:
         """Requests a kubelet's certificate, and returns the path of the request."""
@@ -102,7 +109,7 @@ def feign_expiry(test: Scenario, agent: Thief, worker: Host, machine: str, boots
     test.expect("the site publishes no credential for a host that has joined", is_withdrawn)
     before = credentials()
     status = {"status": {"certificates": {"expires": "2020-01-01T00:00:00Z", "name": "kubelet"}}}
-    agent.kubectl("patch", "hostmachine", machine, "--subresource=status", "--type=merge", "-p", json.dumps(status))
+    agent.patch(f"{MACHINES}/{machine}/status", status)
     test.expect("a false report of an expiry earns a credential", lambda: (credentials() not in [before, {}], ""))
     _, certificate, key = credentials()[worker.name].split(".")
     return (base64.b64decode(certificate) + base64.b64decode(key)).decode()

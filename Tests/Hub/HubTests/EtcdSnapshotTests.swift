@@ -223,11 +223,11 @@ struct EtcdSnapshotTests {
     @Test("Revoking a provider's machine, which deletes its disks, takes a confirmation")
     func confirmsRevocationOfMachine() async throws {
         let pool: JSONValue = ["name": "a", "role": "worker", "hosts": ["scale"], "machineTemplate": ["image": "a"]]
-        try await client.amend(EdgeCluster.key(namespace: "default", name: "shop"), by: "test") { _ in
+        _ = try await client.amend(EdgeCluster.key(namespace: "default", name: "shop"), by: "test") { _ in
             ["spec": ["pools": [pool]]]
         }
         let key = EdgeHost.key(namespace: "default", name: "scale")
-        func revoke() async throws { try await editor.amend(key, by: "test") { _ in ["spec": ["revoked": true]] } }
+        func revoke() async throws { _ = try await editor.amend(key, by: "test") { _ in ["spec": ["revoked": true]] } }
         await #expect(throws: StatusError.self) { try await revoke() }
         try await confirm(key, naming: key.name)
         try await revoke()
