@@ -26,6 +26,7 @@ public struct BackupSummary: NestedObject {
         public let time = Field<Timestamp?>("time", "When it was made.")
         public let version = Field<String>("version", "The version of Corbel that made it.")
         public let objects = Field<Int>("objects", "The number of objects in its store.")
+        public let isDamaged = Field<Bool>("damaged", "Whether it has failed its last verification.")
         public let size = Field<Int64>("size", "Its size in bytes.")
     }
 

@@ -145,6 +145,16 @@ struct AdministrationTests {
                 try await files.append("\(root)/backup/\(name)", [0x32], mode: 0o600)
                 try await service.start(verifying: name)
                 #expect(try await finished(service).job?.failure?.contains("damaged") == true)
+                let damaged = try await other.status()
+                #expect(damaged.lastBackupTime == nil && damaged.backups.first?.isDamaged == true)
+
+                // With a bucket that cannot be opened, the schedule can be turned off, and an attempt is recorded.
+                let broken = HubBackupPolicy(json: ["bucket": "https://127.0.0.1:1/backups"])
+                try await BackupRecord.change(in: store) { $0.policy = broken }
+                try await service.setPolicy(broken)
+                try await service.start(verifying: nil)
+                let failed = try await finished(service)
+                #expect(failed.job?.isVerification == false && failed.job?.failure != nil && failed.backups.isEmpty)
             }
         }
     }

@@ -132,4 +132,19 @@ struct BackupRotationTests {
             #expect(try await backUp("ours", to: "backup/\(partial)", in: directory).progress.contains("exists"))
         }
     }
+
+    @Test("A backup that is marked as damaged does not displace a good one")
+    func ignoresDamagedBackup() async throws {
+        try await ScratchDirectory.with { directory in
+            try await makeHub(directory + "/ours")
+            let storage = BackupStorage(directory: directory + "/backup", files: files)
+            for day in 0..<3 {
+                _ = try await backUp("ours", to: "backup", keeping: 2, in: directory)
+                try await storage.mark(BackupName.at(clock.now), isDamaged: day == 1)
+                pass(days: 1)
+            }
+            let good = ["corbel-2027-01-15T08-00-00Z.tar.age", "corbel-2027-01-17T08-00-00Z.tar.age"]
+            #expect(try await storage.names() == good)
+        }
+    }
 }

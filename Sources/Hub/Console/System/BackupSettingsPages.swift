@@ -63,6 +63,7 @@ enum BackupSettingsPages {
     private static func setPolicy(_ context: PageContext) async throws -> Submission {
         let form = context.form
         var policy = HubBackupPolicy()
+        _ = try form.required("intervalMinutes")
         if let minutes = try form.integer("intervalMinutes") { policy.intervalMinutes = minutes }
         policy.requestedKeep = try form.integer("keep")
         policy.excludesRegistry = form.isChecked("withoutRegistry")

@@ -65,7 +65,9 @@ struct BackupsPage: Page {
 
     private var columns: [TableColumn<BackupSummary>] {
         [
-            TableColumn("Name") { HTML.code($0.name) }, TableColumn("Created") { HTML.moment($0.time, now: now) },
+            TableColumn("Name") {
+                HTML([.code($0.name), $0.isDamaged ? DisplayStatus(.danger, "Damaged").badge : HTML()])
+            }, TableColumn("Created") { HTML.moment($0.time, now: now) },
             TableColumn("Version") { HTML(text: $0.version) },
             TableColumn("Objects", isTrailing: true) { HTML(text: String($0.objects)) },
             TableColumn("Size", isTrailing: true) { HTML(text: ByteCount.text($0.size)) },

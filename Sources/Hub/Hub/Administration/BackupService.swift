@@ -63,13 +63,18 @@ final class BackupService: Sendable {
         return key.text
     }
 
-    /// - Throws: `invalid` if the policy has a schedule or a bucket, and the hub cannot write to its destination.
+    /// - Throws: `invalid` if the policy has a schedule or a new bucket, and the hub cannot write to its destination.
     func setPolicy(_ requested: HubBackupPolicy) async throws {
         var policy = requested
         let former = try await BackupRecord.read(from: store).policy
         if policy.credentials == nil, policy.bucket == former.bucket { policy.credentials = former.credentials }
+        let isSameDestination =
+            policy.bucket == former.bucket && policy.credentials == former.credentials
+            && policy.ca?.split(whereSeparator: \.isNewline) == former.ca?.split(whereSeparator: \.isNewline)
         do {
-            if policy.interval != nil || policy.bucket != nil { try await storage(of: policy).requireWritable() }
+            if policy.interval != nil || policy.bucket != nil && !isSameDestination {
+                try await storage(of: policy).requireWritable()
+            }
         } catch {
             throw StatusError(.invalid, "\(error)")
         }
@@ -78,7 +83,7 @@ final class BackupService: Sendable {
             record.lastAttempt = nil
             if policy.bucket != former.bucket { record.lastSuccess = nil }
         }
-        await list(policy)
+        if policy.interval != nil || !isSameDestination { await list(policy) }
         try await startIfDue()
     }
 
@@ -86,7 +91,10 @@ final class BackupService: Sendable {
     ///
     /// - Throws: `conflict` while another job runs, `notFound` if there is no such backup.
     func start(verifying name: String?) async throws {
-        let storage = try await storage(of: try await BackupRecord.read(from: store).policy)
+        let policy = try await BackupRecord.read(from: store).policy
+        // The job opens the bucket, so that a failure to do so is recorded as its result.
+        if name == nil, policy.bucket != nil { return try enqueue(verifying: nil) }
+        let storage = try await storage(of: policy)
         // Only a name from the list becomes part of a path.
         if let name, try await !storage.list().contains(where: { $0.name == name }) {
             throw StatusError(.notFound, "there is no backup \"\(name.prefix(100))\" in \(storage.root)")
@@ -122,14 +130,27 @@ final class BackupService: Sendable {
             to: "schedule backups", every: Self.checkInterval, time: directory.time, logger: logger
         ) {
             try await startIfDue()
+            try await refresh()
             let record = try await BackupRecord.read(from: store)
-            await list(record.policy)
             // Another hub may have made the backup. If the file cannot be written, this hub's alert fires.
             guard let time = record.lastSuccess, (try? await directory.lastBackup()).map({ $0 < time }) ?? true else {
                 return
             }
             try? await directory.recordBackup(at: time)
         }
+    }
+
+    /// Lists the backups. If the last one is damaged, the newest other one takes its place in schedule and metrics.
+    private func refresh() async throws {
+        await list(try await BackupRecord.read(from: store).policy)
+        let backups = listing.withLock { Array($0.summaries.values) }
+        func isDamaged(_ time: Timestamp?) -> Bool {
+            guard let time else { return false }
+            return backups.contains { $0.isDamaged && ($0.time == time || BackupName.matches($0.name, time)) }
+        }
+        let newest = backups.filter { !$0.isDamaged }.compactMap { $0.time }.max()
+        try await BackupRecord.change(in: store) { if isDamaged($0.lastSuccess) { $0.lastSuccess = newest } }
+        if isDamaged(try await directory.lastBackup()) { try await directory.recordBackup(at: newest) }
     }
 
     private func performJobs() async throws {
@@ -142,6 +163,8 @@ final class BackupService: Sendable {
                 try Task.checkCancellation()
                 job.failure = "\(error)"
             }
+            // The schedule repeats this, and logs its failure.
+            try? await refresh()
             job.endTime = directory.time.now
             let isGood = job.failure == nil && job.warning == nil
             logger.log(level: isGood ? .info : .warning, "backup job ended", metadata: ["result": "\(job.summary)"])
@@ -159,8 +182,17 @@ final class BackupService: Sendable {
         if job.isVerification {
             let restore = HubRestore(
                 key: try await directory.recoveryKey(), files: files, time: time, random: random, report: progress)
-            return try await directory.withBackupScratch {
-                try await restore.verify(job.backup, in: storage, below: $0)
+            do {
+                let report = try await directory.withBackupScratch {
+                    try await restore.verify(job.backup, in: storage, below: $0)
+                }
+                try await storage.mark(job.backup, isDamaged: false)
+                return report
+            } catch var error as StatusError where error.reason == .invalid {
+                if (try? await storage.mark(job.backup, isDamaged: true)) == nil {
+                    error.message += "; the hub cannot mark the backup as damaged, so remove it"
+                }
+                throw error
             }
         }
         var backup = HubBackup(of: configuration, files: files, time: time, random: random, report: progress)
@@ -169,7 +201,6 @@ final class BackupService: Sendable {
         try await BackupRecord.change(in: store) {
             if $0.policy.bucket == policy.bucket { $0.lastSuccess = report.manifest.time }
         }
-        await list(policy)
         return report
     }
 
@@ -201,6 +232,7 @@ final class BackupService: Sendable {
                     $0.version = manifest?.corbel ?? "unknown"
                     $0.objects = manifest?.objects ?? 0
                     $0.size = file.size
+                    $0.isDamaged = file.isDamaged
                 })
             }
         } catch {

@@ -11,6 +11,11 @@ enum BackupName {
         prefix + time.rfc3339.replacing(":", with: "-") + (isPartial ? partialSuffix : BackupStorage.suffix)
     }
 
+    /// Whether a rotated backup of that time would have the name.
+    static func matches(_ name: String, _ time: Timestamp) -> Bool {
+        name == at(time) || name == at(time, isPartial: true)
+    }
+
     /// Returns the backups to remove, oldest first, so that `count` remain. The latest always remains, and so does the
     /// newest one that is not partial.
     ///

@@ -9,9 +9,11 @@ public struct BackupStorage: Sendable {
         var name: String
         var size: Int64
         var modified: Timestamp?
+        var isDamaged = false
     }
 
     static let suffix = ".tar.age"
+    private static let damageSuffix = ".damaged"
 
     /// The path or the URL, with a final slash.
     let root: String
@@ -44,11 +46,22 @@ public struct BackupStorage: Sendable {
                 File(name: $0.name, size: Int64($0.size), modified: $0.modified)
             }
         }
+        let names = Set(found.map(\.name))
+        for index in found.indices { found[index].isDamaged = names.contains(found[index].name + Self.damageSuffix) }
         return found.filter { $0.name.hasSuffix(Self.suffix) && !$0.name.contains("/") }
     }
 
-    /// Returns the names of the files that may be backups, sorted.
-    public func names() async throws -> [String] { try await list().map(\.name) }
+    /// Returns the names of the files that may be backups and are not marked as damaged, sorted.
+    public func names() async throws -> [String] { try await list().filter { !$0.isDamaged }.map(\.name) }
+
+    /// Records the result of a verification next to the backup, where every hub and every rotation finds it.
+    func mark(_ name: String, isDamaged: Bool) async throws {
+        let mark = name + Self.damageSuffix
+        guard try await contains(mark) != isDamaged else { return }
+        guard isDamaged else { return try await remove(mark) }
+        if let bucket { return try await bucket.write(mark, []) }
+        try await files.writeDurably(root + mark, [], mode: 0o600)
+    }
 
     /// Whether a file, and not a directory, has this name.
     public func contains(_ name: String) async throws -> Bool {

@@ -143,7 +143,7 @@ public struct HubBackup: Sendable {
             do {
                 let found = try await BackupReader(name, in: storage, key: key).manifest
                 guard let time = found.time, found.hub == hub else { continue }
-                if [BackupName.at(time), BackupName.at(time, isPartial: true)].contains(name) { others.append(name) }
+                if BackupName.matches(name, time) { others.append(name) }
             } catch {
                 report("skipped \(error)")
             }
@@ -167,7 +167,8 @@ extension DataDirectory {
     }
 
     /// Records a backup for the hub's metrics. Everybody may read the file, because the hub may run as another user.
-    func recordBackup(at time: Timestamp) async throws {
+    func recordBackup(at time: Timestamp?) async throws {
+        guard let time else { return try await files.remove("\(path)/\(Self.lastBackupName)") }
         try await files.writeDurably("\(path)/\(Self.lastBackupName)", Array("\(time.rfc3339)\n".utf8), mode: 0o644)
     }
 

@@ -81,11 +81,14 @@ struct SystemCommand: ParsableCommand {
 
         func run(in context: CommandContext) async throws -> Int32 {
             let status = try await context.connected(options) { try await finish(with: $0.administration, context) }
-            if let problem = status.problem { throw StatusError(.conflict, problem) }
             if let job = status.job { context.progress.event(job.summary) }
+            if let problem = status.problem { throw UserFacingError(problem) }
             context.warn(ofUnsavedKeyIn: status)
             let rows = status.backups.map {
-                [$0.name, $0.time?.rfc3339 ?? "", $0.version, String($0.objects), ByteCount.text($0.size)]
+                [
+                    $0.isDamaged ? "\($0.name) (damaged)" : $0.name, $0.time?.rfc3339 ?? "", $0.version,
+                    String($0.objects), ByteCount.text($0.size),
+                ]
             }
             let table = TextTable(["Name", "Time", "Version", "Objects", "Size"], rows)
             context.terminal.writeResult(options.output.render(status.json, text: table.text))
@@ -95,7 +98,14 @@ struct SystemCommand: ParsableCommand {
         /// Runs the job that the options ask for, if any, and returns the backups.
         private func finish(with client: AdministrationClient, _ context: CommandContext) async throws -> BackupStatus {
             guard createsBackup || verified != nil else { return try await client.backups() }
-            var status = try await client.startBackupJob(verifying: verified)
+            var status: BackupStatus
+            do {
+                status = try await client.startBackupJob(verifying: verified)
+            } catch let error as StatusError where [.conflict, .notFound].contains(error.reason) {
+                throw UserFacingError(
+                    error.message,
+                    hint: error.reason == .notFound ? "run `corbel system backups` to list the backups" : "")
+            }
             guard !waiting.doesNotWait else { return status }
             defer { context.progress.end() }
             let (start, deadline) = (status.job?.startTime, context.time.uptime + waiting.limit)
