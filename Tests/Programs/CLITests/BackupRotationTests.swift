@@ -147,4 +147,20 @@ struct BackupRotationTests {
             #expect(try await storage.names() == good)
         }
     }
+
+    @Test("A restored copy and the original each remove only their own backups")
+    func separatesRestoredCopy() async throws {
+        try await ScratchDirectory.with { directory in
+            try await makeHub(directory + "/ours")
+            _ = try await backUp("ours", to: "backup", keeping: 1, in: directory)
+            let source = ["--from=backup/\(BackupName.at(clock.now))", "--recovery-key=ours/pki/recovery.key"]
+            _ = try await CommandLineRun(["restore", "--data-dir=copy"] + source, in: directory)
+            for hub in ["copy", "copy", "ours"] {
+                pass(days: 1)
+                let run = try await backUp(hub, to: "backup", keeping: 1, in: directory)
+                #expect(run.code == 0, "\(run.progress)")
+                #expect(try await backups(in: directory).count == 2)
+            }
+        }
+    }
 }

@@ -211,7 +211,9 @@ struct BackupTests {
             let restored = try await Corbel.run(
                 ["restore", Self.key, "--from", backup, "--data-dir", new], in: directory)
             #expect(restored.termination == .exited(1) && restored.errors.contains(problem), "\(restored.errors)")
-            #expect(try await LinuxFiles().list(new).map(\.name) == ["lock"])
+            #expect(try await LinuxFiles().list(new).map(\.name) == ["lock", "restoring"])
+            let served = Corbel.CommandOutput(try await ServeProcess.run(in: new) { $0.send(SIGKILL) })
+            #expect(served.termination == .exited(1) && served.errors.contains("corbel restore"), "\(served.errors)")
         }
     }
 

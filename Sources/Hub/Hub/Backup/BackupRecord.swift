@@ -8,6 +8,7 @@ struct BackupRecord: NestedObject {
         let policy = Field<HubBackupPolicy>("policy", "The schedule and the bucket.")
         let lastAttempt = Field<Timestamp?>("lastAttempt", "When a hub last started a scheduled backup.")
         let lastSuccess = Field<Timestamp?>("lastSuccess", "The time of the last backup that a hub has completed.")
+        let history = Field<String?>("history", "The ID of the restore that the store has come from.")
         let isKeySaved = Field<Bool>("keySaved", "Whether anybody has downloaded the recovery key.")
     }
 

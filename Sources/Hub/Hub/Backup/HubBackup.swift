@@ -18,6 +18,8 @@ public struct HubBackup: Sendable {
 
     /// Whether the registry is left out.
     public var excludesRegistry = false
+    /// The ID of the last restore according to the store, whose other hubs lack it in their data directories.
+    var history: String?
 
     private let hub: HubConfiguration
     private let directory: DataDirectory
@@ -56,7 +58,7 @@ public struct HubBackup: Sendable {
                 found.location = storage.root + name
                 await record(now)
                 if case .rotated(let count) = naming {
-                    try await rotate(storage, after: name, of: found.manifest.hub, keeping: count, key: key)
+                    try await rotate(storage, after: name, of: found.manifest, keeping: count, key: key)
                 }
                 return found
             } catch {
@@ -78,6 +80,8 @@ public struct HubBackup: Sendable {
         manifest.revision = archived.revision.rawValue
         manifest.objects = archived.objects
         manifest.hub = try await directory.digest(of: "pki/ca.pem") ?? ""
+        let restored = try await directory.digest(of: DataDirectory.historyName)
+        manifest.history = history ?? restored
         manifest.host = hub.ownHost
         manifest.excludesRegistry = excludesRegistry
         try await files.writeDurably("\(scratch)/\(BackupManifest.name)", manifest.json.encoded, mode: 0o600)
@@ -134,15 +138,16 @@ public struct HubBackup: Sendable {
         }
     }
 
-    /// Renamed and unreadable backups are neither counted nor removed, nor are those of other hubs.
+    /// Renamed, damaged and unreadable backups are neither counted nor removed, nor are those of other hubs. A restored
+    /// hub counts as another one, because the original may still be running.
     private func rotate(
-        _ storage: BackupStorage, after latest: String, of hub: String, keeping count: Int, key: RecoveryKey
+        _ storage: BackupStorage, after latest: String, of own: BackupManifest, keeping count: Int, key: RecoveryKey
     ) async throws {
         var others: [String] = []
         for name in try await storage.names() where name.hasPrefix(BackupName.prefix) && name != latest {
             do {
                 let found = try await BackupReader(name, in: storage, key: key).manifest
-                guard let time = found.time, found.hub == hub else { continue }
+                guard let time = found.time, found.hub == own.hub, found.history == own.history else { continue }
                 if BackupName.matches(name, time) { others.append(name) }
             } catch {
                 report("skipped \(error)")
@@ -156,6 +161,7 @@ public struct HubBackup: Sendable {
 }
 
 extension DataDirectory {
+    static let historyName = "history"
     static let lastBackupName = "last-backup"
 
     /// Returns the time of the last successful backup of this directory; `nil` if there was none.

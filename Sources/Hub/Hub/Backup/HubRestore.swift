@@ -49,6 +49,15 @@ public struct HubRestore: Sendable {
         self.report = report
     }
 
+    /// Keeps a hub from starting in a new data directory until a restore succeeds. A hub's directory stays as it is.
+    public static func reserve(_ dataDirectory: String, files: any FileStore) async throws {
+        for name in [BackupManifest.store, "pki/server.pem"] where try await files.exists("\(dataDirectory)/\(name)") {
+            return
+        }
+        try await files.makeDirectory(dataDirectory, mode: 0o700)
+        try await files.makeDirectory("\(dataDirectory)/\(staging)", mode: 0o700)
+    }
+
     /// Restores a backup.
     ///
     /// - Parameter dataDirectory: The directory to restore into. It is created if it is missing, and locked meanwhile.
@@ -98,7 +107,10 @@ public struct HubRestore: Sendable {
         // A hub takes these steps when it starts.
         try await directory(path).prepare()
         _ = try await ServingKeys(in: directory(path))
-        try await store.resetHistory(storeOf: staging) { try await prepare(EncryptedStore($0, key: key), &found) }
+        try await store.resetHistory(storeOf: staging) {
+            try await prepare(EncryptedStore($0, key: key), &found)
+            if purpose == .serving { try await separateBackups(of: EncryptedStore($0, key: key), in: path) }
+        }
         if purpose == .serving {
             try await directory(path).save(key)
             // Flushing a million files one by one would take hours.
@@ -108,6 +120,15 @@ public struct HubRestore: Sendable {
         }
         try await finish(path)
         return found
+    }
+
+    /// Gives the restore an ID, so that this hub and the original never remove each other's backups.
+    private func separateBackups(of store: EncryptedStore, in path: String) async throws {
+        let name = DataDirectory.historyName
+        try await files.writeDurably("\(path)/\(name)", Array("\(random.uuid())\n".utf8), mode: 0o644)
+        let history = try await directory(path).digest(of: name)
+        try await BackupRecord.change(in: store) { if $0.json != [:] { $0.history = history } }
+        report("the restored hub will remove only the backups that it makes itself")
     }
 
     private func finish(_ dataDirectory: String) async throws {
@@ -172,7 +193,8 @@ extension DataDirectory {
         for name in [HubRestore.staging, HubRestore.finished] where try await files.exists("\(path)/\(name)") {
             throw StatusError(
                 .invalid,
-                "a restore into \(path) was interrupted: run `corbel restore` again, or remove \(path) to start over")
+                "a restore into \(path) failed or was interrupted: run `corbel restore` again, "
+                    + "or remove \(path) to start over")
         }
     }
 }

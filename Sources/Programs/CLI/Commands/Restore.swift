@@ -49,6 +49,8 @@ struct Restore: TerminalCommand {
 
     func run(in context: CommandContext) async throws -> Int32 {
         let target = context.absolute(dataDirectory)
+        // After a failure, the user of an appliance may choose to set up a new hub.
+        if !discardsOwnCluster { try await HubRestore.reserve(target, files: context.files) }
         let (name, storage) = try await bucket.backup(at: backup, in: context)
         var restore = try await recoveryKey.restore(dataDirectory: target, in: context)
         restore.discardsOwnCluster = discardsOwnCluster
