@@ -17,6 +17,19 @@ public struct BackupStatus: NestedObject {
     public static let fields = Fields()
     public var json: JSONValue
     public init(json: JSONValue) { self.json = json }
+
+    /// The age from which a backup has been missed twice. Without a schedule, a nightly one is expected.
+    public var overdueAge: Duration { (self.policy.interval ?? .seconds(86_400)) * 2 }
+
+    /// Returns why the backups cannot be relied on; `nil` if they can.
+    public func warning(at now: Timestamp) -> String? {
+        if let job = self.job, job.failure != nil || job.warning != nil { return job.summary }
+        // A hub without a destination may be backed up by a timer.
+        if let problem = self.problem, !self.destination.isEmpty { return problem }
+        guard let time = self.lastBackupTime else { return "the hub has no backup" }
+        if now - time > overdueAge { return "a backup is overdue: the last one is from \(time.rfc3339)" }
+        return self.isRecoveryKeySaved ? nil : "nobody has saved the key with `corbel system recovery-key`"
+    }
 }
 
 /// A complete backup.

@@ -8,6 +8,8 @@ public struct HubStatus: NestedObject {
         public let store = Field<String>("store", "`SQLite`, or the address of etcd.")
         public let isStoreShared = Field<Bool>("isStoreShared", "Whether other hubs may serve from the same store.")
         public let checks = Field<[ReadinessCheck]>("checks", "The checks of `/readyz`.")
+        public let warnings = Field<[String: String]>(
+            "warnings", "What needs attention in `backups` and `controllers`, though the hub can serve.")
         public let counts = Field<[String: Int]>(
             "counts", "The numbers of tenants, projects, clusters, hosts and users.")
     }

@@ -52,6 +52,8 @@ struct AdministrationCommandTests {
             let status = try await hub.corbel("system", "status", "-o", "json")
             #expect(status.code == 0, "\(status)")
             #expect(try status.json["version"] == "test")
+            #expect(try await hub.corbel("system", "status").results.contains("the hub has no backup"))
+            #expect(try await hub.corbel("check", "-A").results.contains("the hub has no backup"))
             _ = try await hub.pushSystemImage()
             let storage = try await hub.corbel("system", "storage")
             #expect(storage.results.contains("registry of default"), "\(storage)")

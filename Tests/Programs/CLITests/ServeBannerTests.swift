@@ -18,4 +18,11 @@ struct ServeBannerTests {
         #expect(text.contains("\(url)/setup") && text.contains("ABCD"), "\(text)")
         #expect(text.hasPrefix("serving on \(url)\n") && text.contains("--tls-san") == warns, "\(text)")
     }
+
+    @Test("A hub without controllers says so, and does not refer to a console")
+    func omitsConsole() throws {
+        let serve = try Serve.parse(["--data-dir", "data", "--no-controllers"])
+        let text = serve.banner(url: "https://hub", kubeconfigPath: "admin.kubeconfig", setupCode: "ABCD")
+        #expect(text.contains("--no-controllers") && !text.contains("/setup"), "\(text)")
+    }
 }

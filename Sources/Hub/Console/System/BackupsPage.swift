@@ -82,9 +82,6 @@ struct BackupsPage: Page {
 }
 
 extension BackupStatus {
-    /// The age from which a backup has been missed twice. Without a schedule, a nightly one is expected.
-    private var overdueAge: Duration { (self.policy.interval ?? .seconds(86_400)) * 2 }
-
     func status(at now: Timestamp) -> DisplayStatus {
         guard let time = self.lastBackupTime else {
             return DisplayStatus(.warning, "No backup", detail: "This hub has never been backed up.")

@@ -53,7 +53,7 @@ struct AdministrationHandler: RequestHandler {
         let resource = AdministrationClient.resource
         try await require(RequestAttributes(user: request.user, verb: verb, resource: resource, subresource: part))
         switch (verb, part) {
-        case ("get", "status"): return try await inspector.status().json
+        case ("get", "status"): return try await status().json
         case ("get", "storage"): return try await inspector.storage().json
         case ("get", "certificate"), ("get", "backups"): break
         case ("update", "certificate"): try await certificates.set(try certificate(in: request))
@@ -66,6 +66,13 @@ struct AdministrationHandler: RequestHandler {
         }
         if part == "backups" { return try await backups.status().json }
         return try await certificates.certificates().json
+    }
+
+    private func status() async throws -> HubStatus {
+        var status = try await inspector.status()
+        guard status.isReady else { return status }
+        status.warnings["backups"] = try await backups.status().warning(at: inspector.directory.time.now)
+        return status
     }
 
     private func certificate(in request: APIRequest) throws -> CustomCertificate {

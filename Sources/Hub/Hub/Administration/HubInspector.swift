@@ -25,6 +25,9 @@ struct HubInspector: Sendable {
                 $0.problem = check.problem
             })
         }
+        if !configuration.runsControllers {
+            status.warnings["controllers"] = "this hub has --no-controllers: it changes no cluster and has no console"
+        }
         // Counting needs the store, whose failure the status has to report.
         guard status.isReady else { return status }
         let tenants = try await client.list(Tenant.self)

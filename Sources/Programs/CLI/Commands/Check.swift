@@ -94,6 +94,20 @@ struct Check: TerminalCommand {
                 ServerChecks.ready(readiness),
                 ServerChecks.certificate(until: connection.certificateExpiry, now: now),
                 ServerChecks.kinds(try await connection.client.discover()),
-            ])
+            ] + (await warnings(connection)))
+    }
+
+    private func warnings(_ connection: Connection) async -> [CheckResult] {
+        // A site has no such status, and only system administrators may read that of a hub.
+        guard let warnings = try? await connection.administration.status().warnings else { return [] }
+        var checks: [CheckResult] = []
+        if let problem = warnings["controllers"] {
+            checks.append(.warning("the hub runs its controllers", problem, hint: "restart the hub without the option"))
+        }
+        if allNamespaces, let problem = warnings["backups"] {
+            let hint = "see `corbel system backups` and `corbel help system backup-policy`"
+            checks.append(.warning("the hub is backed up", problem, hint: hint))
+        }
+        return checks
     }
 }

@@ -229,8 +229,11 @@ struct Serve: AsyncParsableCommand, Sendable {
             ProcessTerminal().writeProgress(text)
         case .json:
             logger.notice("serving", metadata: ["url": "\(ready.url)", "kubeconfig": "\(ready.kubeconfigPath)"])
+            if omitsControllers { logger.warning("serving without controllers and console") }
             // Structured logs are collected and kept, so the code stays out of them.
-            if ready.setupCode != nil { logger.notice("there is no administrator yet; run `corbel console`") }
+            if ready.setupCode != nil, !omitsControllers {
+                logger.notice("there is no administrator yet; run `corbel console`")
+            }
             if lacksPublicName(url: ready.url) {
                 logger.warning("the serving certificate has no external name; pass --tls-san")
             }
@@ -239,7 +242,10 @@ struct Serve: AsyncParsableCommand, Sendable {
 
     func banner(url: String, kubeconfigPath: String, setupCode: String? = nil) -> String {
         let warning = lacksPublicName(url: url) ? Self.publicNameWarning + "\n" : ""
-        let console = setupCode.map { ConsoleAddress.instructions(url, $0) + recoveryKeyAdvice } ?? ""
+        let console =
+            omitsControllers
+            ? Self.noControllersWarning + "\n"
+            : setupCode.map { ConsoleAddress.instructions(url, $0) + recoveryKeyAdvice } ?? ""
         return "serving on \(url)\n" + warning + console
             + "try: kubectl --kubeconfig \(kubeconfigPath) get namespaces\n"
     }
@@ -250,6 +256,7 @@ struct Serve: AsyncParsableCommand, Sendable {
         return "keep a copy of \(dataDirectory)/\(RecoveryKey.path) elsewhere: no backup can be restored without it\n"
     }
 
+    private static let noControllersWarning = "with --no-controllers, the hub changes no cluster and has no console"
     private static let publicNameWarning =
         "other machines cannot connect until you pass the hub's external name or address with --tls-san"
 

@@ -27,6 +27,7 @@ struct SystemCommand: ParsableCommand {
                 ["version", status.version], ["started", status.startTime?.rfc3339 ?? ""], ["store", status.store],
             ]
             rows += status.checks.map { ["check \($0.name)", $0.problem ?? "ok"] }
+            rows += status.warnings.sorted { $0.key < $1.key }.map { [$0.key, "warning: \($0.value)"] }
             rows += status.counts.sorted { $0.key < $1.key }.map { [$0.key, String($0.value)] }
             let table = TextTable(["Item", "Value"], rows)
             context.terminal.writeResult(options.output.render(status.json, text: table.text))
