@@ -53,11 +53,13 @@ extension Registry {
 
     /// Removes the manifests of a project, with their tags, that have been neither used nor pushed for some time.
     ///
-    /// - Parameter keepsTag: Whether a tag in a repository counts as used although no root names it.
+    /// - Parameters:
+    ///   - keepsTag: Whether a tag in a repository counts as used although no root names it.
+    ///   - onUnused: Receives each `REPOSITORY:TAG` that goes with its manifest.
     /// - Returns: The manifests that were removed, or that would be in a dry run.
     public func collectManifests(
         in project: String, keeping roots: ContentRoots, retention: Duration, isDryRun: Bool,
-        keepsTag: (Repository, _ isImageFile: Bool) -> Bool
+        keepsTag: (Repository, _ isImageFile: Bool) -> Bool, onUnused: (String) -> Void = { _ in }
     ) async throws -> Set<Digest> {
         let graph = try await ContentGraph(of: project, in: self)
         var roots = roots
@@ -70,8 +72,11 @@ extension Registry {
         }
         let kept = graph.users(from: roots)
         let unused = Set(graph.manifests.map(\.digest).filter { kept[$0] == nil })
-        if isDryRun { return unused }
         var removed = unused
+        defer {
+            for (tag, digest) in graph.tags where removed.contains(digest) { onUnused("\(tag.repository):\(tag.name)") }
+        }
+        if isDryRun { return removed }
         for (repository, digest, written) in graph.manifests {
             let key = StorageKey.manifest(digest, in: repository)
             if unused.contains(digest) {

@@ -3,6 +3,7 @@ public import CorbelAPI
 /// The blobs that a collection has removed, or that it would remove.
 public struct Garbage: NestedObject {
     public final class Fields: Sendable {
+        public let images = Field<[String]>("images", "The tagged images that go too, as `REPOSITORY:TAG`.")
         public let blobs = Field<[UnusedBlob]>("blobs", "The blobs.")
     }
 

@@ -55,6 +55,7 @@ struct AdministrationCommandTests {
             #expect(try await hub.corbel("system", "status").results.contains("the hub has no backup"))
             #expect(try await hub.corbel("check", "-A").results.contains("the hub has no backup"))
             _ = try await hub.pushSystemImage()
+            #expect(try await hub.corbel("registry", "gc").progress.contains("--grace-period 1m --image-retention 1m"))
             let storage = try await hub.corbel("system", "storage")
             #expect(storage.results.contains("registry of default"), "\(storage)")
             let backups = try await hub.corbel("system", "backups", "--create")

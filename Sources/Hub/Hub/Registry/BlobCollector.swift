@@ -31,7 +31,9 @@ struct BlobCollector: Sendable {
 
     /// - Parameter project: `nil` for all projects.
     /// - Throws: `notFound` if the project does not exist and has left no content.
-    func collect(in project: String?, gracePeriod: Duration, isDryRun: Bool) async throws -> [Registry.Garbage] {
+    func collect(
+        in project: String?, gracePeriod: Duration, isDryRun: Bool, onImage: (String) -> Void = { _ in }
+    ) async throws -> [Registry.Garbage] {
         let projects = try await registry.projects()
         if let project, !projects.contains(project),
             try await !client.exists(Namespace.key(namespace: "", name: project))
@@ -42,7 +44,7 @@ struct BlobCollector: Sendable {
         var failures: [String] = []
         for name in projects where project == nil || project == name {
             do {
-                garbage += try await collect(of: name, gracePeriod: gracePeriod, isDryRun: isDryRun)
+                garbage += try await collect(of: name, gracePeriod: gracePeriod, isDryRun: isDryRun, onImage: onImage)
             } catch {
                 try Task.checkCancellation()
                 failures.append("\(name) (\(error))")
@@ -52,7 +54,9 @@ struct BlobCollector: Sendable {
         throw StatusError(.internalError, "collected the garbage of all projects except \(failures.abridged)")
     }
 
-    private func collect(of project: String, gracePeriod: Duration, isDryRun: Bool) async throws -> [Registry.Garbage] {
+    private func collect(
+        of project: String, gracePeriod: Duration, isDryRun: Bool, onImage: (String) -> Void
+    ) async throws -> [Registry.Garbage] {
         guard try await client.exists(Namespace.key(namespace: "", name: project)) else {
             return try await registry.removeProject(project, isDryRun: isDryRun)
         }
@@ -66,7 +70,7 @@ struct BlobCollector: Sendable {
         let use = try await ContentUse(in: project, client: client, registry: registry)
         let removed = try await registry.collectManifests(
             in: project, keeping: use.roots, retention: max(imageRetention, gracePeriod), isDryRun: isDryRun,
-            keepsTag: use.keepsTag)
+            keepsTag: use.keepsTag, onUnused: onImage)
         return try await registry.collectGarbage(
             in: project, keeping: Set(use.roots.digests.keys), ignoring: removed, gracePeriod: gracePeriod,
             isDryRun: isDryRun)

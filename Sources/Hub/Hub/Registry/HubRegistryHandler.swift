@@ -95,10 +95,12 @@ struct HubRegistryHandler: RequestHandler {
         }
         var collector = collector
         if let retention = try duration("imageRetentionSeconds") { collector.imageRetention = retention }
+        var images: [String] = []
         let garbage = try await collector.collect(
             in: project, gracePeriod: try duration("gracePeriodSeconds") ?? Garbage.gracePeriod,
-            isDryRun: request.parameter("dryRun") != nil)
-        let json: JSONValue = ["blobs": .array(garbage.map(\.json))]
+            isDryRun: request.parameter("dryRun") != nil
+        ) { images.append($0) }
+        let json: JSONValue = ["blobs": .array(garbage.map(\.json)), "images": JSONValue(images.sorted())]
         return .document(.init(body: json.encoded))
     }
 

@@ -27,7 +27,7 @@ struct RegistryCommand: ParsableCommand {
         @Flag(name: [.customShort("A"), .customLong("all-namespaces")], help: "Collect in all projects.")
         var isForAllProjects = false
 
-        @Flag(name: .customLong("dry-run"), help: "List the blobs without removing them.")
+        @Flag(name: .customLong("dry-run"), help: "List the images and blobs without removing them.")
         var isDryRun = false
 
         @Option(
@@ -55,7 +55,13 @@ struct RegistryCommand: ParsableCommand {
             let lines = garbage.blobs.map { "\($0.project)  \($0.digest)  \(ByteCount.text($0.size))\n" }
             let total = ByteCount.text(garbage.size)
             let summary = "unused blobs \(isDryRun ? "to remove" : "removed"): \(lines.count), \(total)\n"
-            context.terminal.writeResult(options.output.render(garbage.json, text: lines.joined() + summary))
+            let images = garbage.images.map { "image \($0)\n" }.joined()
+            context.terminal.writeResult(options.output.render(garbage.json, text: images + lines.joined() + summary))
+            if imageRetention == nil || gracePeriod.duration == Garbage.gracePeriod {
+                context.progress.event(
+                    "recently pushed or used content is kept; to free it, shorten both periods, "
+                        + "such as with --grace-period 1m --image-retention 1m, while nothing is being pushed")
+            }
             return 0
         }
     }
