@@ -28,6 +28,7 @@ struct ExternalRegistry: Sendable {
 
     func catalog() async throws -> PackCatalog {
         guard isOCI else { return try await index(of: names) }
+        if names.isEmpty { try await requireRegistry() }
         var entries: [PackCatalog.Entry] = []
         for name in names {
             let (client, repository) = try self.repository(at: "\(url)/\(name)")
@@ -55,6 +56,14 @@ struct ExternalRegistry: Sendable {
     }
 
     // MARK: - OCI
+
+    /// A challenge counts as success, because a registry grants access only to named repositories.
+    private func requireRegistry() async throws {
+        let server = RegistryClient.url(ofRegistry: ServerURL(url)?.authority ?? "")
+        let status = try await http.send(HTTPRequest("GET", "\(server)/v2/"), limit: 1 << 20).status
+        guard status >= 400, status != 401 else { return }
+        throw StatusError(.invalid, "\(server) responded with \(status); check spec.url of the PackRegistry")
+    }
 
     private func pull(_ version: String, at address: String) async throws -> PackDraft {
         let (client, repository) = try self.repository(at: address)
