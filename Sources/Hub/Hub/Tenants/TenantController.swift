@@ -53,7 +53,7 @@ struct TenantController: Sendable {
 
     /// Reconciles a tenant. A failure does not hold up the others, and the next pass tries again.
     ///
-    /// - Parameter measuresAll: Whether to measure objects and storage too, which takes long.
+    /// - Parameter measuresAll: Whether to measure storage and unlimited objects too, which takes long.
     private func attempt(_ tenant: Tenant, measuresAll: Bool = false) async throws {
         do {
             if tenant.isDeleting { try await remove(tenant) } else { try await maintain(tenant, measuresAll) }
@@ -78,7 +78,9 @@ struct TenantController: Sendable {
             }
             updated.set(Condition(.ready, .isTrue, reason: .ready), now: time.now)
         }
-        for limit in Tenant.Limit.allCases where measuresAll || ![.objects, .storageGiB].contains(limit) {
+        for limit in Tenant.Limit.allCases {
+            let isDeferred = limit == .storageGiB || limit == .objects && tenant[limit: limit] == nil
+            guard measuresAll || !isDeferred else { continue }
             updated[usage: limit] = try await usage.count(limit, of: name)
         }
         if updated != tenant { _ = try await client.updateStatus(updated, by: Self.manager) }

@@ -1,10 +1,12 @@
 import APIMachinery
+import Administration
 import ArgumentParser
 import CorbelAPI
 import KubeClient
 import Planning
 import Reports
 import ResourceClient
+import Revisions
 
 /// `corbel tenant`.
 struct TenantCommand: ParsableCommand {
@@ -63,15 +65,22 @@ struct TenantCommand: ParsableCommand {
         @OptionGroup var options: GlobalOptions
 
         func run(in context: CommandContext) async throws -> Int32 {
-            let tenants = try await context.connected(options) { try await $0.client.list(Tenant.self) }
-            let header = ["Name", "Display name"] + Tenant.Limit.allCases.map(\.rawValue)
-            context.show(tenants, options.output, header, row: row)
+            let (tenants, sizes) = try await context.connected(options) {
+                // A user may be allowed to list tenants, but not to read the hub's storage.
+                (try await $0.client.list(Tenant.self), try? await $0.administration.storage().registry)
+            }
+            let limits = Tenant.Limit.allCases.map { $0 == .storageGiB ? "storage" : $0.rawValue }
+            context.show(tenants, options.output, ["Name", "Display name"] + limits) { row(of: $0, sizes: sizes) }
             return 0
         }
 
-        private func row(of tenant: Tenant) -> [String] {
+        private func row(of tenant: Tenant, sizes: [String: Int64]?) -> [String] {
             let counts = Tenant.Limit.allCases.map { limit -> String in
                 let usage = tenant[usage: limit]
+                if limit == .storageGiB {
+                    let size = sizes.map { ByteCount.text($0[tenant.name] ?? 0) } ?? "up to \(usage) GiB"
+                    return tenant[limit: limit].map { "\(size)/\($0) GiB" } ?? size
+                }
                 return tenant[limit: limit].map { "\(usage)/\($0)" } ?? "\(usage)"
             }
             return [tenant.name, tenant.displayName ?? "<none>"] + counts
@@ -95,7 +104,8 @@ struct TenantCommand: ParsableCommand {
 
         func validate() throws {
             guard limits.given.isEmpty else { return }
-            throw ValidationError("pass at least one of --projects, --clusters, --hosts and --users")
+            throw ValidationError(
+                "pass at least one of --projects, --clusters, --hosts, --users, --objects, --storage-gib and --uploads")
         }
 
         func run(in context: CommandContext) async throws -> Int32 {
