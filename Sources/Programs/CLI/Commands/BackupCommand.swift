@@ -2,6 +2,7 @@ import ArgumentParser
 import CorbelAPI
 import Effects
 import Hub
+import Reports
 import Revisions
 
 /// `corbel backup`: creates and verifies backups of a hub.
@@ -76,10 +77,35 @@ struct BackupCommand: ParsableCommand {
             guard registry.url == nil || !excludesRegistry else {
                 throw ValidationError("--registry-bucket: cannot be used with --without-registry")
             }
+            guard target != "-" else {
+                throw ValidationError("--to: cannot be standard output, since a backup is read back; name a file")
+            }
             if let keep, keep < 1 { throw ValidationError("--keep: must be at least 1, not \(keep)") }
         }
 
+        private func checkTarget(in context: CommandContext) async throws {
+            guard !target.contains("://") else { return }
+            func segments(_ path: String) -> [Substring] {
+                var result: [Substring] = []
+                for part in context.absolute(path).split(separator: "/") where part != "." {
+                    if part == ".." { _ = result.popLast() } else { result.append(part) }
+                }
+                return result
+            }
+            for name in ["registry", "pki", "audit", "uploads", "backup-scratch"]
+            where segments(target).starts(with: segments("\(dataDirectory)/\(name)")) {
+                throw UserFacingError(
+                    "--to: \(target) is in the hub's own directory \(name)", hint: "name a place outside --data-dir")
+            }
+            if keep == nil, try await context.files.entry(at: context.absolute(target))?.kind == .directory {
+                throw UserFacingError(
+                    "--to: \(target) exists, and is a directory",
+                    hint: "name a new file, or add --keep NUMBER to keep that many backups in the directory")
+            }
+        }
+
         func run(in context: CommandContext) async throws -> Int32 {
+            try await checkTarget(in: context)
             var hub = HubConfiguration(
                 dataDirectory: context.absolute(dataDirectory), host: "", port: 0, version: CorbelVersion.current)
             hub.etcd = store.map { etcd.configuration(of: $0, in: context) }

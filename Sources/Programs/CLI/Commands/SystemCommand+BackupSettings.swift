@@ -38,6 +38,9 @@ extension SystemCommand {
         var excludesRegistry: Bool?
 
         func validate() throws {
+            if let interval, interval > .seconds(31 * 86_400) {
+                throw ValidationError("--every: must be at most 31d, or never")
+            }
             guard let interval, interval != .seconds(interval.components.seconds / 60 * 60) else { return }
             throw ValidationError("--every: \(interval.goNotation) is not a whole number of minutes")
         }

@@ -59,7 +59,12 @@ extension UserCommand {
                 }
                 let lines =
                     name == hub.ownName ? try await context.readPasswords(["Password", "One-time code"]) : ["", ""]
-                try await hub.accounts.removeSecondFactor(of: name, code: lines[1], current: lines[0])
+                do {
+                    try await hub.accounts.removeSecondFactor(of: name, code: lines[1], current: lines[0])
+                } catch let error as StatusError where error.reason == .notFound {
+                    throw UserFacingError(
+                        error.message, hint: "if the user is not in the tenant \(hub.tenant), pass --tenant")
+                }
                 let user = hub.key(User.self, name)
                 context.report("configured", as: "has no second factor", user, User.definition, options.global.output)
             }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CorbelAPI
 import Effects
 import PKI
 import Reports
@@ -24,6 +25,12 @@ struct RecoveryKeyOption: ParsableArguments {
             file == "-"
             ? try await context.terminal.readInput(limit: 4096)
             : try await context.files.read(context.absolute(file), limit: 4096)
+        let words = String(repairing: bytes).split(whereSeparator: \.isWhitespace)
+        let count = Set(words.compactMap { AgeIdentity(String($0))?.secretText }).count
+        guard count <= 1 else {
+            throw UserFacingError(
+                "--recovery-key: \(file) has \(count) keys", hint: "name a file with only this hub's key")
+        }
         return try RecoveryKey(parsing: bytes, from: "--recovery-key")
     }
 }

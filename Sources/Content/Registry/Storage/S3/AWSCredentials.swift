@@ -11,13 +11,16 @@ public struct AWSCredentials: Sendable {
 
     /// Reads `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY`, and optionally `AWS_SESSION_TOKEN` and `AWS_REGION`.
     ///
-    /// - Parameter file: Lines of the form `NAME=VALUE`, which take precedence over the environment.
+    /// - Parameter file: Lines of the form `[export] NAME=VALUE`, quoted or not, which override the environment.
     /// - Throws: `invalid` if one of the first two is missing.
     public init(environment: [String: String], file: String = "") throws {
         var values = environment
         for line in file.split(whereSeparator: \.isNewline) {
-            let parts = line.filter { !$0.isWhitespace }.split(separator: "=", maxSplits: 1)
-            if parts.count == 2 { values[parts[0].uppercased()] = String(parts[1]) }
+            let words = line.split(whereSeparator: \.isWhitespace).drop { $0 == "export" }
+            let parts = words.joined().split(separator: "=", maxSplits: 1)
+            guard parts.count == 2 else { continue }
+            let isQuoted = ["\"", "'"].contains { parts[1].hasPrefix($0) && parts[1].hasSuffix($0) }
+            values[parts[0].uppercased()] = String(isQuoted ? parts[1].dropFirst().dropLast() : parts[1])
         }
         guard let id = values["AWS_ACCESS_KEY_ID"], let secret = values["AWS_SECRET_ACCESS_KEY"] else {
             throw StatusError(
