@@ -24,8 +24,9 @@ enum AccountPages {
         let sessionTable = HTML.table(
             sessions, empty: SessionPages.empty, columns: SessionPages.columns(context, from: .account, mayEnd: true))
         let create = HTML.button("Create API key", link: SettingsTab.apiKeys.path(to: "new"), style: .small)
+        let factor = isLocal ? try? await secondFactor(context) : nil
         var page = await context.settingsPage("Your password, your API keys and your sessions.") {
-            HTML.card("You") { facts(context) }
+            HTML.card("You") { facts(context, secondFactor: factor) }
             if isLocal { HTML.card("API keys", actions: create) { keyTable } }
             HTML.card("Sessions") { sessionTable }
         }
@@ -38,12 +39,18 @@ enum AccountPages {
         return page
     }
 
-    private static func facts(_ context: PageContext) -> HTML {
+    /// Users may be unable to read their own User, but the hub proposes a key only to those who have none.
+    private static func secondFactor(_ context: PageContext) async throws -> String {
+        try await context.accounts(of: context.tenant).proposeSecondFactor(of: context.ownName) == nil ? "On" : "Off"
+    }
+
+    private static func facts(_ context: PageContext, secondFactor: String?) -> HTML {
         let teams = context.user.groups.filter { $0 != UserInfo.authenticatedGroup }
         return HTML.facts {
             HTML.fact("User", context.ownName)
             HTML.fact("Tenant", context.tenant.rawValue)
             HTML.fact("Teams") { teams.isEmpty ? HTML.dash : HTML.tags(teams.map(TenantName.shortName(ofUser:))) }
+            if let secondFactor { HTML.fact("Second factor", secondFactor) }
         }
     }
 
