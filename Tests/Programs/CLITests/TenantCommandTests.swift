@@ -10,7 +10,7 @@ struct TenantCommandTests {
             let created = try await hub.corbel("tenant", "create", "acme", "--projects", "1", "--hosts", "5")
             #expect(created.code == 0, "\(created)")
             let tenants = try await hub.corbel("tenant", "list").results.split(separator: "\n")
-            #expect(tenants[1].split(separator: " ") == ["acme", "<none>", "1/1", "0", "0/5", "0", "0", "0", "0"])
+            #expect(tenants[1].split(separator: " ").joined(separator: " ") == "acme <none> 1/1 0 0/5 0 0 0 B 0")
             let refused = try await hub.corbel("project", "create", "berlin", "--tenant", "acme")
             #expect(refused.code == 1 && refused.progress.contains("its limit of projects (1)"), "\(refused)")
             #expect(try await hub.corbel("tenant", "set-limits", "acme", "--projects", "none").code == 0)
