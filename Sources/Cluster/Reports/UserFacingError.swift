@@ -65,8 +65,7 @@ public struct UserFacingError: Error, Hashable {
         case .notFound:
             "run `corbel get \(error.kind.isEmpty ? "KIND" : error.kind) -A` to see what exists, or choose another "
                 + "namespace with -n"
-        case .conflict:
-            "it was changed in the meantime, or another manager owns the field: review it, then repeat the command"
+        case .conflict: "resolve the conflict that the message describes, then repeat the command"
         case .invalid, .badRequest: "correct the fields named in the message, then repeat the command"
         case .serviceUnavailable, .timeout, .tooManyRequests:
             "repeat the command in a moment, or run `corbel check` for details"

@@ -190,7 +190,8 @@ extension ResourceClient {
             do {
                 return try await self.patch(key, .merge, patch, subresource: nil, WriteOptions(fieldManager: manager))
             } catch let error as StatusError where error.reason == .conflict {
-                continue
+                // Admission refuses with the same status, and its message says what to do.
+                if try await get(key).resourceVersion == object.resourceVersion { throw error }
             }
         }
         throw StatusError(.conflict, "\(key) is changing too quickly to be updated; try again in a moment")

@@ -75,7 +75,8 @@ public struct SavedPlan: Sendable, Hashable {
             do {
                 return try await applier.apply(manifest, resourceVersion: live?.resourceVersion)
             } catch let error as StatusError where error.reason == .conflict {
-                continue  // The object was written concurrently, perhaps only its status.
+                // Only a concurrent write, perhaps of the status, is worth another attempt.
+                if try await applier.client.find(key)?.resourceVersion == live?.resourceVersion { throw error }
             }
         }
         throw UserFacingError("\(key) is changing too quickly to be updated", hint: "try again in a moment")
