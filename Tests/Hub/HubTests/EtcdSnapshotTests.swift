@@ -222,7 +222,9 @@ struct EtcdSnapshotTests {
 
     @Test("Revoking a provider's machine, which deletes its disks, takes a confirmation")
     func confirmsRevocationOfMachine() async throws {
-        let pool: JSONValue = ["name": "a", "role": "worker", "hosts": ["scale"], "machineTemplate": ["image": "a"]]
+        let pool: JSONValue = [
+            "name": "a", "role": "worker", "hosts": ["scale"], "machineTemplate": ["image": "a", "network": "a"],
+        ]
         _ = try await client.amend(EdgeCluster.key(namespace: "default", name: "shop"), by: "test") { _ in
             ["spec": ["pools": [pool]]]
         }
