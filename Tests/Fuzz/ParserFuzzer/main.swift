@@ -13,15 +13,19 @@ enum Selected {
     static let target = FuzzTarget.all.first { $0.name == CommandLine.arguments.dropFirst().first }
 }
 
+/// libFuzzer's library refers to this name, although its own `main` is not used.
+@_cdecl("LLVMFuzzerTestOneInput")
+public func parse(_ bytes: UnsafePointer<UInt8>, _ length: Int) -> Int32 {
+    try? Selected.target?.parse(Array(UnsafeBufferPointer(start: bytes, count: length)))
+    return 0
+}
+
 if let target = Selected.target, let corpus = CommandLine.arguments.dropFirst(2).first {
     for (index, sample) in try target.samples().enumerated() {
         try Data(sample).write(to: URL(filePath: "\(corpus)/sample-\(index)"))
     }
     var (count, arguments) = (CommandLine.argc - 1, CommandLine.unsafeArgv + 1)
-    _ = runLibFuzzer(&count, &arguments) { bytes, length in
-        try? Selected.target?.parse(Array(UnsafeBufferPointer(start: bytes, count: length)))
-        return 0
-    }
+    _ = runLibFuzzer(&count, &arguments) { parse($0, $1) }
 } else {
     for target in FuzzTarget.all { print(target.name) }
 }
