@@ -104,7 +104,7 @@ def test_a_read_only_user_is_offered_no_change_and_can_make_none(console, fleet)
         pages[name] = console.texts("main form[method=post] button:not([aria-hidden])")
     assert {"cluster-pools", "host", "profile", "pack"} < set(pages)
     assert not {"audit", "system", "settings-users"} & set(pages)
-    own = {"settings-account-password", "settings-api-keys-new", "cluster-kubeconfig"}
+    own = {"settings-account-password", "settings-account-second-factor", "settings-api-keys-new", "cluster-kubeconfig"}
     assert {name for name, buttons in pages.items() if buttons} == own
 
     console.open(f"/hosts/{PROJECT}/aachen-1/labels")

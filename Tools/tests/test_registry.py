@@ -12,7 +12,7 @@ import test_import_images as importing
 from lab import programs
 from lab.cache import CACHE, cached
 
-CORBEL = Path(__file__).parents[2] / ".build/debug/corbel"
+CORBEL = os.environ.get("CORBEL") or Path(__file__).parents[2] / ".build/debug/corbel"
 # Runs a program in a mount namespace in which the directory $0 is a file system of 32 MiB.
 ON_SMALL_DISK = 'mount -n -t tmpfs -o size=32m tmpfs "$0"; exec "$@"'
 
