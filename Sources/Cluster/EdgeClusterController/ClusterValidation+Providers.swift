@@ -35,8 +35,9 @@ extension ClusterValidation {
         } else if !pool.setsReplicas, pool.minimum == nil || pool.maximum == nil {
             errors.append(.required("\(field).replicas", "set it, or both minReplicas and maxReplicas"))
         }
-        if ObjectName.pool(pool.name, of: cluster.name).utf8.count > 58 {
-            let detail = "with the cluster's name, must have at most 57 characters: hosts are named CLUSTER-POOL-N"
+        if ObjectName.pool(pool.name, of: cluster.name).utf8.count > 52 {
+            let detail =
+                "with the cluster's name, must have at most 51 characters: hosts are named CLUSTER-POOL-N-SUFFIX"
             errors.append(.invalid("\(field).name", .string(pool.name), detail))
         }
         return errors

@@ -25,9 +25,10 @@ public struct EdgeClusterReconciler: Reconciler {
         let paths: [[String]] = [
             fields.currentRevision.path, fields.epoch.path, fields.datastoreLeader.path, fields.pendingReset.path,
             fields.members.path, fields.membersGeneration.path, fields.pivot.path, fields.owner.path,
-            fields.acceptedPools.path, fields.readyHosts.path, fields.scaledPools.path, fields.resetCompleted.path,
+            fields.claimedPools.path, fields.readyHosts.path, fields.scaledPools.path, fields.resetCompleted.path,
             // A report that arrives while the site counts as unreachable has to be marked as outdated, too.
             fields.reportedHealth.path, fields.restoredFrom.path, fields.instances.path, fields.revokedHosts.path,
+            fields.renamedHosts.path,
         ]
         return .spec { cluster in paths.map { cluster.json[path: $0] } + [.bool(EdgeCluster(cluster).awaitsMembers)] }
     }

@@ -42,7 +42,7 @@ struct EdgeClusterStatus {
 
     mutating func record(_ claims: HostClaims, now: Timestamp) {
         waits += claims.waits
-        cluster.acceptedPools = claims.accepted(cluster.hostPools)
+        cluster.claimedPools = claims.accepted(cluster.hostPools)
         if !claims.problems.isEmpty {
             setFailure(.hostsClaimed, .hostUnavailable, wait: .hostUnavailable, claims.problems.map(\.description), now)
         } else if let wait = claims.waits.first {
@@ -168,11 +168,9 @@ struct EdgeClusterStatus {
         return names.compactMap { scope.find($0) as EdgeHost? }.filter { $0.consumerCluster == cluster.name }
     }
 
-    /// A provider's machine stays revoked after its EdgeHost is gone, so that no other machine gets its name.
     private var revokedHosts: [String] {
-        let retired = cluster.retiredHosts
-        let names = Set(cluster.hostPools.flatMap { $0.hosts + $0.spares } + cluster.members + retired)
-        return names.sorted().filter { (scope.find($0) as EdgeHost?)?.isRevoked ?? retired.contains($0) }
+        let names = Set(cluster.hostPools.flatMap { $0.hosts + $0.spares } + cluster.members)
+        return names.sorted().filter { (scope.find($0) as EdgeHost?)?.isRevoked == true }
     }
 
     private var phase: EdgeCluster.Phase {

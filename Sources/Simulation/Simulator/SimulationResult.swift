@@ -23,8 +23,10 @@ extension SimulatedWorld {
         sites.flatMap { site in
             let updates = site.apiServer.snapshot.list(ClusterUpdate.self).map { "\($0.name) \($0.phase.rawValue)" }
             let hosts = site.apiServer.snapshot.list(HostMachine.self).map { host in
-                guard let running = host.running else { return "\(host.hostName) runs nothing" }
-                return "\(host.hostName) runs \(running.osVersion), Kubernetes \(running.kubernetesVersion)"
+                // The suffix of a successor's name depends on the time, which an outcome must not.
+                let name = EdgeCluster.position(of: host.hostName)
+                guard let running = host.running else { return "\(name) runs nothing" }
+                return "\(name) runs \(running.osVersion), Kubernetes \(running.kubernetesVersion)"
             }
             return updates + hosts
         }

@@ -16,7 +16,7 @@ struct InstanceTests {
         cluster.owner = .site
         cluster.infrastructure = InfrastructureSpec()
         cluster.site = SiteAddress(endpoints: ["192.0.2.1:6443"], caBundle: "CA")
-        cluster.acceptedPools = [
+        cluster.claimedPools = [
             HostPool(json: [
                 "name": "w", "hosts": ["w0", "w1", "w2"], "minReplicas": 1, "autoscaling": [:], "machineTemplate": [:],
             ])
@@ -127,6 +127,46 @@ struct InstanceTests {
         let wait = waits.first { $0.reason == .providerFailed }
         #expect(wait?.message == "cannot create vm: no processors")
         #expect(wait?.unblockedBy.hasPrefix("the quota is raised") == true)
+    }
+
+    /// Returns a site's next pass, and its EdgeCluster after that.
+    private func pass(_ cluster: EdgeCluster, _ machine: Machine) -> (machine: Machine?, cluster: EdgeCluster) {
+        var controller = InstanceController(at: .site)
+        let scope = site(nodes: 0, [cluster.json, machine.json])
+        let plan = controller.plan(scope, secret, found: .success([]), now: now, uptime: .zero)
+        var next = cluster
+        for case .updateStatus(let object) in plan.mutations where object.key == cluster.key {
+            next = EdgeCluster(object)
+        }
+        return (updated(plan.mutations).map { Machine($0) }, next)
+    }
+
+    @Test("A Machine whose host has had credentials stays until its name is retired, and that name gets no instance")
+    func retiresDeletedHost() throws {
+        var deleted = machine(.created)
+        deleted.annotations[Annotation.hostKey] = "key"
+        deleted.json["metadata", "deletionTimestamp"] = .string(now.rfc3339)
+        let first = pass(try #require(site(nodes: 0, []).edgeCluster), deleted)
+        #expect(first.machine == nil && first.cluster.isRetired("w0"))
+        let second = pass(first.cluster, deleted)
+        #expect(second.machine?.instanceState == .deleted)
+        #expect(second.cluster.renamedHosts == first.cluster.renamedHosts)
+        var late = machine(.requested)
+        late.annotations[Annotation.instance] = nil
+        #expect(pass(second.cluster, late).machine == nil)
+    }
+
+    @Test("The names of a revoked host, and of one that a restore has not found, are retired")
+    func retiresRevokedAndLostHosts() throws {
+        var cluster = try #require(site(nodes: 0, []).edgeCluster)
+        cluster.revokedHosts = ["metal", "w0"]
+        cluster.restoredFrom = RestorePoint {
+            $0.hostName = "w1"
+            $0.instances = ["w1", "w2"].map {
+                InstanceRecord(json: ["host": .string($0), "name": .string("vm-\($0)")])
+            }
+        }
+        #expect(pass(cluster, machine(.created)).cluster.renamedHosts.keys.sorted() == ["w0", "w2"])
     }
 
     @Test("After a restore, a Machine adopts its host's instance, and no instance from before is deleted")

@@ -38,7 +38,8 @@ def run(test: Scenario):
     provider.delete(next(instance for instance in provider.hosts if FIRST in instance))
     fill(test, "virtual", 3)
     fill(test, "metal", 1)
-    grown = [CONTROL, FIRST, SECOND]
+    test.expect("its successor gets another name", lambda: (successor(test) != FIRST, successor(test)), PROVISIONING)
+    grown = [CONTROL, successor(test), SECOND]
     test.expect("the site replaces it, and grows both pools", lambda: has(grown, spare.name), PROVISIONING)
     test.expect(f"{spare.name} gets the waiting pod", lambda: (nodes_of(test, "metal") == [spare.name], ""))
     test.expect("it reports the limit", lambda: ("is limited to 2 hosts" in waits(test), waits(test)))
@@ -49,16 +50,21 @@ def run(test: Scenario):
     is_drained, _ = wait_until(lambda: ("unschedulable" in lab.site.get(f"/api/v1/nodes/{SECOND}")["spec"], ""), 30)
     test.check(f"a disruption budget keeps {SECOND}", not is_drained and has(grown)[0])
     lab.site.kubectl("delete", "poddisruptionbudget", workload.NAME)
-    test.expect("without it, the pool shrinks to its minimum", lambda: has([CONTROL, FIRST]))
+    test.expect("without it, the pool shrinks to its minimum", lambda: has(grown[:2]))
 
     lab.hub.start()
     test.expect("the hub learns of the new machine", lambda: (
         {item["name"] for item in lab.cluster()["status"]["instances"]} == set(provider.hosts), ""))
-    test.expect_green([CONTROL, FIRST])
+    test.expect_green(grown[:2])
     by_hub = [creator == HUB_ADDRESS for creator in provider.creators]
     test.check("the hub has created the first machine, and the site three", by_hub == [True] + 3 * [False], by_hub)
     lab.hub.corbel("delete", "edgecluster", CLUSTER, "--yes", "--no-wait")
     test.expect("deleting the cluster deletes them", lambda: (not provider.hosts, list(provider.hosts)), PROVISIONING)
+
+
+def successor(test: Scenario) -> str:
+    cluster = test.lab.site.get(f"{CORBEL_API}/edgeclusters/{CLUSTER}")
+    return field(cluster, "status", "renamedHosts", FIRST, default=FIRST)
 
 
 def autoscaled(title: str, hosts: list, **fields) -> dict:

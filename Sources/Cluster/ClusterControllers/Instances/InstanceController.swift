@@ -9,7 +9,7 @@ public import CorbelAPI
 ///     `requested`                         on                  `created`
 ///     `created`, its Node is not ready    missing             `lost`, and its pool replaces the Machine
 ///     deleted, its HostMachine is gone    exists              delete it
-///     deleted, its HostMachine is gone    missing             `deleted`
+///     deleted, its HostMachine is gone    missing             retire the host's name, then `deleted`
 ///     none                                exists              delete it, unless it is from before a restore
 ///
 /// A pass lists the instances, then reads the objects without a cache, and the EdgeCluster last. A name is stored
@@ -132,11 +132,13 @@ public struct InstanceController: Sendable {
         guard side == .site || pass.cluster.finalizers.contains(Finalizer.instances) else { return }
         let unwanted = pass.unwanted
         pass.delete(unwanted)
+        pass.retireRevokedAndLostHosts()
         for machine in pass.machines {
             var next = machine
             if let name = machine.instanceName {
                 next.instanceState = state(of: machine, named: name, pass)
                 if next.instanceState == .lost, machine.isDeleting { next.annotations[Annotation.hostIsDead] = "" }
+                if next.instanceState == .deleted, !pass.retireHost(of: machine) { continue }
                 pass.advance(next, named: name, after: unwanted)
             } else if machine.isDeleting {
                 next.instanceState = .deleted

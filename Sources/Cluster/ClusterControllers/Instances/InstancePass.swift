@@ -14,6 +14,8 @@ struct InstancePass {
     private let found: Result<[Instance], ProviderError>?
     var decision = Decision()
     private(set) var calls: [InstanceController.Call] = []
+    /// The hosts whose names this pass retires.
+    private var retired: [String] = []
 
     init(
         _ scope: ClusterScope, _ cluster: EdgeCluster, _ secret: ProvisioningSecret,
@@ -64,9 +66,28 @@ struct InstancePass {
     }
 
     func assignInstance(to machine: inout Machine) {
+        // The Machine's pool has not seen the new name yet, and will remove the Machine.
+        guard !cluster.isRetired(machine.hostName), !retired.contains(machine.hostName) else { return }
         let adopted = kept.first { $0.host == machine.hostName }
         machine.annotations[Annotation.instance] = adopted?.name ?? secret.newName(for: machine)
         machine.annotations[Annotation.hostKey] = adopted?.publicKeyDigest
+    }
+
+    /// Returns whether a Machine may go. If its host has had credentials, the host's name must be retired first.
+    mutating func retireHost(of machine: Machine) -> Bool {
+        guard machine.hostKey != nil, !cluster.isRetired(machine.hostName) else { return true }
+        retired.append(machine.hostName)
+        return false
+    }
+
+    /// Retires the names of revoked hosts, and of those whose instances a restore has not found.
+    mutating func retireRevokedAndLostHosts() {
+        let provisioned = scope.acceptedPools.filter(\.isProvisioned).flatMap { $0.hosts }
+        retired += cluster.revokedHosts.filter(provisioned.contains)
+        guard let point = cluster.restoredFrom else { return }
+        // The restore names its first host, so that name stays.
+        let present = kept.map { $0.host } + machines.filter { $0.instanceName != nil }.map { $0.hostName }
+        retired += point.instances.map { $0.host }.filter { $0 != point.hostName && !present.contains($0) }
     }
 
     mutating func delete(_ unwanted: [Instance]) {
@@ -136,6 +157,7 @@ struct InstancePass {
     mutating func writeStatus(withInstances: Bool) {
         var status = cluster
         status.setWaits(decision.waits, by: Self.author, now: now)
+        for host in retired { status.retire(host, now: now) }
         if withInstances {
             status.instances = machines.compactMap { machine -> InstanceRecord? in
                 guard let name = machine.instanceName else { return nil }

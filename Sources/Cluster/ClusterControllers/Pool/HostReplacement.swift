@@ -5,7 +5,7 @@ import CorbelAPI
 /// MachineSet, so that it survives a restart of the controller.
 struct HostReplacement {
     private let machine: Machine
-    /// `nil` for a provisioned host, which gets a new Machine and so a new instance.
+    /// `nil` for a provisioned host, whose successor gets a new name, a new Machine and so a new instance.
     private let spare: String?
     private let membership: PoolMembership
 

@@ -24,7 +24,7 @@ struct PoolMembership {
 
     var hosts: [String] { pool.activeHosts.map(effectiveHost) }
 
-    /// Whether `host` may be replacing a failed host. A new instance has the name of the host that it replaces.
+    /// Whether `host` may be replacing a failed host. A new instance has the position of the host that it replaces.
     func isReplacement(_ host: String) -> Bool { pool.isProvisioned || replacements.values.contains(host) }
 
     /// Returns a free host to replace the failed `host`: a spare, or a host of the pool that was replaced earlier and

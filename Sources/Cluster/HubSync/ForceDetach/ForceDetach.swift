@@ -31,7 +31,7 @@ struct ForceDetach {
         for update in scope.updates where !update.isFinal {
             decision.updateStatus(superseded(update, now), from: update)
         }
-        decision.updateStatus(detached, from: cluster)
+        decision.updateStatus(detached(now), from: cluster)
         let next = point.map { "restores the cluster from \($0.snapshotName)" } ?? "recreates the cluster"
         decision.recordEvent(
             EventDraft(
@@ -51,7 +51,7 @@ struct ForceDetach {
     }
 
     /// The cluster without its site, and with all hosts pending a reset. Both change in one write.
-    private var detached: EdgeCluster {
+    private func detached(_ now: Timestamp) -> EdgeCluster {
         var changed = cluster.withoutSite(epoch: max(cluster.epoch, cluster.pivot?.epoch ?? 0, importedEpoch) + 1)
         changed.pendingReset = hosts
         changed.resetCompleted = cluster.resetCompleted.filter { !hosts.contains($0) }
@@ -62,6 +62,9 @@ struct ForceDetach {
             if !point.instances.isEmpty { changed.instances = point.instances }
             changed.restoredFrom = point
         }
+        // The former site may have used any name, and may not have reported that.
+        let kept = changed.instances.map { $0.host } + [point?.hostName]
+        for host in cluster.provisionedHosts where !kept.contains(host) { changed.retire(host, now: now) }
         return changed
     }
 
@@ -87,6 +90,7 @@ extension EdgeCluster {
     func withoutSite(epoch: Int) -> EdgeCluster {
         var changed = self
         changed.removeSiteFields()
+        changed.renamedHosts = self.renamedHosts
         changed.waits = []
         changed.restoredFrom = nil
         changed.owner = .hub

@@ -127,6 +127,7 @@ extension LinkExchange {
         updated.removeRestoreReport()
         // The leader may be a machine that the backup does not know.
         if reported.has(\.instances) { updated.instances = reported.instances }
+        if reported.has(\.renamedHosts) { updated.renamedHosts = reported.renamedHosts }
         if let report = reported.restoreReport {
             updated.restoreReport = RestoreReport(cluster: report.cluster, missing: report.missing)
         }

@@ -92,7 +92,7 @@ extension RestoredCluster {
         var adopted = cluster
         adopted.mergeSiteFields(from: site)
         if isAhead(site) {
-            if site.has(\.acceptedPools) { adopted.acceptedPools = site.acceptedPools }
+            if site.has(\.claimedPools) { adopted.claimedPools = site.claimedPools }
             adopted.latestRevision = site.latestRevision ?? cluster.latestRevision
         }
         adopted.use(approvals: adopted.namedApprovals)

@@ -73,7 +73,7 @@ struct RestoreHosts {
         let usable = active.filter { name in
             !lost.contains(name) && hosts.contains { $0.name == name && [.ready, .inUse].contains($0.state) }
         }
-        // A new machine gets the name of a lost one.
+        // The first machine of a restore gets the name of a lost one.
         if isProvisioned, let preferred, known.contains(preferred) { return [preferred] }
         if isProvisioned, usable.isEmpty { return Array(active.prefix(1)) }
         guard !usable.isEmpty else {

@@ -24,11 +24,12 @@ struct InstanceReporter: Sendable {
         else { return }
         let hub = await access.hub.cachingClient()
         var original = EdgeCluster(try await hub.get(known.key))
-        guard original.instances != known.instances else { return }
+        guard original.instances != known.instances || original.renamedHosts != known.renamedHosts else { return }
         // Read after the hub's object, so that an older report never replaces a newer one.
         let copy = EdgeCluster(try await site.get(known.key))
         guard copy.isAtSite, original.isRestored || original.isAtSite && copy.epoch >= original.epoch else { return }
         original.instances = copy.instances
+        original.renamedHosts = copy.renamedHosts
         _ = try await hub.updateStatus(original, by: "site-link")
     }
 }

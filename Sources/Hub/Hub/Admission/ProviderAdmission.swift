@@ -32,12 +32,12 @@ struct ProviderAdmission: AdmissionPlugin {
     /// A site accepts every certificate of the hub for the name of one of its hosts.
     private func checkName(_ request: AdmissionRequest) async throws {
         let (namespace, name) = (request.object.namespace, request.object.name)
-        guard name.last?.isNumber == true else { return }
-        let candidates = ObjectName.owners(ofMachine: name).dropLast().map { $0.cluster }.filter { !$0.isEmpty }
+        let position = EdgeCluster.position(of: name)
+        guard position.last?.isNumber == true else { return }
+        let candidates = ObjectName.owners(ofMachine: position).dropLast().map { $0.cluster }.filter { !$0.isEmpty }
         let clusters = try await client.find(EdgeCluster.self, namespace: namespace, names: candidates)
-        guard let cluster = clusters.first(where: { ($0.provisionedHosts + $0.retiredHosts).contains(name) }) else {
-            return
-        }
+        let owner = clusters.first { $0.provisionedHosts.map(EdgeCluster.position).contains(position) }
+        guard let cluster = owner else { return }
         // Anyone can write the annotation, and the hub also creates the EdgeHosts of machines that register by token.
         if request.object.annotation(Annotation.instance) != nil, request.isFromHub || cluster.isMoving { return }
         let detail = "is reserved for a machine of the EdgeCluster \(cluster.name); choose another name"

@@ -6,14 +6,14 @@ import HostStateMachine
 struct SimulatedMachine: Sendable {
     enum Power { case off, starting, running }
 
-    let name: String
+    private(set) var name = ""
     /// The index of its site in the world, and the key of its HostMachine.
     let site: Int
-    let key: ObjectKey
+    private(set) var key = HostMachine.key(name: "")
     /// The key of the HostMachine through which the hub resets the host after its site has released it.
-    let resetKey: ObjectKey
+    private(set) var resetKey = HostMachine.key(name: "")
     /// The keys of its HostMachine, Machine and Node, as they appear in `RecordedWait.on`.
-    let keyDescriptions: [String]
+    private(set) var keyDescriptions: [String] = []
     var disk: SimulatedDisk
     var power = Power.off
     /// Whether it never gets power again.
@@ -64,13 +64,18 @@ struct SimulatedMachine: Sendable {
     var wasDisruptedVoluntarily = false
 
     init(name: String, site: Int, cluster: String, image: SlotContent) {
-        self.name = name
         self.site = site
+        disk = SimulatedDisk(image: image)
+        rename(to: name, in: cluster)
+    }
+
+    /// A provider's successive machines at one position of a pool share one of these, under different names.
+    mutating func rename(to name: String, in cluster: String) {
+        self.name = name
         key = HostMachine.key(namespace: SimulatedWorld.namespace, name: ObjectName.machine(name, of: cluster))
         let keys = [key, Machine.key(namespace: key.namespace, name: key.name), Node.key(name: name)]
         keyDescriptions = keys.map(\.description)
         resetKey = HostMachine.key(namespace: SimulatedWorld.namespace, name: ObjectName.reset(name, of: cluster))
-        disk = SimulatedDisk(image: image)
     }
 
     /// Returns how long work that starts at `now` takes. It is slower by `diskSlowness` until `diskIsSlowUntil`.

@@ -1,6 +1,7 @@
 import CorbelAPI
 
-/// No machine is leaked or created twice, and the hub creates only the first.
+/// No machine is leaked or created twice, the hub creates only the first, and a site gives no machine the name of an
+/// earlier one.
 struct InstanceInvariant: Invariant {
     let name = "no machine is leaked or created twice"
 
@@ -10,7 +11,13 @@ struct InstanceInvariant: Invariant {
         var problems: [String] = []
         if Set(all.map(\.host)).count < all.count { problems.append("a host has two machines") }
         if all.count(where: \.isFromHub) > 1 { problems.append("the hub has created more than one machine") }
-        if world.clusterAtHub(0).uid.isEmpty, !all.isEmpty { problems.append("machines outlive their cluster") }
+        let cluster = world.clusterAtHub(0).uid
+        if cluster.isEmpty, !all.isEmpty { problems.append("machines outlive their cluster") }
+        for instance in all where !instance.isFromHub {
+            let name = world.machines[instance.host].name
+            guard let holder = world.provider.credentials[name], holder.cluster == cluster else { continue }
+            if holder.instance != instance.name { problems.append("\(holder.instance) has credentials for \(name)") }
+        }
         return problems.map { "\($0): \(all.map(\.name).joined(separator: ", "))" }
     }
 

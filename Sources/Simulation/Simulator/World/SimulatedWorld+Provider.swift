@@ -17,6 +17,8 @@ struct SimulatedProvider: Sendable {
     /// The controller of each process, by its incarnation.
     var controllers: [Int: (controller: InstanceController, due: Timestamp)] = [:]
     var load: Load?
+    /// The last instance that has used its token under each host's name, with the UID of the cluster at that time.
+    var credentials: [String: (instance: String, cluster: String)] = [:]
 
     /// Pods that each need a worker. Only the autoscaler sees them.
     struct Load: Sendable {
@@ -139,8 +141,9 @@ extension SimulatedWorld {
         case .create(let request):
             let document = try? JSONValue(parsing: Array(request.userData.drop { $0 != "{" }.utf8))
             guard !provider.instances.contains(where: { $0.name == request.name }), let corbel = document?["corbel"],
-                let host = index(of: corbel["name"]?.stringValue ?? "")
+                let name = corbel["name"]?.stringValue, let host = index(of: name)
             else { return }
+            machines[host].rename(to: name, in: sites[0].cluster)
             log("the provider creates \(machines[host].name) for the \(isFromHub ? "hub" : "site")")
             provider.instances.append(.init(name: request.name, host: host, isFromHub: isFromHub))
             let server: APIServerID = corbel["join"] == nil ? .hub : .site(0)
@@ -166,6 +169,7 @@ extension SimulatedWorld {
             let bound = secret.redeem(token.text, of: machine, for: String(token.text.suffix(64))),
             (try? perform(.update(Unstructured(bound)), on: token.server, "registration")) != nil
         else { return }
+        provider.credentials[machines[host].name] = (machine.annotation(Annotation.instance) ?? "", clusterAtHub(0).uid)
         // The hub issues no certificate until it has created the EdgeHost.
         if token.server != .hub || isRegistered(host) { provider.tokens[host] = nil }
     }
@@ -174,11 +178,12 @@ extension SimulatedWorld {
     private mutating func reportInstances() {
         let original = clusterAtHub(0)
         guard linkIsUp(to: 0), isUp(site: 0), original.isAtSite, let copy = clusterAtSite(0), copy.isAtSite,
-            copy.instances != original.instances,
+            copy.instances != original.instances || copy.renamedHosts != original.renamedHosts,
             machines.indices.contains(where: { memberIsAlive($0) && mayReport($0, for: 0) })
         else { return }
         hub.change(EdgeCluster.self, namespace: Self.namespace, name: copy.name, now: now) {
             $0.instances = copy.instances
+            $0.renamedHosts = copy.renamedHosts
         }
     }
 }

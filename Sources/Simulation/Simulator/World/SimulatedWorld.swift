@@ -296,7 +296,12 @@ struct SimulatedWorld: Sendable {
         return behaviour(of: digest, on: host)
     }
 
-    func index(of name: String) -> Int? { machines.firstIndex { $0.name == name } }
+    /// Returns the machine with a name, or else the provider's machine at that name's position.
+    func index(of name: String) -> Int? {
+        if let exact = machines.firstIndex(where: { $0.name == name }) { return exact }
+        guard configuration.hasProvider else { return nil }
+        return machines.firstIndex { EdgeCluster.position(of: $0.name) == EdgeCluster.position(of: name) }
+    }
 
     // MARK: API servers
 

@@ -9,12 +9,34 @@ struct HostPoolTests {
         #expect(pool.activeHosts == Array(["a", "b"].prefix(serving)))
     }
 
-    @Test("No machine of a provider gets the name of a revoked one")
-    func skipsRevokedNames() {
+    private static var provisioned: EdgeCluster {
         var cluster = EdgeCluster(namespace: "default", name: "shop")
         cluster.spec = ["pools": [["name": "w", "replicas": 3, "machineTemplate": ["image": "system"]]]]
-        cluster.revokedHosts = ["metal", "shop-w-2"]
-        #expect(cluster.provisionedHosts == ["shop-w-1", "shop-w-3", "shop-w-4"])
-        #expect(cluster.retiredHosts == ["shop-w-2"])
+        cluster.claimedPools = cluster.hostPools
+        return cluster
+    }
+
+    @Test("Each successor of a provider's host gets a new name, at the same position")
+    func retiresNames() {
+        var cluster = Self.provisioned
+        var names: Set = ["shop-w-2"]
+        for round in 1...20 {
+            let former = cluster.provisionedHosts[1]
+            cluster.retire(former, now: Timestamp(seconds: 0))
+            let hosts = cluster.provisionedHosts
+            #expect(hosts.map(EdgeCluster.position) == ["shop-w-1", "shop-w-2", "shop-w-3"])
+            #expect(cluster.acceptedPools.first?.hosts == hosts)
+            names.insert(hosts[1])
+            #expect(names.count == round + 1 && cluster.isRetired(former) && !cluster.isRetired(hosts[1]))
+            cluster.retire(former, now: Timestamp(seconds: 1))
+            #expect(cluster.provisionedHosts == hosts)
+        }
+    }
+
+    @Test("A site cannot claim another host as a successor", arguments: ["metal", "shop-w-1-xkqpt", "shop-w-2-store"])
+    func ignoresForeignName(name: String) {
+        var cluster = Self.provisioned
+        cluster.renamedHosts = ["shop-w-2": name]
+        #expect(cluster.provisionedHosts == ["shop-w-1", "shop-w-2", "shop-w-3"])
     }
 }

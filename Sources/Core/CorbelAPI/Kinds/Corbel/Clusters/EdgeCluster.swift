@@ -78,7 +78,7 @@ public struct EdgeCluster: TypedResource, JSONView {
         public let assignedHub = Field<HubAssignment?>(
             "status.hub", "The hub that the cluster has last moved to. Hosts that missed the move read it at the site.",
             .extensible, .hubToSite)
-        public let acceptedPools = Field<[HostPool]>(
+        public let claimedPools = Field<[HostPool]>(
             "status.pools", "The pools of the spec, with only the hosts that have been claimed.", .extensible,
             .count(0...64), .hubToSite)
         public let latestRevision = Field<String?>(
@@ -97,8 +97,8 @@ public struct EdgeCluster: TypedResource, JSONView {
             .omitEmpty, .hubToSite)
         public let revokedHosts = Field<[String]>(
             "status.revokedHosts",
-            "The revoked hosts that are members, that the pools name, or that a provider has created. The site ends "
-                + "their access, and does not wait for them.",
+            "The revoked hosts that are members, or that the pools name. The site ends their access, and does not "
+                + "wait for them.",
             .hostNames, .omitEmpty, .hubToSite)
         public let hostKeys = Field<[String: String]>(
             "status.hostKeys",
@@ -132,6 +132,10 @@ public struct EdgeCluster: TypedResource, JSONView {
         public let instances = Field<[InstanceRecord]>(
             "status.instances", "The machines that have been requested from the provider.", .extensible,
             .count(0...2 * EdgeCluster.hostLimit), .siteToHub)
+        public let renamedHosts = Field<[String: String]>(
+            "status.renamedHosts",
+            "For each host of a provider that has been replaced, by its first name, the name of its latest successor.",
+            .each(.dnsLabel), .omitEmpty, .siteToHub)
         public let hostCount = Field<Int>("status.hosts", "The number of hosts in the cluster.", .siteToHub)
         public let readyHosts = Field<Int>("status.readyHosts", "The number of ready hosts.", .siteToHub)
         public let datastoreLeader = Field<String?>(

@@ -16,15 +16,12 @@ extension EdgeCluster {
     /// `spec.pools`, with names for all hosts that the provider may create.
     public var hostPools: [HostPool] { self.pools.map { $0.namingHosts(of: self) } }
 
+    /// The pools that the cluster's owner may use: `status.pools`, with the current names of provisioned hosts. A site
+    /// renames those without waiting for the hub.
+    public var acceptedPools: [HostPool] { self.claimedPools.map { $0.namingHosts(of: self) } }
+
     /// The names of all hosts that the provider may create.
     public var provisionedHosts: [String] { hostPools.filter(\.isProvisioned).flatMap { $0.hosts } }
-
-    /// The names of revoked machines of the provider. No other machine gets them, since Kubernetes would accept the
-    /// former kubelet's certificate for it.
-    public var retiredHosts: [String] {
-        let prefixes = self.pools.filter(\.isProvisioned).map { "\(name)-\($0.name)-" }
-        return self.revokedHosts.filter { host in prefixes.contains { host.hasPrefix($0) } }
-    }
 
     /// The hub's Secret from which the user data of new machines is made; `nil` without a provider.
     public var provisioningSecretName: String? { self.infrastructure == nil ? nil : ObjectName.provisioning(name) }
@@ -37,16 +34,14 @@ extension HostPool {
     /// Whether the pool starts at its minimum, and not with all of its hosts.
     public var isElastic: Bool { isProvisioned || self.autoscaling != nil }
 
-    /// Returns a provisioned pool that has no `hosts` with `CLUSTER-POOL-1` and so on, and any other as it is. The
-    /// numbers of revoked hosts are skipped.
+    /// Returns a provisioned pool with the current names of its hosts, and any other pool as it is.
     func namingHosts(of cluster: EdgeCluster) -> HostPool {
-        guard isProvisioned, self.hosts.isEmpty else { return self }
+        guard isProvisioned else { return self }
+        var named = self
         // Admission sees the numbers before the schema has limited them.
         let count = min(max(self.requestedReplicas ?? self.maximum ?? 0, 0), 1000)
-        var named = self
-        let (prefix, revoked) = ("\(cluster.name)-\(self.name)-", Set(cluster.revokedHosts))
-        let names = (0..<count + revoked.count).map { "\(prefix)\($0 + 1)" }
-        named.hosts = Array(names.filter { !revoked.contains($0) }.prefix(count))
+        let hosts = self.hosts.isEmpty ? (0..<count).map { "\(cluster.name)-\(self.name)-\($0 + 1)" } : self.hosts
+        named.hosts = cluster.currentNames(of: hosts)
         return named
     }
 }
