@@ -7,6 +7,9 @@ public struct ProviderFactory: Sendable {
     /// Returns the client for requests to a host.
     public typealias MakeClient = @Sendable (ClientIdentity, _ host: String) async throws -> any HTTPClient
 
+    /// The addresses that programs such as `virsh` may connect to; `nil` for any. HTTP clients have their own policy.
+    public var destinations: DestinationPolicy?
+
     let files: any FileStore
     let commands: any CommandRunner
     let random: any RandomSource

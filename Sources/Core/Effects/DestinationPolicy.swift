@@ -28,20 +28,8 @@ public struct DestinationPolicy: Sendable {
     /// - Throws: `serviceUnavailable` if there is none.
     public func address(of host: String) async throws -> IPAddress {
         if let address = try await addresses(of: host).first(where: allows) { return address }
-        throw Self.refusal(of: host)
-    }
-
-    /// Checks every address of a name, for a program that resolves the name by itself, as `virsh` does.
-    ///
-    /// - Throws: `serviceUnavailable` if there is none, or if one is not allowed.
-    public func requireAllAddresses(of host: String) async throws {
-        let addresses = try await addresses(of: host)
-        guard !addresses.isEmpty, addresses.allSatisfy(allows) else { throw Self.refusal(of: host) }
-    }
-
-    /// The same for an unknown name, so that it does not tell which internal names exist.
-    private static func refusal(of host: String) -> StatusError {
-        StatusError(
+        // The same for an unknown name, so that it does not tell which internal names exist.
+        throw StatusError(
             .serviceUnavailable,
             "\(host) has no public address; correct the URL, or have the hub's administrator allow its network with "
                 + "`corbel serve --allow-network`")

@@ -44,6 +44,26 @@ struct ProviderTests {
         #expect(error?.reason == reason && files.texts.isEmpty && !commands.lines.joined().contains("secret"))
     }
 
+    @Test("virsh runs only with the address that was checked", arguments: ["", "cannot be preloaded"])
+    func pinsAddress(warning: String) async throws {
+        let files = MemoryFiles()
+        let commands = RecordedCommands { (command: Command) -> CommandResult in
+            let hosts = files.texts[command.environment["NSS_WRAPPER_HOSTS"] ?? ""]
+            #expect(hosts == "10.0.5.1 kvm.example\n" && command.environment["LD_PRELOAD"] == "libnss_wrapper.so")
+            return CommandResult(.exited(0), errorOutput: Array(warning.utf8))
+        }
+        var factory = ProviderFactory(files: files, commands: commands, time: ManualClock(), random: CountedRandom()) {
+            _, _ in ScriptedHTTPClient { _ in HTTPResponse(status: 500) }
+        }
+        factory.destinations = .resolvingNames(to: "10.0.5.1")
+        let provider = try factory.make(
+            InfrastructureSpec(json: ["provider": "Libvirt", "endpoint": "qemu+tls://kvm.example/system"]),
+            credentials: ["ca.crt": "a", "tls.crt": "b", "tls.key": "c"])
+        let found = try? await provider.find(owner: "corbel-0")
+        #expect((found != nil) == warning.isEmpty)
+        #expect(commands.lines.contains { $0.hasPrefix("virsh") } == warning.isEmpty)
+    }
+
     private func webhook(_ status: Int, _ text: String) throws -> any MachineProvider {
         let factory = ProviderFactory(
             files: MemoryFiles(), commands: RecordedCommands(.exited(0)), time: ManualClock(), random: CountedRandom()

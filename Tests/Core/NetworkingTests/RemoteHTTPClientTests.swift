@@ -29,7 +29,6 @@ struct RemoteHTTPClientTests {
     func resolvesNames(host: String) async {
         let policy = DestinationPolicy(allowing: [], commands: SubprocessRunner())
         await #expect(throws: StatusError.self) { try await policy.address(of: host) }
-        await #expect(throws: StatusError.self) { try await policy.requireAllAddresses(of: host) }
     }
 
     @Test(

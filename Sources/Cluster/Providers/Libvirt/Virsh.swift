@@ -16,23 +16,47 @@ struct Virsh: Sendable {
     /// A private directory in memory, with the certificates.
     let directory: String
     let effects: ProviderFactory
+    private var environment = Command.plainEnvironment
+
+    private init(uri: String, effects: ProviderFactory) {
+        self.uri = uri
+        self.effects = effects
+        directory = "/dev/shm/corbel-libvirt-\(effects.random.uuid())"
+    }
 
     /// Calls `body` while the credentials exist as files, which is the only form that libvirt reads.
     static func with<Value>(
         _ uri: String, credentials: [String: String], effects: ProviderFactory, _ body: (Virsh) async throws -> Value
     ) async throws -> Value {
-        let virsh = Virsh(uri: uri, directory: "/dev/shm/corbel-libvirt-\(effects.random.uuid())", effects: effects)
+        var virsh = Virsh(uri: uri, effects: effects)
         try await effects.files.makeDirectory(virsh.directory, mode: 0o700)
         do {
             for (key, name) in ["ca.crt": "cacert.pem", "tls.crt": "clientcert.pem", "tls.key": "clientkey.pem"] {
                 try await virsh.write(credentials[key, default: ""], to: name)
             }
+            if let policy = effects.destinations { try await virsh.pinAddress(allowedBy: policy) }
             let value = try await body(virsh)
             try await effects.files.remove(virsh.directory)
             return value
         } catch {
             try? await effects.files.remove(virsh.directory)
             throw error
+        }
+    }
+
+    /// Makes virsh connect to the address that the policy has checked. It would resolve the name again, and a hostile
+    /// name server could then respond with another address. It has no option for that, so nss_wrapper does it.
+    private mutating func pinAddress(allowedBy policy: DestinationPolicy) async throws {
+        let host = ServerURL(uri)?.host ?? ""
+        let address = try await policy.address(of: host)
+        guard IPAddress(host) == nil else { return }
+        try await write("\(address) \(host)\n", to: "hosts")
+        environment["LD_PRELOAD"] = "libnss_wrapper.so"
+        environment["NSS_WRAPPER_HOSTS"] = directory + "/hosts"
+        // The loader only warns about a library that it does not find.
+        guard try await effects.commands.run(Command("true", environment: environment)).errorOutput.isEmpty else {
+            throw ProviderError(
+                .invalid, "libnss-wrapper is missing: install it at the hub, or use an IP address in the endpoint")
         }
     }
 
@@ -58,7 +82,8 @@ struct Virsh: Sendable {
     ) async throws -> [UInt8] {
         let result: CommandResult
         do {
-            result = try await effects.commands.run(Command(program, arguments, workingDirectory: directory))
+            let command = Command(program, arguments, environment: environment, workingDirectory: directory)
+            result = try await effects.commands.run(command)
         } catch let error as EffectError where error.code == .notFound {
             throw ProviderError(
                 .invalid, "\(program) is missing: install it at the hub, and in the system of the control plane")

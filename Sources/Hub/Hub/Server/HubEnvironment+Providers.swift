@@ -9,14 +9,10 @@ extension HubEnvironment {
     static func remoteProviders(
         at destinations: DestinationPolicy, files: any FileStore, time: any TimeSource, random: any RandomSource
     ) -> ProviderAccess {
-        let factory = ProviderFactory(files: files, commands: SubprocessRunner(), time: time, random: random) {
+        var factory = ProviderFactory(files: files, commands: SubprocessRunner(), time: time, random: random) {
             identity, _ in RemoteHTTPClient(identity, policy: destinations)
         }
-        return ProviderAccess(time: time) { settings, credentials in
-            if settings.provider == .libvirt {
-                try await destinations.requireAllAddresses(of: ServerURL(settings.endpoint)?.host ?? "")
-            }
-            return try factory.make(settings, credentials: credentials)
-        }
+        factory.destinations = destinations
+        return ProviderAccess(time: time) { [factory] in try factory.make($0, credentials: $1) }
     }
 }
