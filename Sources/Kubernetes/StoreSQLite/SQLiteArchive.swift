@@ -39,6 +39,13 @@ public enum SQLiteArchive {
         }
     }
 
+    /// Returns the value of a key in a database that nothing has open; `nil` if there is none.
+    ///
+    /// - Throws: A `StatusError` that names the file.
+    public static func value(of key: StoreKey, in path: String) throws -> [UInt8]? {
+        try reading(path) { try $0.entry(key)?.value }
+    }
+
     /// Starts a new history for the store in a directory. All objects stay as they are and earlier revisions are
     /// refused. The revisions continue so far ahead that clients which know old ones notice, and list again.
     ///

@@ -155,7 +155,12 @@ struct BackupRotationTests {
             _ = try await backUp("ours", to: "backup", keeping: 1, in: directory)
             let source = ["--from=backup/\(BackupName.at(clock.now))", "--recovery-key=ours/pki/recovery.key"]
             _ = try await CommandLineRun(["restore", "--data-dir=copy"] + source, in: directory)
-            for hub in ["copy", "copy", "ours"] {
+            // Like a second hub of the restored store, this one has nothing else from the restore.
+            _ = try await SubprocessRunner().run(
+                Command(
+                    "sh", ["-ec", "cp -a ours peer; rm peer/store.*; cp copy/store.* peer"], workingDirectory: directory
+                ))
+            for hub in ["copy", "peer", "copy", "ours"] {
                 pass(days: 1)
                 let run = try await backUp(hub, to: "backup", keeping: 1, in: directory)
                 #expect(run.code == 0, "\(run.progress)")

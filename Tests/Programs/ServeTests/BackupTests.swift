@@ -137,7 +137,9 @@ struct BackupTests {
         let unpacked = try await SubprocessRunner().run(
             Command("/bin/bash", ["-c", script, directory + "/data/pki/recovery.key", backup, copy]))
         #expect(unpacked.isSuccess, "\(unpacked.failureReason)")
-        let (old, new) = (try await entries(of: copy), try await entries(of: restored))
+        let old = try await entries(of: copy)
+        // A restore also records its own ID.
+        let new = try await entries(of: restored).filter { $0.key != "/.backups" }
         #expect(old.count > 100 && old.map(\.key) == new.map(\.key))
         var marked = 0
         for (before, after) in zip(old, new) where before.value != after.value {

@@ -45,7 +45,8 @@ struct MigrateTests {
                 let (backup, restored) = (directory + "/backup", directory + "/restored")
                 try await finish(["backup", "--data-dir", old, "--store", etcd.address, "--to", backup], in: directory)
                 try await finish(["restore", key, "--from", backup, "--data-dir", restored], in: directory)
-                expectSame(last, try await entries(of: restored))
+                // A restore also records its own ID.
+                expectSame(last, try await entries(of: restored).filter { $0.key != "/.backups" })
 
                 let back = ["migrate", key, "--from", etcd.address, "--to", "sqlite:\(new)"]
                 for size in [1, 1 << 20, 1 << 20] {

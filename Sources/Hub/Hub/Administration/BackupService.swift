@@ -196,7 +196,6 @@ final class BackupService: Sendable {
             }
         }
         var backup = HubBackup(of: configuration, files: files, time: time, random: random, report: progress)
-        backup.history = try await BackupRecord.read(from: store).history
         backup.excludesRegistry = policy.excludesRegistry
         let report = try await backup.create(.rotated(keeping: policy.keep), in: storage)
         try await BackupRecord.change(in: store) {

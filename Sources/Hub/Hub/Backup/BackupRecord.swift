@@ -1,5 +1,6 @@
 import Administration
 import CorbelAPI
+import PKI
 import ResourceStore
 
 /// What the hubs of a store share about their backups. No API serves it, and it is encrypted at rest.
@@ -13,7 +14,7 @@ struct BackupRecord: NestedObject {
     }
 
     static let fields = Fields()
-    private static let key: StoreKey = "/.backups"
+    static let key: StoreKey = "/.backups"
     private static let retryInterval = Duration.seconds(3600)
 
     var json: JSONValue
@@ -45,5 +46,13 @@ struct BackupRecord: NestedObject {
     /// A damaged record counts as none, so that a new policy can replace it.
     private static func parse(_ entry: StoreEntry?) -> BackupRecord {
         BackupRecord(json: (try? JSONValue(parsing: entry?.value ?? [])) ?? [:])
+    }
+}
+
+extension BackupRecord {
+    /// Reads the record from its value in a copy of the store.
+    init(encrypted value: [UInt8]?, with recoveryKey: RecoveryKey) {
+        let plain = value.flatMap { recoveryKey.decrypt($0, named: Self.key.text) }
+        self.init(json: (try? JSONValue(parsing: plain ?? [])) ?? [:])
     }
 }

@@ -18,8 +18,6 @@ public struct HubBackup: Sendable {
 
     /// Whether the registry is left out.
     public var excludesRegistry = false
-    /// The ID of the last restore according to the store, whose other hubs lack it in their data directories.
-    var history: String?
 
     private let hub: HubConfiguration
     private let directory: DataDirectory
@@ -80,8 +78,8 @@ public struct HubBackup: Sendable {
         manifest.revision = archived.revision.rawValue
         manifest.objects = archived.objects
         manifest.hub = try await directory.digest(of: "pki/ca.pem") ?? ""
-        let restored = try await directory.digest(of: DataDirectory.historyName)
-        manifest.history = history ?? restored
+        let record = try await StoreArchive().value(of: BackupRecord.key, in: "\(scratch)/\(BackupManifest.store)")
+        manifest.history = BackupRecord(encrypted: record, with: key).history
         manifest.host = hub.ownHost
         manifest.excludesRegistry = excludesRegistry
         try await files.writeDurably("\(scratch)/\(BackupManifest.name)", manifest.json.encoded, mode: 0o600)
@@ -161,7 +159,6 @@ public struct HubBackup: Sendable {
 }
 
 extension DataDirectory {
-    static let historyName = "history"
     static let lastBackupName = "last-backup"
 
     /// Returns the time of the last successful backup of this directory; `nil` if there was none.

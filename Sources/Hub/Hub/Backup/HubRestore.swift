@@ -109,7 +109,7 @@ public struct HubRestore: Sendable {
         _ = try await ServingKeys(in: directory(path))
         try await store.resetHistory(storeOf: staging) {
             try await prepare(EncryptedStore($0, key: key), &found)
-            if purpose == .serving { try await separateBackups(of: EncryptedStore($0, key: key), in: path) }
+            if purpose == .serving { try await separateBackups(of: EncryptedStore($0, key: key)) }
         }
         if purpose == .serving {
             try await directory(path).save(key)
@@ -123,11 +123,9 @@ public struct HubRestore: Sendable {
     }
 
     /// Gives the restore an ID, so that this hub and the original never remove each other's backups.
-    private func separateBackups(of store: EncryptedStore, in path: String) async throws {
-        let name = DataDirectory.historyName
-        try await files.writeDurably("\(path)/\(name)", Array("\(random.uuid())\n".utf8), mode: 0o644)
-        let history = try await directory(path).digest(of: name)
-        try await BackupRecord.change(in: store) { if $0.json != [:] { $0.history = history } }
+    private func separateBackups(of store: EncryptedStore) async throws {
+        let history = "\(random.uuid())"
+        try await BackupRecord.change(in: store) { $0.history = history }
         report("the restored hub will remove only the backups that it makes itself")
     }
 

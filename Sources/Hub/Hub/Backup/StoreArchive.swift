@@ -16,6 +16,11 @@ struct StoreArchive: Sendable {
         return ArchivedStore(revision: contents.revision, objects: contents.objects)
     }
 
+    /// Reads one value from a copy without changing it.
+    func value(of key: StoreKey, in path: String) async throws -> [UInt8]? {
+        try await BlockingWork.run { try SQLiteArchive.value(of: key, in: path) }
+    }
+
     /// Advances the store in `directory` past every revision that a client may have seen, without changing any object.
     /// Then passes the store to `body`, and closes it.
     func resetHistory(

@@ -19,7 +19,6 @@ import YAML
 ///     audit/             the audit log
 ///     registry/          OCI content, unless it is in a bucket
 ///     uploads/           bundles that the console is receiving
-///     history            random text whose digest is the ID of the last restore
 ///     last-backup        when a backup last succeeded
 ///     backup-scratch/    while a backup is created or verified
 ///
