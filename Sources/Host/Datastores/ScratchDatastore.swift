@@ -5,6 +5,10 @@
 public protocol ScratchDatastore: Sendable {
     /// Returns all keys that start with a prefix.
     func keys(below prefix: String) async throws -> [String]
+    /// Passes each key that starts with a prefix to `body`, with its value.
+    func forEachValue(below prefix: String, _ body: (_ key: String, _ value: [UInt8]) -> Void) async throws
+    /// Replaces the value of a key that exists.
+    func replaceValue(of key: String, with value: String) async throws
     func remove(_ keys: [String]) async throws
     /// Saves a snapshot of the instance. The file appears only once it is complete.
     func saveSnapshot(to path: String) async throws

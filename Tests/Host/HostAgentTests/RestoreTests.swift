@@ -41,13 +41,13 @@ struct RestoreTests {
             for (identity, cluster) in wrong {
                 let failure = await #expect(throws: HostFailure.self) {
                     let obsolete = ObsoleteKeys(namespace: "edge", cluster: cluster)
-                    try await prepared.prepare(from: archive, with: .identity(identity), removing: obsolete)
+                    try await prepared.prepare(from: archive, with: .identity(identity), removing: obsolete, for: ["a"])
                 }
                 #expect(failure?.kind == .invalid)
             }
             #expect(try await !prepared.isComplete())
             let obsolete = ObsoleteKeys(namespace: "edge", cluster: "shop")
-            try await prepared.prepare(from: archive, with: .identity(host.identity), removing: obsolete)
+            try await prepared.prepare(from: archive, with: .identity(host.identity), removing: obsolete, for: ["a"])
             #expect(try await prepared.isComplete())
 
             let snapshot = "\(directory)/restore/r-1/datastore.db"
@@ -58,6 +58,29 @@ struct RestoreTests {
             try await checkInstallation(of: snapshot, on: host)
             try await PreparedRestore.removeAll(except: nil, configuration: host.configuration, files: host.files)
             #expect(try await host.files.list("\(directory)/restore").isEmpty)
+        }
+    }
+
+    @Test("A host that may not return has no pods in a restored cluster, whose policy refuses its kubelet")
+    func excludesFormerKubelets() async throws {
+        try await ScratchDirectory.with { directory in
+            let host = try SnapshotHost(directory)
+            // More pods than one request reads, with the protobuf encoding of `spec.nodeName`.
+            let pods = (100..<160).map { ("pods/till/p\($0)", $0.isMultiple(of: 2) ? #"R\x01b"# : #"R\x02b2"#) }
+            let policy = "validatingadmissionpolicies/\(NodeAccess.policyName)"
+            let keys = ["namespaces/kube-system", "minions/b", "minions/b2", policy] + pods.map { $0.0 }
+            let archive = try await host.takeSnapshot("shop.one", of: keys, values: .init(uniqueKeysWithValues: pods))
+            try await PreparedRestore(id: "r-1", configuration: host.configuration, effects: host.effects).prepare(
+                from: archive, with: .identity(host.identity),
+                removing: ObsoleteKeys(namespace: "edge", cluster: "shop"), for: ["b2", "new"])
+
+            try await host.etcd.serve(snapshot: "\(directory)/restore/r-1/datastore.db", in: "\(directory)/check") {
+                let kept = stride(from: 101, to: 160, by: 2).map { "/registry/pods/till/p\($0)" }
+                #expect(try await $0.keys(below: "/registry/pods/") == kept)
+                var stored: [UInt8] = []
+                try await $0.forEachValue(below: "/registry/" + policy) { _, value in stored = value }
+                #expect(try JSONValue(parsing: stored) == NodeAccess.Rules(members: ["b2", "new"]).policy[0].json)
+            }
         }
     }
 
@@ -174,7 +197,7 @@ private struct SnapshotHost {
 
     /// Returns the path of the archive of an etcd with these keys.
     func takeSnapshot(
-        _ name: String, of keys: [String],
+        _ name: String, of keys: [String], values: [String: String] = [:],
         credentials: [String: [UInt8]] = ["ca.crt": [1], Hardening.encryptionFile: [2]]
     ) async throws -> String {
         let script = """
@@ -186,7 +209,7 @@ private struct SnapshotHost {
             etcdctl txn --interactive=false
             etcdctl snapshot save source.db
             """
-        let input = "\n" + keys.map { "put /registry/\($0) value\n" }.joined() + "\n\n"
+        let input = "\n" + keys.map { "put /registry/\($0) \"\(values[$0] ?? "value")\"\n" }.joined() + "\n\n"
         let result = try await Programs().run(
             Command("sh", ["-c", script], workingDirectory: directory, input: Array(input.utf8)))
         try #require(result.isSuccess, "\(result.failureReason)")

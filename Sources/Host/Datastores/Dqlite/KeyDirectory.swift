@@ -8,6 +8,17 @@ struct KeyDirectory: ScratchDatastore {
 
     func keys(below prefix: String) async throws -> [String] { try await allKeys().filter { $0.hasPrefix(prefix) } }
 
+    func forEachValue(below prefix: String, _ body: (String, [UInt8]) -> Void) async throws {
+        for (index, key) in try await allKeys().enumerated() where key.hasPrefix(prefix) {
+            body(key, try await files.read(path(index, "data"), limit: 16 << 20))
+        }
+    }
+
+    func replaceValue(of key: String, with value: String) async throws {
+        guard let index = try await allKeys().firstIndex(of: key) else { return }
+        try await files.writeDurably(path(index, "data"), Array(value.utf8), mode: 0o600)
+    }
+
     func remove(_ keys: [String]) async throws {
         let (all, removed) = (try await allKeys(), Set(keys))
         var last = all.count - 1

@@ -9,6 +9,8 @@ struct ScratchEtcd: ScratchDatastore {
     private static let url = "unix://client:1"
     /// By default, etcd accepts 128 operations in a transaction.
     private static let batchSize = 100
+    /// So many of the largest values fit into the output of one command.
+    private static let pageSize = 50
     /// The largest quota that etcd recommends, in bytes. With the default, a large database would be read-only.
     private static let quota = 8 << 30
 
@@ -44,6 +46,23 @@ struct ScratchEtcd: ScratchDatastore {
     func keys(below prefix: String) async throws -> [String] {
         let output = try await etcdctl(["get", prefix, "--prefix", "--keys-only"])
         return output.split(separator: UInt8(ascii: "\n")).map { String(repairing: $0) }
+    }
+
+    func forEachValue(below prefix: String, _ body: (String, [UInt8]) -> Void) async throws {
+        let all = try await keys(below: prefix)
+        for start in stride(from: 0, to: all.count, by: Self.pageSize) {
+            let limit = min(Self.pageSize, all.count - start)
+            let output = try await etcdctl(["get", all[start], "--from-key", "--limit=\(limit)", "--write-out=json"])
+            let page = try JSONValue(parsing: output, limits: JSONLimits(bytes: output.count))
+            for entry in page["kvs"]?.arrayValue ?? [] {
+                let decoded: (String) -> [UInt8] = { Base64.decode(entry[$0]?.stringValue ?? "") ?? [] }
+                body(String(repairing: decoded("key")), decoded("value"))
+            }
+        }
+    }
+
+    func replaceValue(of key: String, with value: String) async throws {
+        try await etcdctl(["put", key], input: value)
     }
 
     func remove(_ keys: [String]) async throws {

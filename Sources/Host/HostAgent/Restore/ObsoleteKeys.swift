@@ -28,9 +28,6 @@ struct ObsoleteKeys {
             guard let first = parts.first, let name = parts.last, parts.count > 1 else { return false }
             switch first {
             case "minions", "csinodes", "masterleases", APIGroup.corbel: return true
-            // It would refuse the kubelet of a new first host.
-            case "validatingadmissionpolicies", "validatingadmissionpolicybindings":
-                return name == NodeAccess.policyName
             case "leases": return ["kube-node-lease", "kube-system"].contains(parts[1])
             // A joining host looks for the datastore's members among the mirror pods.
             case "pods": return parts[1] == "kube-system" && hosts.contains { name.hasSuffix("-\($0)") }

@@ -54,8 +54,15 @@ struct PreparedRestore: Sendable {
     }
 
     /// Prepares from an archive. After a crash, it starts again.
-    func prepare(from archive: String, with key: AgeKey, removing obsolete: ObsoleteKeys) async throws {
+    ///
+    /// - Parameter hosts: The hosts that may join the restored cluster.
+    func prepare(
+        from archive: String, with key: AgeKey, removing obsolete: ObsoleteKeys, for hosts: [String]
+    )
+        async throws
+    {
         try await trial.run(archive, with: key, of: obsolete.cluster) { [snapshot] datastore in
+            try await FormerKubelets(hosts: hosts).exclude(from: datastore)
             let keys = try await datastore.keys(below: ObsoleteKeys.root)
             try await datastore.remove(obsolete.select(from: keys))
             try await datastore.saveSnapshot(to: snapshot)

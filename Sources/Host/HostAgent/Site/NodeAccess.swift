@@ -26,6 +26,11 @@ struct NodeAccess: Sendable {
         /// list, and may have registered before the policy was back.
         var known: Set<String>?
 
+        init(members: [String]) {
+            self.members = members
+            revoked = []
+        }
+
         /// Returns `nil` unless the site owns the cluster, and so knows its members.
         init?(of cluster: EdgeCluster) {
             guard cluster.owner == .site, !cluster.isDeleting, !cluster.members.isEmpty else { return nil }
