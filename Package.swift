@@ -276,8 +276,8 @@ let package = Package(
         module(
             "Hub/HostRegistration",
             [
-                "CorbelAPI", "Effects", "PKI", "APIMachinery", "APIServer", "ControlLoop", "ResourceClient", "HubSync",
-                "Provisioning", logging,
+                "CorbelAPI", "Effects", "PKI", "APIMachinery", "APIServer", "ControlLoop", "ControllerRuntime",
+                "ResourceClient", "HubSync", "Provisioning", logging,
             ]),
         module(
             "Hub/Hub",

@@ -84,15 +84,18 @@ public actor HubProvisioning {
         guard let entry = clusters[key] else { return }
         var provisioner = entry.provisioner
         var delay: Duration?
+        var cluster: EdgeCluster?
         do {
-            let cluster = try await client.find(EdgeCluster.self, namespace: key.namespace, name: key.name)
+            cluster = try await client.find(EdgeCluster.self, namespace: key.namespace, name: key.name)
             if let cluster, cluster.infrastructure != nil {
                 let secret = try await ensureSecret(of: cluster)
                 delay = try await provisioner.pass(cluster, secret)
             }
         } catch {
             delay = .seconds(10)
-            logger.warning("cannot manage machines", metadata: ["cluster": "\(key)", "error": "\(error)"])
+            let object = cluster ?? EdgeCluster(namespace: key.namespace, name: key.name)
+            await ObjectErrors(of: "corbel-provisioner", client: client, time: access.time, logger: logger)
+                .report(error, about: object, failedTo: "manage the machines")
         }
         guard clusters[key]?.state == entry.state else { return }
         let uptime = access.time.uptime

@@ -1,3 +1,4 @@
+import ControllerRuntime
 import CorbelAPI
 public import Effects
 public import Logging
@@ -25,10 +26,13 @@ public struct HostRequestCleaner: Sendable {
     }
 
     func removeExpired() async throws {
+        let errors = ObjectErrors(of: "corbel-host-requests", client: client, time: time, logger: logger)
         try await client.forEachObject(of: EdgeHost.groupKind) { object in
             let host = EdgeHost(object)
             for request in HostRequest.Kind.allCases.compactMap(host.request) where request.hasExpired(at: time.now) {
-                try await isolatingErrors(of: host.key, logger: logger) { try await remove(request, from: host) }
+                try await errors.isolating(host, to: "remove an expired request") {
+                    try await remove(request, from: host)
+                }
             }
         }
     }

@@ -47,7 +47,7 @@ public struct ControllerRunner: Sendable {
         self.wakes = wakes
         self.keepsManagedFields = keepsManagedFields
         self.layerContent = layerContent
-        events = EventRecorder(client: client, component: name, time: time, random: random)
+        events = EventRecorder(client: client, component: name, time: time)
     }
 
     /// Runs until it is cancelled, or until an action fails with an error that is not a response of the server.

@@ -8,7 +8,6 @@ struct EventRecorder: Sendable {
     let client: any ResourceClient
     let component: String
     let time: any TimeSource
-    let random: any RandomSource
 
     /// Never fails: an event that cannot be written is lost, with no other effect.
     func record(_ event: EventDraft) async {

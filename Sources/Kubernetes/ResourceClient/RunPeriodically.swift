@@ -1,4 +1,4 @@
-public import CorbelAPI
+import CorbelAPI
 public import Effects
 public import Logging
 
@@ -19,17 +19,5 @@ public func runPeriodically(
                 metadata: ["task": "\(purpose)", "error": "\(error)", "retryIn": "\(interval.goNotation)"])
         }
         try await time.sleep(for: interval)
-    }
-}
-
-/// Does a loop's work for one object, and logs any error, so that the loop continues with the other objects.
-///
-/// - Throws: Only `CancellationError`.
-public func isolatingErrors(of object: ObjectKey, logger: Logger, _ work: () async throws -> Void) async throws {
-    do {
-        try await work()
-    } catch {
-        try Task.checkCancellation()
-        logger.warning("cannot process an object", metadata: ["object": "\(object)", "error": "\(error)"])
     }
 }

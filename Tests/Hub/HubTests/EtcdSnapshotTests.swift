@@ -211,7 +211,8 @@ struct EtcdSnapshotTests {
         try await reconcile()
         #expect(try await stored()?.isKeyMissing == true)
 
-        let checker = ArchiveChecker(registry: registry, client: client, logger: Logger(label: "test"))
+        let checker = ArchiveChecker(
+            registry: registry, client: client, time: ManualClock(), logger: Logger(label: "test"))
         try await registry.removeBlob(Digest(of: Self.archive), in: .content(of: "default"))
         try await checker.checkAll()
         #expect(try await stored()?.phase == .lost)

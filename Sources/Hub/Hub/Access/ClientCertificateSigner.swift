@@ -1,3 +1,4 @@
+import ControllerRuntime
 import CorbelAPI
 import Effects
 import Logging
@@ -47,8 +48,8 @@ struct ClientCertificateSigner: Sendable {
                 metadata: ["request": "\(request.name)", "error": "\(error)"])
         } catch let error as StatusError where [.requestEntityTooLarge, .invalid].contains(error.reason) {
             // Retrying cannot succeed, and would block the other requests.
-            logger.warning(
-                "cannot update a signing request", metadata: ["request": "\(request.name)", "error": "\(error)"])
+            await ObjectErrors(of: Self.manager, client: client, time: time, logger: logger)
+                .report(error, about: request, failedTo: "record the decision")
         }
     }
 

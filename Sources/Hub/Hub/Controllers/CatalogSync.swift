@@ -1,4 +1,5 @@
 import ClusterControllers
+import ControllerRuntime
 import CorbelAPI
 import Effects
 import Logging
@@ -55,7 +56,8 @@ struct CatalogSync: Sendable {
 
     private func refresh(_ registry: PackRegistry) async throws {
         var interval = Self.retryInterval
-        try await isolatingErrors(of: registry.key, logger: logger) {
+        let errors = ObjectErrors(of: "corbel-catalog-sync", client: client, time: time, logger: logger)
+        try await errors.isolating(registry, to: "record the result of a sync") {
             let synced = try await client.updateStatus(try await sync(registry), by: "corbel-catalog-sync")
             if synced.isTrue(.ready) { interval = Self.syncInterval }
         }

@@ -1,5 +1,6 @@
 import APIMachinery
 import Alerts
+import ControllerRuntime
 import CorbelAPI
 import Effects
 import FleetRollouts
@@ -80,7 +81,8 @@ final class HaltQueryService: Sendable {
             _ = try await client.patch(rollout.key, .merge, patch.json, subresource: .status, options)
         } catch {
             guard !Task.isCancelled else { return }
-            logger.warning("cannot evaluate a query", metadata: ["rollout": "\(cached.key)", "error": "\(error)"])
+            await ObjectErrors(of: "corbel-halt-query", client: client, time: time, logger: logger)
+                .report(error, about: cached, failedTo: "evaluate the query")
         }
     }
 

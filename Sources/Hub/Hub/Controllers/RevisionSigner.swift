@@ -1,4 +1,5 @@
 import APIMachinery
+import ControllerRuntime
 import CorbelAPI
 import Effects
 import Logging
@@ -39,7 +40,7 @@ struct RevisionSigner: Sendable {
         repeat {
             let page = try await client.list(ClusterRevision.groupKind, options)
             for revision in page.items.map({ ClusterRevision($0) }) where !isSigned(revision) {
-                try await sign(revision.key)
+                try await sign(revision)
             }
             options.continueToken = page.continueToken
         } while !options.continueToken.isEmpty
@@ -51,12 +52,13 @@ struct RevisionSigner: Sendable {
     }
 
     /// Writes a revision without changing it: `RevisionAdmission` signs whatever is written.
-    private func sign(_ revision: ObjectKey) async throws {
+    private func sign(_ revision: ClusterRevision) async throws {
         do {
             _ = try await client.patch(
-                revision, .merge, [:], subresource: nil, WriteOptions(fieldManager: "revision-signer"))
+                revision.key, .merge, [:], subresource: nil, WriteOptions(fieldManager: "revision-signer"))
         } catch let error as StatusError where !error.isTransient {
-            logger.warning("cannot sign a revision again", metadata: ["revision": "\(revision)", "error": "\(error)"])
+            await ObjectErrors(of: "revision-signer", client: client, time: time, logger: logger)
+                .report(error, about: revision, failedTo: "sign the revision again")
         }
     }
 }

@@ -1,4 +1,5 @@
 import APIMachinery
+import ControllerRuntime
 import CorbelAPI
 import Effects
 import Logging
@@ -31,7 +32,8 @@ struct SigningRequestCleaner: Sendable {
     private func delete(_ request: CertificateSigningRequest) async throws {
         var options = DeleteOptions()
         options.preconditions = Preconditions(uid: request.uid, resourceVersion: request.resourceVersion)
-        try await isolatingErrors(of: request.key, logger: logger) { try await client.delete(request.key, options) }
+        try await ObjectErrors(of: "corbel-signer", client: client, time: time, logger: logger)
+            .isolating(request, to: "delete the expired request") { try await client.delete(request.key, options) }
     }
 
     /// Whether a request has expired: an hour after it was last approved, denied, failed or issued, a day after its

@@ -1,4 +1,5 @@
 import APIMachinery
+import ControllerRuntime
 import CorbelAPI
 import Effects
 import Logging
@@ -25,6 +26,8 @@ struct ForecastService: Sendable {
     let workloads: @Sendable (ObjectKey) async throws -> SiteWorkloads
     let time: any TimeSource
     let logger: Logger
+
+    private var errors: ObjectErrors { ObjectErrors(of: "corbel-forecast", client: client, time: time, logger: logger) }
 
     /// Runs until it is cancelled.
     func run() async throws {
@@ -116,7 +119,7 @@ struct ForecastService: Sendable {
         do {
             return try await checkContent(target, cluster)
         } catch let error as StatusError where !error.isTransient {
-            logger.warning("cannot check the objects of an update", metadata: metadata(update, error))
+            await errors.report(error, about: update, failedTo: "check the objects of the update")
             return nil
         }
     }
@@ -263,7 +266,7 @@ struct ForecastService: Sendable {
                 logger.debug("cannot write a forecast; retrying", metadata: metadata(update, error))
                 try await time.sleep(for: .seconds(1))
             } catch let error as StatusError {
-                logger.warning("cannot write a forecast", metadata: metadata(update, error))
+                await errors.report(error, about: update, failedTo: "write the forecast")
                 return false
             }
         }

@@ -1,5 +1,6 @@
 import APIMachinery
 import ContentStore
+import ControllerRuntime
 import CorbelAPI
 import Effects
 import Logging
@@ -19,11 +20,12 @@ struct OutdatedForecasts: Sendable {
     }
 
     private func pass() async throws {
+        let errors = ObjectErrors(of: "corbel-forecast", client: client, time: time, logger: logger)
         try await client.forEachObject(of: EdgeCluster.groupKind) { object in
             let cluster = EdgeCluster(object)
             let names = cluster.openUpdates
             for update in try await client.find(ClusterUpdate.self, namespace: cluster.namespace, names: names) {
-                try await isolatingErrors(of: update.key, logger: logger) {
+                try await errors.isolating(update, to: "check whether the forecast is current") {
                     guard update.awaitsApproval, try await isOutdated(update, of: cluster) else { return }
                     let options = WriteOptions(fieldManager: "corbel-forecast")
                     _ = try await client.patch(

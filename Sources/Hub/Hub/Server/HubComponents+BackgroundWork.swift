@@ -69,6 +69,6 @@ extension HubComponents {
                     registry: registry, client: client, imageRetention: environment.configuration.imageRetention
                 ).run(time: time, logger: logger)
             },
-            archives: { try await ArchiveChecker(registry: registry, client: client, logger: logger).run(time: time) })
+            archives: ArchiveChecker(registry: registry, client: client, time: time, logger: logger).run)
     }
 }

@@ -1,4 +1,5 @@
 import ContentStore
+import ControllerRuntime
 import CorbelAPI
 import Effects
 import Logging
@@ -10,16 +11,18 @@ import Snapshots
 struct ArchiveChecker: Sendable {
     let registry: any ContentSource
     let client: any ResourceClient
+    let time: any TimeSource
     let logger: Logger
 
     /// Runs until it is cancelled.
-    func run(time: any TimeSource) async throws {
+    func run() async throws {
         try await runPeriodically(to: "check archives", every: .seconds(300), time: time, logger: logger, checkAll)
     }
 
     func checkAll() async throws {
+        let errors = ObjectErrors(of: "corbel-snapshots", client: client, time: time, logger: logger)
         try await client.forEachObject(of: EtcdSnapshot.groupKind, namespace: nil) { object in
-            try await isolatingErrors(of: object.key, logger: logger) { try await check(EtcdSnapshot(object)) }
+            try await errors.isolating(object, to: "check the archive") { try await check(EtcdSnapshot(object)) }
         }
     }
 
