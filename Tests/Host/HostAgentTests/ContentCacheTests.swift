@@ -124,7 +124,7 @@ struct ContentCacheTests {
     @Test("Only system images are served at a limited rate", arguments: [ContentItem.Area.systems, .images])
     func limitsRate(area: ContentItem.Area) async throws {
         try await ContentSite.with(serving: []) { site in
-            let bytes = [UInt8](repeating: 0, count: 2 << 20)
+            let bytes = [UInt8](repeating: 0, count: 8 << 20)
             let blob = try await site["a"].registry.writeBlob(bytes, as: .bytes, in: area.repository)
             let handler = ContentHandler(cache: site["a"], audience: .peers { _, _, _ in true }, time: site.time)
             let request = APIRequest(
