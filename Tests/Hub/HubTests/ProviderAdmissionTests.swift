@@ -61,6 +61,8 @@ struct ProviderAdmissionTests {
         host.annotations = ["infrastructure.corbel.dev/instance": "vm"]
         await #expect(throws: StatusError.self) { _ = try await user.create(host, by: "test") }
         _ = try await hub.create(host, by: "test")
+        host.name = "shop-cp-1-xkqpt"
+        await #expect(throws: StatusError.self) { _ = try await user.create(host, by: "test") }
         host.name = "shop-cp-2"
         _ = try await user.create(host, by: "test")
     }

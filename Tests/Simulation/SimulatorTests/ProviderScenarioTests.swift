@@ -42,6 +42,15 @@ struct ProviderScenarioTests {
         #expect(result.violations.isEmpty, "\(result.violations)")
     }
 
+    @Test("A site that has lost the only machine that its hub knew is connected again by an administrator")
+    func hubKnowsNoMachine() throws {
+        let script = try Script(
+            parsing: "seed 50\nstart bare\nat 259.039s link-cut for 321.171s\nat 399.244s lost edge-masters-1")
+        let result = Simulation(script, configuration: .cloud, keepsTrace: true).run()
+        #expect(result.violations.isEmpty, "\(result.violations)")
+        #expect(result.trace.contains { $0.hasSuffix("a user copies the list of machines to the hub") })
+    }
+
     @Test("A script with load is read as it is written")
     func readsLoad() throws {
         let text = "seed 1\nstart bare\nat 5s load 2\n"

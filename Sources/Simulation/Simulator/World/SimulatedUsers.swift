@@ -26,6 +26,7 @@ struct SimulatedUsers {
         let cluster = world.sites[site].cluster
         removeBlockers(at: site, in: &world)
         world.confirmHosts(of: site)
+        if isEscalationRound { world.introduceMachines() }
         world.releaseWithoutSite(site)
         world.applyAgain(site)
         keepSpares(at: site, in: &world)

@@ -176,14 +176,30 @@ extension SimulatedWorld {
 
     /// Reports the instances from any control-plane host that the hub knows.
     private mutating func reportInstances() {
+        if linkIsUp(to: 0), hubKnowsControlPlane { copyInstances() }
+    }
+
+    /// Does what an administrator has to if the hub knows none of the control plane's machines, so that no host can
+    /// report the others (docs/how-to/use-a-provider.md).
+    mutating func introduceMachines() {
+        if configuration.hasProvider, hubIsUp, !hubKnowsControlPlane, copyInstances() {
+            log("a user copies the list of machines to the hub")
+        }
+    }
+
+    private var hubKnowsControlPlane: Bool { machines.indices.contains { memberIsAlive($0) && mayReport($0, for: 0) } }
+
+    /// Returns whether the hub's list has changed.
+    @discardableResult
+    private mutating func copyInstances() -> Bool {
         let original = clusterAtHub(0)
-        guard linkIsUp(to: 0), isUp(site: 0), original.isAtSite, let copy = clusterAtSite(0), copy.isAtSite,
-            copy.instances != original.instances || copy.renamedHosts != original.renamedHosts,
-            machines.indices.contains(where: { memberIsAlive($0) && mayReport($0, for: 0) })
-        else { return }
+        guard isUp(site: 0), original.isAtSite, let copy = clusterAtSite(0), copy.isAtSite,
+            copy.instances != original.instances || copy.renamedHosts != original.renamedHosts
+        else { return false }
         hub.change(EdgeCluster.self, namespace: Self.namespace, name: copy.name, now: now) {
             $0.instances = copy.instances
             $0.renamedHosts = copy.renamedHosts
         }
+        return true
     }
 }
