@@ -226,6 +226,8 @@ struct ControllerRunnerTests {
         let client = try await FaultyClient(time: time)
         let log = RecordedLog()
         try await store("yes", of: client)
+        // Otherwise the runner may apply the manifest before the first refusal is set.
+        client.fail { verb, _ in verb == "patch" ? StatusError(.forbidden, "not yet") : nil }
         try await running(client, Applying(), logger: Logger(label: "test") { _ in log }) {
             for (reason, cause) in [(StatusError.Reason.notFound, "no such kind"), (.forbidden, "not for you")] {
                 client.fail { verb, _ in verb == "patch" ? StatusError(reason, cause) : nil }
