@@ -54,5 +54,8 @@ def expect_alone(test: Scenario, host: Host):
         return found == {host.name}, sorted(found)
 
     test.expect(f"the cluster has the Node and the pods of {host.name}, and no others", is_alone)
+    policy = test.lab.site.get("/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies/corbel.nodes")
+    managers = [entry["manager"] for entry in policy["metadata"].get("managedFields", [])]
+    test.check("the site's leader has taken over the policy for kubelets", "corbel-agent" in managers, managers)
     etcd.expect_members(test, [host])
     checks.expect_web(test, [host])

@@ -41,13 +41,13 @@ struct RestoreTests {
             for (identity, cluster) in wrong {
                 let failure = await #expect(throws: HostFailure.self) {
                     let obsolete = ObsoleteKeys(namespace: "edge", cluster: cluster)
-                    try await prepared.prepare(from: archive, with: .identity(identity), removing: obsolete, for: ["a"])
+                    try await prepared.prepare(from: archive, with: .identity(identity), removing: obsolete, on: "a")
                 }
                 #expect(failure?.kind == .invalid)
             }
             #expect(try await !prepared.isComplete())
             let obsolete = ObsoleteKeys(namespace: "edge", cluster: "shop")
-            try await prepared.prepare(from: archive, with: .identity(host.identity), removing: obsolete, for: ["a"])
+            try await prepared.prepare(from: archive, with: .identity(host.identity), removing: obsolete, on: "a")
             #expect(try await prepared.isComplete())
 
             let snapshot = "\(directory)/restore/r-1/datastore.db"
@@ -61,7 +61,7 @@ struct RestoreTests {
         }
     }
 
-    @Test("A host that may not return has no pods in a restored cluster, whose policy refuses its kubelet")
+    @Test("A restored cluster has the pods of its first host alone, and its policy refuses other kubelets")
     func excludesFormerKubelets() async throws {
         try await ScratchDirectory.with { directory in
             let host = try SnapshotHost(directory)
@@ -72,14 +72,15 @@ struct RestoreTests {
             let archive = try await host.takeSnapshot("shop.one", of: keys, values: .init(uniqueKeysWithValues: pods))
             try await PreparedRestore(id: "r-1", configuration: host.configuration, effects: host.effects).prepare(
                 from: archive, with: .identity(host.identity),
-                removing: ObsoleteKeys(namespace: "edge", cluster: "shop"), for: ["b2", "new"])
+                removing: ObsoleteKeys(namespace: "edge", cluster: "shop"), on: "b2")
 
             try await host.etcd.serve(snapshot: "\(directory)/restore/r-1/datastore.db", in: "\(directory)/check") {
                 let kept = stride(from: 101, to: 160, by: 2).map { "/registry/pods/till/p\($0)" }
                 #expect(try await $0.keys(below: "/registry/pods/") == kept)
                 var stored: [UInt8] = []
                 try await $0.forEachValue(below: "/registry/" + policy) { _, value in stored = value }
-                #expect(try JSONValue(parsing: stored) == NodeAccess.Rules(members: ["b2", "new"]).policy[0].json)
+                let restored = Unstructured(json: try JSONValue(parsing: stored))
+                #expect(restored.spec == NodeAccess.Rules(members: ["b2"]).policy[0].spec && restored.uid == "r-1")
             }
         }
     }

@@ -103,15 +103,12 @@ struct RestoreProgress {
     }
 
     private func request(for revision: ClusterRevision) -> RestoreRequest {
-        let named = Set(cluster.hostPools.flatMap { $0.hosts + $0.spares })
-        let hosts = named.subtracting(restore.lostHosts + cluster.revokedHosts).union([restore.hostName])
-        return RestoreRequest {
+        RestoreRequest {
             $0.id = restore.uid
             $0.clusterName = cluster.name
             $0.snapshotName = restore.snapshotName
             $0.keySecret = restore.keySecretName
             $0.target = revision.hostState
-            $0.hosts = hosts.sorted()
         }
     }
 

@@ -1,22 +1,25 @@
 import CorbelAPI
 import Datastores
 
-/// Takes away in a snapshot what the kubelets of former hosts could do. One of them may have been revoked since, and
-/// the site's leader would end its access only after the pivot (docs/decisions/revocation.md).
+/// Takes away in a snapshot what the kubelets of all other hosts could do. Any of them may have been revoked since. The
+/// site's leader admits the current members after the pivot (docs/decisions/revocation.md).
 struct FormerKubelets {
     private static let policyKey = "\(ObsoleteKeys.root)validatingadmissionpolicies/\(NodeAccess.policyName)"
     /// The tag of `spec.nodeName` in a pod's protobuf encoding: field 10, with a length.
     private static let nodeNameTag: UInt8 = 10 << 3 | 2
 
-    /// The hosts that may join the restored cluster.
-    let hosts: [String]
+    /// The host that starts the restored cluster.
+    let firstHost: String
+    /// The UID of the restore.
+    let id: String
+    let now: Timestamp
 
     /// Call it while the snapshot still has its Nodes.
     func exclude(from datastore: any ScratchDatastore) async throws {
         try await restrictPolicy(in: datastore)
         let prefix = ObsoleteKeys.root + "minions/"
         let nodes = try await datastore.keys(below: prefix).map { String($0.dropFirst(prefix.count)) }
-        let bindings = nodes.filter { !hosts.contains($0) }.map { node in
+        let bindings = nodes.filter { $0 != firstHost }.map { node in
             [Self.nodeNameTag, UInt8(truncatingIfNeeded: node.utf8.count)] + node.utf8
         }
         guard !bindings.isEmpty else { return }
@@ -36,8 +39,12 @@ struct FormerKubelets {
         }
         // An API server that encrypts this kind may refuse plain text, and would then admit no request.
         guard isEncrypted == false else { return try await datastore.remove([Self.policyKey]) }
+        var policy = NodeAccess.Rules(members: [firstHost]).policy[0]
+        // An API server takes an object without a UID for one that does not exist, and refuses to update it.
+        policy.uid = id
+        policy.json["metadata", "creationTimestamp"] = .string(now.rfc3339)
+        policy.json["metadata", "generation"] = 1
         // API servers read JSON as well as protobuf.
-        let policy = NodeAccess.Rules(members: hosts).policy[0]
         try await datastore.replaceValue(of: Self.policyKey, with: policy.json.encodedText)
     }
 }

@@ -55,14 +55,12 @@ struct PreparedRestore: Sendable {
 
     /// Prepares from an archive. After a crash, it starts again.
     ///
-    /// - Parameter hosts: The hosts that may join the restored cluster.
-    func prepare(
-        from archive: String, with key: AgeKey, removing obsolete: ObsoleteKeys, for hosts: [String]
-    )
-        async throws
+    /// - Parameter host: The name of this host.
+    func prepare(from archive: String, with key: AgeKey, removing obsolete: ObsoleteKeys, on host: String) async throws
     {
+        let others = FormerKubelets(firstHost: host, id: id, now: effects.time.now)
         try await trial.run(archive, with: key, of: obsolete.cluster) { [snapshot] datastore in
-            try await FormerKubelets(hosts: hosts).exclude(from: datastore)
+            try await others.exclude(from: datastore)
             let keys = try await datastore.keys(below: ObsoleteKeys.root)
             try await datastore.remove(obsolete.select(from: keys))
             try await datastore.saveSnapshot(to: snapshot)

@@ -84,7 +84,7 @@ struct RestorePreparer: Sendable {
         let restore = try PreparedRestore(id: request.id, configuration: executor.configuration, effects: routed)
         await report(.preparing, "restoring the snapshot into a scratch etcd", on: request)
         let obsolete = ObsoleteKeys(namespace: registration.namespace, cluster: request.clusterName)
-        try await restore.prepare(from: archive, with: key, removing: obsolete, for: request.hosts)
+        try await restore.prepare(from: archive, with: key, removing: obsolete, on: registration.name)
     }
 
     private func key(in name: String) async throws -> AgeKey {

@@ -27,9 +27,6 @@ public struct RestoreRequest: NestedObject {
         public let keySecret = Field<String>(
             "keySecretName", "The Secret with the private key. The host may read it as long as it has this request.")
         public let target = Field<HostState?>("target", "What the hosts ran when the snapshot was taken.")
-        public let hosts = Field<[String]>(
-            "hosts", "The hosts that may join the restored cluster. The kubelets of others get no access to it.",
-            .hostNames)
     }
 
     public static let fields = Fields()
