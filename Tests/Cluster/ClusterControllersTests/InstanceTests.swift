@@ -156,17 +156,20 @@ struct InstanceTests {
         #expect(pass(second.cluster, late).machine == nil)
     }
 
-    @Test("The names of a revoked host, and of one that a restore has not found, are retired")
+    @Test("The names of a revoked host and of a lost one are retired, but not because a listing is empty")
     func retiresRevokedAndLostHosts() throws {
         var cluster = try #require(site(nodes: 0, []).edgeCluster)
-        cluster.revokedHosts = ["metal", "w0"]
+        cluster.revokedHosts = ["metal", "w1"]
         cluster.restoredFrom = RestorePoint {
-            $0.hostName = "w1"
-            $0.instances = ["w1", "w2"].map {
+            $0.lostHosts = ["w2"]
+            $0.instances = ["w0", "w2"].map {
                 InstanceRecord(json: ["host": .string($0), "name": .string("vm-\($0)")])
             }
         }
-        #expect(pass(cluster, machine(.created)).cluster.renamedHosts.keys.sorted() == ["w0", "w2"])
+        var new = machine(.requested)
+        new.annotations[Annotation.instance] = nil
+        let next = pass(cluster, new)
+        #expect(next.cluster.renamedHosts.keys.sorted() == ["w1", "w2"] && next.machine == nil)
     }
 
     @Test("After a restore, a Machine adopts its host's instance, and no instance from before is deleted")

@@ -86,7 +86,7 @@ struct ClusterInitialization {
     }
 
     private func restoring(from point: RestorePoint) -> ControlPlanePlan.Step {
-        let host = point.hostName
+        let host = scope.edgeCluster?.firstHost(ofRestoreOn: point.hostName) ?? point.hostName
         let candidate = candidates.first { $0.host == host }
         if candidate != nil, point.awaitsPreparation {
             let wait = Wait(

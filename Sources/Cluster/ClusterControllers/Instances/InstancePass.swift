@@ -49,7 +49,7 @@ struct InstancePass {
         let listed: [String] = instances.filter { $0.power != .deleting }.map { $0.name }
         let existing = Set(failure == nil ? listed : cluster.instances.map { $0.name })
         let unadopted = existing.subtracting(machines.compactMap(\.instanceName))
-        return records.filter { unadopted.contains($0.name) }
+        return records.filter { unadopted.contains($0.name) && !cluster.revokedHosts.contains($0.host) }
     }
 
     // MARK: Steps
@@ -69,6 +69,8 @@ struct InstancePass {
         // The Machine's pool has not seen the new name yet, and will remove the Machine.
         guard !cluster.isRetired(machine.hostName), !retired.contains(machine.hostName) else { return }
         let adopted = kept.first { $0.host == machine.hostName }
+        guard adopted != nil || cluster.restoredFrom?.instances.contains(where: { $0.host == machine.hostName }) != true
+        else { return }
         machine.annotations[Annotation.instance] = adopted?.name ?? secret.newName(for: machine)
         machine.annotations[Annotation.hostKey] = adopted?.publicKeyDigest
     }
@@ -85,9 +87,10 @@ struct InstancePass {
         let provisioned = scope.acceptedPools.filter(\.isProvisioned).flatMap { $0.hosts }
         retired += cluster.revokedHosts.filter(provisioned.contains)
         guard let point = cluster.restoredFrom else { return }
-        // The restore names its first host, so that name stays.
         let present = kept.map { $0.host } + machines.filter { $0.instanceName != nil }.map { $0.hostName }
-        retired += point.instances.map { $0.host }.filter { $0 != point.hostName && !present.contains($0) }
+        let missing = point.instances.map { $0.host }.filter { !present.contains($0) }
+        // The credentials of another account find nothing, while all machines run.
+        retired += instances.isEmpty ? missing.filter(point.lostHosts.contains) : missing
     }
 
     mutating func delete(_ unwanted: [Instance]) {
@@ -168,7 +171,7 @@ struct InstancePass {
                 return record
             }
             let hosts = Set(status.instances.map { $0.host })
-            status.instances += kept.filter { !hosts.contains($0.host) }
+            status.instances += kept.filter { !hosts.contains($0.host) && !cluster.isRetired($0.host) }
         }
         decision.updateStatus(status, from: cluster)
     }

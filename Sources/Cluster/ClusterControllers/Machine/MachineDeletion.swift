@@ -165,7 +165,7 @@ struct MachineDeletion {
         return Step(reason: .waitingForBootstrapDeletion, message: "the HostConfig is being deleted")
     }
 
-    /// A new Machine would have the same name, and the old instance could act as its host. The hub deletes the
+    /// The host's name is retired, and a successor created, only once the instance is gone. The hub deletes the
     /// instances of a deleted cluster.
     private func awaitInstance() -> Step? {
         guard !isClusterDeleting, let state = machine.instanceState, state != .deleted else { return nil }

@@ -63,8 +63,7 @@ struct ForceDetach {
             changed.restoredFrom = point
         }
         // The former site may have used any name, and may not have reported that.
-        let kept = changed.instances.map { $0.host } + [point?.hostName]
-        for host in cluster.provisionedHosts where !kept.contains(host) { changed.retire(host, now: now) }
+        changed.retireAllHosts(except: changed.instances.map { $0.host }, now: now)
         return changed
     }
 

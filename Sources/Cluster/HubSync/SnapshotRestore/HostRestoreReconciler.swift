@@ -19,14 +19,18 @@ public struct HostRestoreReconciler: Reconciler {
     public init() {}
 
     public var watches: [WatchedKind] {
-        let restores = WatchedKind(ClusterRestore.groupKind) { restore, _ in
-            [EdgeHost.key(namespace: restore.namespace, name: ClusterRestore(restore).hostName)]
+        let restores = WatchedKind(ClusterRestore.groupKind) { object, snapshot in
+            let restore = ClusterRestore(object)
+            let cluster = snapshot.get(EdgeCluster.self, namespace: restore.namespace, name: restore.clusterName)
+            let hosts = [restore.hostName, cluster?.firstHost(ofRestoreOn: restore.hostName) ?? restore.hostName]
+            return hosts.map { EdgeHost.key(namespace: restore.namespace, name: $0) }
         }
-        let changesFencing = ChangePredicate.matching { change in
+        let concernsHosts = ChangePredicate.matching { change in
             let fenced = [change.old, change.new].map { $0.map { Self.fencedHosts(of: EdgeCluster($0)) } ?? [] }
-            return fenced[0] != fenced[1]
+            let names = [change.old, change.new].map { $0.map { EdgeCluster($0).renamedHosts } ?? [:] }
+            return fenced[0] != fenced[1] || names[0] != names[1]
         }
-        let clusters = WatchedKind(EdgeCluster.groupKind, predicate: changesFencing) { cluster, snapshot in
+        let clusters = WatchedKind(EdgeCluster.groupKind, predicate: concernsHosts) { cluster, snapshot in
             snapshot.list(EdgeHost.self, namespace: cluster.namespace, with: .cluster, cluster.name).map(\.key)
         }
         return [restores, clusters]
@@ -44,7 +48,8 @@ public struct HostRestoreReconciler: Reconciler {
             snapshot.get(EdgeCluster.self, namespace: key.namespace, name: $0)
         }
         let request = snapshot.list(ClusterRestore.self, namespace: key.namespace)
-            .filter { $0.hostName == stored.name && $0.clusterName == cluster?.name && $0.request != nil }
+            .filter { $0.clusterName == cluster?.name && $0.request != nil }
+            .filter { cluster?.firstHost(ofRestoreOn: $0.hostName) == stored.name }
             .max { $0.precedes($1) }?.request
         let isFenced = cluster.map { Self.fencedHosts(of: $0).contains(stored.name) } ?? false
         var host = stored

@@ -16,6 +16,9 @@ struct RestoreProgress {
         self.now = now
     }
 
+    /// A provider replaces a lost or revoked first host with one of another name.
+    private var firstHost: String { cluster.firstHost(ofRestoreOn: restore.hostName) }
+
     func advance(_ decision: inout Decision) {
         if let failure { return end(.failed, failure, &decision) }
         if restore.phase == .preparing { return prepare(&decision) }
@@ -30,11 +33,11 @@ struct RestoreProgress {
         let added = cluster.awaitingReset.intersection(restore.lostHosts).subtracting(point.lostHosts)
         var changed = cluster
         if !added.isEmpty { changed.restoredFrom?.lostHosts = (point.lostHosts + added).sorted() }
-        if point.awaitsPreparation, let report = (scope.find(restore.hostName) as EdgeHost?)?.restorePreparation,
+        if point.awaitsPreparation, let report = (scope.find(firstHost) as EdgeHost?)?.restorePreparation,
             report.id == restore.uid
         {
             guard report.phase != .failed else {
-                return end(.failed, "\(restore.hostName) cannot restore the snapshot: \(report.message)", &decision)
+                return end(.failed, "\(firstHost) cannot restore the snapshot: \(report.message)", &decision)
             }
             changed.restoredFrom?.awaitsPreparation = report.phase != .prepared
         }
@@ -176,8 +179,8 @@ struct RestoreProgress {
     private func provisioningWait(expecting hosts: Int) -> Wait {
         guard cluster.isAtSite else {
             return Wait(
-                .restoringCluster, "\(restore.hostName) is starting the cluster from the snapshot", on: cluster.key,
-                unblockedBy: "the cluster has moved to its site; if \(restore.hostName) is lost, run " + lostCommand)
+                .restoringCluster, "\(firstHost) is starting the cluster from the snapshot", on: cluster.key,
+                unblockedBy: "the cluster has moved to its site; if \(firstHost) is lost, run " + lostCommand)
         }
         return Wait(
             .restoringCluster, "\(cluster.readyHosts) of \(hosts) hosts are ready", on: cluster.key,

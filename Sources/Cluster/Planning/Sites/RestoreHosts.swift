@@ -73,8 +73,8 @@ struct RestoreHosts {
         let usable = active.filter { name in
             !lost.contains(name) && hosts.contains { $0.name == name && [.ready, .inUse].contains($0.state) }
         }
-        // The first machine of a restore gets the name of a lost one.
-        if isProvisioned, let preferred, known.contains(preferred) { return [preferred] }
+        // A restore names a lost machine, and starts on its successor.
+        if isProvisioned, let preferred, known.contains(preferred) || !active.contains(preferred) { return [preferred] }
         if isProvisioned, usable.isEmpty { return Array(active.prefix(1)) }
         guard !usable.isEmpty else {
             throw UserFacingError(

@@ -57,7 +57,7 @@ struct HostCertificateIssuer: RequestHandler {
         return .document(.init(body: Array("{}".utf8)))
     }
 
-    /// Returns the key of each host. The hub may still report that of a provisioned machine's predecessor.
+    /// Returns the key of each host. The site knows that of a provisioned machine before the hub does.
     private static func keys(of cluster: EdgeCluster) -> [String: String] {
         var keys = cluster.hostKeys
         for record in cluster.instances {

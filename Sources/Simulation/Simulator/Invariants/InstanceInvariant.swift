@@ -1,6 +1,6 @@
 import CorbelAPI
 
-/// No machine is leaked or created twice, the hub creates only the first, and a site gives no machine the name of an
+/// No machine is leaked or created twice, the hub creates only the first, and no machine gets the name of an
 /// earlier one.
 struct InstanceInvariant: Invariant {
     let name = "no machine is leaked or created twice"
@@ -13,7 +13,9 @@ struct InstanceInvariant: Invariant {
         if all.count(where: \.isFromHub) > 1 { problems.append("the hub has created more than one machine") }
         let cluster = world.clusterAtHub(0).uid
         if cluster.isEmpty, !all.isEmpty { problems.append("machines outlive their cluster") }
-        for instance in all where !instance.isFromHub {
+        // Until the first host has started the cluster, its credentials open nothing, and the hub may forget it.
+        let isRestoring = world.clusterAtHub(0).restoredFrom != nil
+        for instance in all where !instance.isFromHub || isRestoring {
             let name = world.machines[instance.host].name
             guard let holder = world.provider.credentials[name], holder.cluster == cluster else { continue }
             if holder.instance != instance.name { problems.append("\(holder.instance) has credentials for \(name)") }

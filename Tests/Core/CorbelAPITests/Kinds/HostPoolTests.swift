@@ -33,6 +33,16 @@ struct HostPoolTests {
         }
     }
 
+    @Test("After a restore, only kept hosts have their former names, also once the pool has grown")
+    func retiresAllOthers() {
+        var cluster = Self.provisioned
+        cluster.infrastructure = InfrastructureSpec()
+        cluster.retireAllHosts(except: ["shop-w-2"], now: Timestamp(seconds: 0))
+        cluster.pools[0].replicas = 4
+        #expect((1...4).map { cluster.isRetired("shop-w-\($0)") } == [true, false, true, true])
+        #expect(cluster.provisionedHosts.map(EdgeCluster.position) == (1...4).map { "shop-w-\($0)" })
+    }
+
     @Test("A site cannot claim another host as a successor", arguments: ["metal", "shop-w-1-xkqpt", "shop-w-2-store"])
     func ignoresForeignName(name: String) {
         var cluster = Self.provisioned

@@ -134,7 +134,8 @@ public struct EdgeCluster: TypedResource, JSONView {
             .count(0...2 * EdgeCluster.hostLimit), .siteToHub)
         public let renamedHosts = Field<[String: String]>(
             "status.renamedHosts",
-            "For each host of a provider that has been replaced, by its first name, the name of its latest successor.",
+            "For each host of a provider that has been replaced, by its first name, the name of its latest successor. "
+                + "After a restore or a force-detach, the key `*` has the suffix of all other hosts' names.",
             .each(.dnsLabel), .omitEmpty, .siteToHub)
         public let hostCount = Field<Int>("status.hosts", "The number of hosts in the cluster.", .siteToHub)
         public let readyHosts = Field<Int>("status.readyHosts", "The number of ready hosts.", .siteToHub)
