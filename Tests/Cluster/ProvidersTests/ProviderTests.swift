@@ -44,12 +44,13 @@ struct ProviderTests {
         #expect(error?.reason == reason && files.texts.isEmpty && !commands.lines.joined().contains("secret"))
     }
 
-    @Test("virsh runs only with the address that was checked", arguments: ["", "cannot be preloaded"])
-    func pinsAddress(warning: String) async throws {
+    @Test("virsh runs only with the address that was checked", arguments: ["", "cannot be preloaded"], ["", "."])
+    func pinsAddress(warning: String, dot: String) async throws {
         let files = MemoryFiles()
         let commands = RecordedCommands { (command: Command) -> CommandResult in
             let hosts = files.texts[command.environment["NSS_WRAPPER_HOSTS"] ?? ""]
-            #expect(hosts == "10.0.5.1 kvm.example\n" && command.environment["LD_PRELOAD"] == "libnss_wrapper.so")
+            #expect(hosts?.hasSuffix("10.0.5.1 kvm.example\n") == true)
+            #expect(command.environment["LD_PRELOAD"] == "libnss_wrapper.so")
             return CommandResult(.exited(0), errorOutput: Array(warning.utf8))
         }
         var factory = ProviderFactory(files: files, commands: commands, time: ManualClock(), random: CountedRandom()) {
@@ -57,7 +58,9 @@ struct ProviderTests {
         }
         factory.destinations = .resolvingNames(to: "10.0.5.1")
         let provider = try factory.make(
-            InfrastructureSpec(json: ["provider": "Libvirt", "endpoint": "qemu+tls://kvm.example/system"]),
+            InfrastructureSpec(json: [
+                "provider": "Libvirt", "endpoint": .string("qemu+tls://kvm.example\(dot)/system"),
+            ]),
             credentials: ["ca.crt": "a", "tls.crt": "b", "tls.key": "c"])
         let found = try? await provider.find(owner: "corbel-0")
         #expect((found != nil) == warning.isEmpty)

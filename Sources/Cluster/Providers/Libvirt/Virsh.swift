@@ -50,7 +50,9 @@ struct Virsh: Sendable {
         let host = ServerURL(uri)?.host ?? ""
         let address = try await policy.address(of: host)
         guard IPAddress(host) == nil else { return }
-        try await write("\(address) \(host)\n", to: "hosts")
+        // nss_wrapper removes a final dot from the name that it looks up, but not from those in the file.
+        let names = host.hasSuffix(".") ? [host, String(host.dropLast())] : [host]
+        try await write(names.map { "\(address) \($0)\n" }.joined(), to: "hosts")
         environment["LD_PRELOAD"] = "libnss_wrapper.so"
         environment["NSS_WRAPPER_HOSTS"] = directory + "/hosts"
         // The loader only warns about a library that it does not find.
