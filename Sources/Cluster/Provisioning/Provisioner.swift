@@ -40,7 +40,7 @@ public struct Provisioner: Sendable {
         }
         let scope = ClusterScope(Snapshot(objects), namespace: cluster.namespace, name: cluster.name)
         let plan = controller.plan(scope, secret, found: found, now: access.time.now, uptime: start)
-        await client.attempt(plan.mutations, logger: logger)
+        try await client.attempt(plan.mutations, for: cluster, time: access.time, logger: logger)
         let results = await perform(plan.calls, cluster, credentials)
         for (call, error) in results { controller.record(error, of: call, uptime: access.time.uptime) }
         return plan.delay

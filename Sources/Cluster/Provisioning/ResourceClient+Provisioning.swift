@@ -3,6 +3,7 @@ import ClusterControllers
 import ControlLoop
 import ControllerRuntime
 public import CorbelAPI
+import Effects
 import Logging
 public import ResourceClient
 
@@ -33,14 +34,12 @@ extension ResourceClient {
         return objects
     }
 
-    /// Tries each write. The next pass decides again on those that fail.
-    func attempt(_ mutations: [Mutation], logger: Logger) async {
+    /// Tries each write, and reports refusals at the cluster. The next pass decides again on those that fail.
+    func attempt(_ mutations: [Mutation], for cluster: EdgeCluster, time: any TimeSource, logger: Logger) async throws {
+        let errors = ObjectErrors(of: "corbel-provisioner", client: self, time: time, logger: logger)
         for mutation in mutations {
-            do {
+            try await errors.isolating(cluster, to: "update the machines") {
                 try await MutationWriter(client: self, manager: "corbel-provisioner").write(mutation)
-            } catch {
-                let isExpected = Task.isCancelled || (error as? StatusError)?.reason == .conflict
-                logger.log(level: isExpected ? .debug : .warning, "a write failed", metadata: ["error": "\(error)"])
             }
         }
     }

@@ -41,7 +41,7 @@ public struct SiteProvisioning: Sendable {
             guard Autoscaler.applies(to: cluster) else { return Self.interval }
             let scope = ClusterScope(try await workloads(), namespace: namespace, name: cluster.name)
             let mutations = autoscaler.plan(scope, now: access.time.now, uptime: access.time.uptime)
-            await site.attempt(mutations, logger: logger)
+            try await site.attempt(mutations, for: cluster, time: access.time, logger: logger)
             return Self.interval
         }
     }

@@ -33,11 +33,12 @@ public struct ObjectErrors: Sendable {
 
     /// Logs an error, and records it as an Event unless a concurrent change has caused it.
     public func report(_ error: any Error, about object: some Resource, failedTo purpose: String) async {
-        logger.warning(
-            "cannot process an object",
-            metadata: ["object": "\(object.key)", "task": "\(purpose)", "error": "\(error)"])
         let status = error as? StatusError
-        guard status?.reason != .conflict else { return }
+        let isExpected = status?.reason == .conflict
+        logger.log(
+            level: isExpected ? .debug : .warning, "cannot process an object",
+            metadata: ["object": "\(object.key)", "task": "\(purpose)", "error": "\(error)"])
+        guard !isExpected else { return }
         // Other errors may name the hub's files and addresses, which are not for tenants.
         let detail = status.flatMap { $0.reason == .internalError ? nil : $0.message } ?? "see the hub's log"
         let message = "cannot \(purpose): \(detail.prefix(1000))"

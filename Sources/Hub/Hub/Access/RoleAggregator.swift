@@ -1,4 +1,5 @@
 import APIMachinery
+import ControllerRuntime
 import CorbelAPI
 import Effects
 import Logging
@@ -55,7 +56,8 @@ struct RoleAggregator: Sendable {
         } catch let error as StatusError where [.conflict, .notFound].contains(error.reason) {
             return true  // The next round sees the concurrent change.
         } catch let error as StatusError where [.invalid, .forbidden].contains(error.reason) {
-            logger.warning("cannot aggregate a role", metadata: ["role": "\(role.name)", "error": "\(error)"])
+            await ObjectErrors(of: Self.manager, client: client, time: time, logger: logger)
+                .report(error, about: role, failedTo: "aggregate the role")
             return false
         }
         return true
