@@ -38,7 +38,7 @@ struct HostPoolTests {
         var cluster = Self.provisioned
         cluster.infrastructure = InfrastructureSpec()
         cluster.retireAllHosts(except: ["shop-w-2"], now: Timestamp(seconds: 0))
-        cluster.pools[0].replicas = 4
+        cluster.spec["pools"] = [["name": "w", "replicas": 4, "machineTemplate": ["image": "system"]]]
         #expect((1...4).map { cluster.isRetired("shop-w-\($0)") } == [true, false, true, true])
         #expect(cluster.provisionedHosts.map(EdgeCluster.position) == (1...4).map { "shop-w-\($0)" })
     }
