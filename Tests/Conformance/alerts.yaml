@@ -128,4 +128,4 @@ tests:
           - exp_labels: {severity: warning, instance: a}
             exp_annotations:
               summary: The hub a has not been backed up for two days.
-              command: systemctl start corbel-backup
+              command: corbel system backups
