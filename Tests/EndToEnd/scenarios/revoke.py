@@ -4,12 +4,13 @@ import base64
 import json
 
 import checks
+import recovery
 from lab.api import field, kubectl, name
 from lab.containers import NGINX_IMAGE
 from lab.host import Host
 from lab.lab import CLUSTER, edge_cluster
 from lab.shell import LabError, run as shell
-from scenario import Scenario
+from scenario import PROVISIONING, Scenario
 from scenarios.site_operations import HOST_CERTIFICATE, HOST_KEY, KUBELET_CERTIFICATE
 
 IS_SMALL = True
@@ -95,6 +96,33 @@ def run(test: Scenario):
     expect_refused(test, "a former member gets no certificate", lambda: kubelet.request_certificate(worker), REFUSAL)
     lab.hub.apply(edge_cluster(checks.pools(control, [worker])))
     test.expect_green()
+    restore_after_revocation(test, control, worker)
+
+
+def restore_after_revocation(test: Scenario, control: Host, worker: Host):
+    """A snapshot has the worker's pod and membership. The thief tries every second to use them again."""
+    create_pod(test, worker)
+    kubelet = Thief(test, control, "kubelet", worker.run("cat", KUBELET_CERTIFICATE))
+    test.expect("the new kubelet's key reads the Secret", lambda: ("data" in kubelet.read(f"{SECRETS}/till"), ""))
+    snapshot = recovery.take_snapshot(test)
+    test.lab.hub.corbel("host", "revoke", worker.name)
+    worker.cut_power()
+    expect_refused(test, "after another revocation, it does not", lambda: kubelet.read(f"{SECRETS}/till"))
+    restore, refusals, successes = recovery.start(test, snapshot), [], []
+
+    def completed():
+        phase, waits = recovery.phase(test, restore)
+        for request in [lambda: kubelet.read(f"{SECRETS}/till"), lambda: kubelet.request_certificate(worker)]:
+            try:
+                successes.append(request())
+            except LabError as error:
+                if phase == "Provisioning" and "Forbidden" in str(error):
+                    refusals.append(error)
+        return phase == "Completed", waits
+
+    test.expect("the restore completes", completed, PROVISIONING)
+    test.check("the restored cluster has refused the key from its start", bool(refusals) and not successes,
+               f"{len(refusals)} refusals, {len(successes)} successes")
 
 
 def feign_expiry(test: Scenario, agent: Thief, worker: Host, machine: str, bootstrap: str) -> str:
