@@ -91,6 +91,16 @@ class Host:
             (self.directory / "journal.log").write_text(journal)
             run("cp", "-rT", self.path("/var/log/pods"), self.directory / "pods")
 
+    def has_foreign_process(self) -> bool:
+        """Whether the root of the host's control groups has a process from outside its PID namespace."""
+        outside = os.readlink("/proc/self/ns/pid")
+        for process in {pid for group in self._groups for pid in (group / "cgroup.procs").read_text().split()}:
+            # The process may have ended.
+            with suppress(OSError):
+                if os.readlink(f"/proc/{process}/ns/pid") == outside:
+                    return True
+        return False
+
     def _init(self) -> int:
         """Returns the ID of the host's first process."""
         process = self._process

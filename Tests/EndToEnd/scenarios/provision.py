@@ -5,6 +5,7 @@ import json
 import checks
 from lab import distribution
 from lab.api import field, name
+from lab.host import Host
 from lab.traffic import PROMETHEUS_PORT, fetch
 from scenario import Scenario
 
@@ -20,6 +21,8 @@ def check_cluster(test: Scenario, hosts, version: str | None = None):
     site, version = test.lab.site, version or distribution.version()
     versions = {field(node, "status", "nodeInfo", "kubeletVersion").partition("+")[0] for node in test.lab.nodes()}
     test.check(f"the nodes run Kubernetes {version}", versions == {f"v{version}"}, versions)
+    # With cgroup v2, such a process keeps kubelet from starting. A machine with v1 would not notice it otherwise.
+    test.check("the hosts' control groups have no process of the lab", not any(map(Host.has_foreign_process, hosts)))
     plane = field(test.lab.cluster(), "status", "owner")
     test.check("the site owns the cluster's objects", plane == "Site", plane)
     for host in hosts:
