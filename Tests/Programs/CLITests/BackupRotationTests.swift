@@ -166,6 +166,12 @@ struct BackupRotationTests {
                 #expect(run.code == 0, "\(run.progress)")
                 #expect(try await backups(in: directory).count == 2)
             }
+            // Both have the same schedule, so they back up in the same second.
+            pass(days: 1)
+            async let ours = backUp("ours", to: "backup", keeping: 1, in: directory)
+            async let copy = backUp("copy", to: "backup", keeping: 1, in: directory)
+            #expect(try await [ours.code, copy.code] == [0, 0])
+            #expect(try await backups(in: directory).count == 2)
         }
     }
 }

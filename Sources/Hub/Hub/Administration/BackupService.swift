@@ -142,11 +142,14 @@ final class BackupService: Sendable {
 
     /// Lists the backups. If the last one is damaged, the newest other one takes its place in schedule and metrics.
     private func refresh() async throws {
-        await list(try await BackupRecord.read(from: store).policy)
+        let record = try await BackupRecord.read(from: store)
+        await list(record.policy)
         let backups = listing.withLock { Array($0.summaries.values) }
         func isDamaged(_ time: Timestamp?) -> Bool {
             guard let time else { return false }
-            return backups.contains { $0.isDamaged && ($0.time == time || BackupName.matches($0.name, time)) }
+            return backups.contains {
+                $0.isDamaged && ($0.time == time || BackupName.matches($0.name, time, history: record.history))
+            }
         }
         let newest = backups.filter { !$0.isDamaged }.compactMap { $0.time }.max()
         try await BackupRecord.change(in: store) { if isDamaged($0.lastSuccess) { $0.lastSuccess = newest } }

@@ -45,12 +45,16 @@ public struct HubBackup: Sendable {
         }
         if case .fixed(let name) = naming { try await storage.requireUnused(name) }
         let (key, now) = (try await directory.recoveryKey(), directory.time.now)
-        // Each data directory has its own certificate, and so replaces only the upload that its last crash has left.
-        let upload = ".corbel-\((try await directory.digest(of: "pki/server.pem") ?? "").prefix(12)).part"
+        let certificate = try await directory.digest(of: "pki/server.pem") ?? ""
         return try await directory.withBackupScratch { scratch in
+            let manifest = try await prepare(scratch, key: key, at: now)
+            let upload = BackupName.upload(certificate: certificate, history: manifest.history)
             do {
-                var found = try await write(upload, to: storage, key: key, at: now, scratch: scratch)
-                var name = BackupName.at(now, isPartial: excludesRegistry || found.damagedCount > 0)
+                let registry = excludesRegistry ? "" : " and the registry"
+                report("writing \(manifest.objects) objects\(registry) to \(storage.root)")
+                var found = try await write(upload, to: storage, key: key, scratch: scratch)
+                let isPartial = excludesRegistry || found.damagedCount > 0
+                var name = BackupName.at(now, history: manifest.history, isPartial: isPartial)
                 if case .fixed(let given) = naming { name = given }
                 try await storage.commit(upload, as: name)
                 found.location = storage.root + name
@@ -67,9 +71,8 @@ public struct HubBackup: Sendable {
         }
     }
 
-    private func write(
-        _ upload: String, to storage: BackupStorage, key: RecoveryKey, at now: Timestamp, scratch: String
-    ) async throws -> BackupReport {
+    /// Copies the store into the scratch directory, and writes its manifest there.
+    private func prepare(_ scratch: String, key: RecoveryKey, at now: Timestamp) async throws -> BackupManifest {
         let archived = try await copyStore(to: scratch)
         var manifest = BackupManifest()
         manifest.version = BackupManifest.currentVersion
@@ -83,7 +86,12 @@ public struct HubBackup: Sendable {
         manifest.host = hub.ownHost
         manifest.excludesRegistry = excludesRegistry
         try await files.writeDurably("\(scratch)/\(BackupManifest.name)", manifest.json.encoded, mode: 0o600)
-        report("writing \(archived.objects) objects\(excludesRegistry ? "" : " and the registry") to \(storage.root)")
+        return manifest
+    }
+
+    private func write(
+        _ upload: String, to storage: BackupStorage, key: RecoveryKey, scratch: String
+    ) async throws -> BackupReport {
         let content = try BackupWriter.stream(of: try await parts(scratch: scratch), key: key)
         let stored = try await storage.upload(content, as: upload)
         try await files.remove(scratch)
@@ -146,7 +154,7 @@ public struct HubBackup: Sendable {
             do {
                 let found = try await BackupReader(name, in: storage, key: key).manifest
                 guard let time = found.time, found.hub == own.hub, found.history == own.history else { continue }
-                if BackupName.matches(name, time) { others.append(name) }
+                if BackupName.matches(name, time, history: own.history) { others.append(name) }
             } catch {
                 report("skipped \(error)")
             }
