@@ -78,7 +78,10 @@ class Host:
 
     def run(self, *words, **options) -> str:
         """Runs a command on the host as root, and returns its output."""
-        return run("nsenter", "--all", "--target", self._init(), *words, **options)
+        # A shell waits for the command. nsenter would stop itself when the host's shutdown stops all processes, and
+        # the host could then never end.
+        waiting = ["sh", "-c", '(exec "$@"); exit', "sh"]
+        return run("nsenter", "--all", "--no-fork", "--target", self._init(), *waiting, *words, **options)
 
     def path(self, path: str) -> Path:
         """Returns the path by which the lab reaches a file of the running host."""
