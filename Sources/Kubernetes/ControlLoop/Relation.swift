@@ -8,7 +8,7 @@ public enum Relation: Sendable, Hashable, CaseIterable {
     case clusterLabel
     /// The hosts of an EdgeCluster: those of its pools, its members, and those that are being reset.
     case host
-    /// The Secrets with an EdgeCluster's variables and user data.
+    /// The Secrets with an EdgeCluster's variables, its user data and the credentials of its proxy.
     case inputSecret
     /// The Secrets of an EdgeCluster that its site gets.
     case copiedSecret
@@ -23,8 +23,10 @@ public enum Relation: Sendable, Hashable, CaseIterable {
             let listed: [String] = edge.hostPools.flatMap { $0.hosts + $0.spares }
             return Array([listed, edge.members, edge.pendingReset, edge.resetCompleted].joined())
         case .inputSecret:
-            let userData: [String?] = [edge.userDataSecretName, EdgeCluster.userDataDocumentName(edge.name)]
-            return edge.variableSecretNames + userData.compactMap { $0 }
+            let settings: [String?] = [
+                edge.userDataSecretName, EdgeCluster.userDataDocumentName(edge.name), edge.siteProperties.secretName,
+            ]
+            return edge.variableSecretNames + settings.compactMap { $0 }
         case .copiedSecret: return edge.copiedSecretNames.sorted()
         }
     }

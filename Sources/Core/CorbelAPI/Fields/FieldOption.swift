@@ -22,6 +22,24 @@ public struct FieldOption: Sendable {
     static let hubToSite = FieldOption { $0.syncDirection = .hubToSite }
     static let siteToHub = FieldOption { $0.syncDirection = .siteToHub }
 
+    // MARK: Delivery
+
+    /// Put it last: it extends the description.
+    static let rolledOut = FieldOption {
+        $0.delivery = .rolledOut
+        $0.schema.description += " A change is rolled out."
+    }
+
+    /// Put it last: it extends the description.
+    ///
+    /// - Parameter reason: Why the change is safe without an update, as the end of a sentence.
+    static func immediate(because reason: String) -> FieldOption {
+        FieldOption {
+            $0.delivery = .immediate
+            $0.schema.description += " A change needs no update: \(reason)."
+        }
+    }
+
     // MARK: Values
 
     static func range(_ range: ClosedRange<Int>) -> FieldOption {

@@ -8,6 +8,7 @@ public struct FieldSchema: Sendable {
     var isRequired = false
     var omitsEmpty = false
     var syncDirection: SyncDirection?
+    var delivery: Delivery?
 
     init(_ path: String, _ schema: Schema, options: [FieldOption]) {
         self.path = path.split(separator: ".").map { String($0) }
@@ -42,4 +43,13 @@ public enum SyncDirection: Sendable {
     case hubToSite
     /// The site writes the field. The hub accepts it from the site's control-plane hosts.
     case siteToHub
+}
+
+/// How a change of a spec field reaches a site. The declaration of an object covers its members.
+public enum Delivery: Sendable, Hashable {
+    /// The change takes the one path: a task on each host, which is validated and rolled back if it fails. For a
+    /// cluster, a revision, a plan and an approval come first.
+    case rolledOut
+    /// The change needs no update.
+    case immediate
 }

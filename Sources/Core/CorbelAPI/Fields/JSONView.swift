@@ -28,6 +28,11 @@ extension JSONView {
         fieldSchemas.filter { $0.syncDirection == direction }.map(\.path)
     }
 
+    /// Returns how a change of the field at `path` reaches a site; `nil` if neither it nor a parent declares that.
+    public static func delivery(at path: [String]) -> Delivery? {
+        fieldSchemas.first { $0.delivery != nil && path.starts(with: $0.path) }?.delivery
+    }
+
     /// Returns the schema of the whole object, assembled from its fields.
     static func schema(_ description: String) -> Schema {
         var schema = Schema(.object, description)

@@ -51,6 +51,10 @@ extension ConditionReason {
     public static let heartbeatReceived = ConditionReason("HeartbeatReceived")
     public static let heartbeatMissing = ConditionReason("HeartbeatMissing")
     public static let noHeartbeatSinceStart = ConditionReason("NoHeartbeatSinceStart")
+    public static let applied = ConditionReason("Applied")
+    public static let rolledBack = ConditionReason("RolledBack")
+    public static let drifted = ConditionReason("Drifted")
+    public static let componentFailing = ConditionReason("ComponentFailing")
     public static let trying = ConditionReason("Trying")
     public static let credentialsMissing = ConditionReason("CredentialsMissing")
 

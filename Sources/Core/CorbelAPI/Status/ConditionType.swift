@@ -40,8 +40,11 @@ extension ConditionType {
 
     /// The host sends heartbeats.
     public static let reachable = ConditionType("Reachable")
-    /// The host runs with the site properties of its spec and its cluster.
+    /// The host runs with the site properties of its spec and its cluster. A member has this condition only while its
+    /// local UI has replaced some: the updates of its cluster show the rest.
     public static let siteApplied = ConditionType("SiteApplied")
+    /// No component of the host's agent keeps failing.
+    public static let agentHealthy = ConditionType("AgentHealthy")
 
     // MARK: ClusterUpdate
 

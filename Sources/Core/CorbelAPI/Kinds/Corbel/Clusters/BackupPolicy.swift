@@ -79,8 +79,11 @@ public enum SnapshotKeyEntry {
 }
 
 extension EdgeCluster {
+    /// The backup policy that is in effect. `backup` may be waiting for its update.
+    public var currentBackup: BackupPolicy { self.currentSettings?.backup ?? self.backup }
+
     /// The public key to which new snapshots are encrypted; `nil` until the hub has created one.
-    public var snapshotRecipient: String? { self.backup.recipient ?? self.snapshotRequests.recipient }
+    public var snapshotRecipient: String? { currentBackup.recipient ?? self.snapshotRequests.recipient }
 }
 
 extension FieldOption {

@@ -13,7 +13,8 @@ extension EdgeCluster {
     /// The user's Secret with the hosts' user data, as text.
     public var userDataSecretName: String? { self.userDataFrom?.name }
 
-    /// Returns the name of the hub's Secret with the same user data as a JSON document, the form that hosts apply.
+    /// Returns the name of the hub's Secret with the same user data as a JSON document. Hosts get their user
+    /// data from revisions, and end at once the access that this document no longer gives.
     public static func userDataDocumentName(_ cluster: String) -> String { "\(cluster)-user-data" }
 
     /// Returns whether a Secret only has the name of the cluster's user data: the hub has not created it, and the
@@ -34,14 +35,16 @@ extension EdgeCluster {
 
     /// The Secrets of users that control-plane hosts receive as they are.
     public var siteSecretNames: [String] {
-        let credentials: [SecretName?] = [self.backup.bucket?.credentialsFrom, self.infrastructure?.credentialsFrom]
-        let names: [String?] = [dnsKeySecretName] + credentials.map { $0?.name }
+        let bucket: String? = currentBackup.bucket?.credentialsFrom?.name
+        let names: [String?] = [dnsKeySecretName, bucket, self.infrastructure?.credentialsFrom?.name]
         return variableSecretNames + names.compactMap(\.self)
     }
 
     /// All Secrets that the spec names.
     public var referencedSecretNames: [String] {
-        siteSecretNames + [userDataSecretName, self.siteProperties.proxy?.credentialsFrom?.name].compactMap(\.self)
+        let credentials: [SecretName?] = [self.backup.bucket?.credentialsFrom, self.infrastructure?.credentialsFrom]
+        let names: [String?] = [dnsKeySecretName, userDataSecretName, self.siteProperties.secretName]
+        return variableSecretNames + (names + credentials.map { $0?.name }).compactMap(\.self)
     }
 
     /// The Secrets that are copied to the site, which needs them without the hub.

@@ -4,38 +4,51 @@ public struct EdgeCluster: TypedResource, JSONView {
         private let spec = FieldSchema("spec", "The desired state of the cluster.", .required)
         public let profiles = Field<[ProfileReference]>(
             "spec.profiles", "One infra or full profile, and any number of add-on profiles.", .required,
-            .keyed(by: "name"), .count(1...64))
-        public let variables = Field<[String: JSONValue]>("spec.variables", "The values of the profiles' variables.")
+            .keyed(by: "name"), .count(1...64), .rolledOut)
+        public let variables = Field<[String: JSONValue]>(
+            "spec.variables", "The values of the profiles' variables.", .rolledOut)
         public let variablesFrom = Field<[SecretName]>(
             "spec.variablesFrom", "The Secrets that contain the values of sensitive variables.", .keyed(by: "name"),
-            .omitEmpty)
+            .omitEmpty, .rolledOut)
         public let pools = Field<[HostPool]>(
             "spec.pools", "The groups of hosts: one for the control plane and any number for workers.", .required,
-            .keyed(by: "name"), .count(1...64))
+            .keyed(by: "name"), .count(1...64),
+            .immediate(because: "hosts join and leave within the disruption budget"))
         public let infrastructure = Field<InfrastructureSpec?>(
-            "spec.infrastructure", "The provider that creates the machines of the pools with a `machineTemplate`.")
-        public let isPaused = Field<Bool>("spec.paused", "Whether reconciliation is paused.", default: false)
+            "spec.infrastructure", "The provider that creates the machines of the pools with a `machineTemplate`.",
+            .immediate(because: "it changes no existing machine"))
+        public let isPaused = Field<Bool>(
+            "spec.paused", "Whether reconciliation is paused.", default: false, .immediate(because: "it stops changes"))
         public let isAirGapped = Field<Bool>(
             "spec.airGapped",
             "Whether the site reaches no registry but the hub's. A container image that the hub lacks then blocks an "
-                + "update.", .omitEmpty)
+                + "update.", .omitEmpty, .immediate(because: "only plans read it"))
         public let isFIPS = Field<Bool>(
             "spec.fips",
-            "Whether the cluster accepts only packs that are FIPS builds, and hosts whose kernel is in FIPS mode. "
-                + "Cannot be updated once provisioning has started.", .omitEmpty)
+            "Whether the cluster accepts only packs that are FIPS builds, and hosts whose kernel is in FIPS mode.",
+            .omitEmpty, .immediate(because: "it is possible only before provisioning starts"))
         public let network = Field<NetworkSpec?>(
-            "spec.network", "The address ranges and the API endpoint of the cluster.")
+            "spec.network", "The address ranges and the API endpoint of the cluster.",
+            .immediate(because: "what hosts use of it is fixed once provisioning starts"))
         public let siteProperties = Field<SiteProperties>(
             "spec.site",
             "The proxy, CAs, time servers and DNS of the cluster's hosts. Interfaces are set on each EdgeHost.",
-            .omitEmpty)
-        public let updatePolicy = Field<UpdatePolicy>("spec.update", "How updates are rolled out.", .omitEmpty)
+            .omitEmpty, .rolledOut)
+        public let updatePolicy = Field<UpdatePolicy>(
+            "spec.update", "How updates are rolled out.", .omitEmpty, .immediate(because: "it governs updates"))
+        public let revert = Field<Revert?>(
+            "spec.revert",
+            "Keeps a change from the cluster that is still in its inputs. Set by `corbel rollout revert`.",
+            .rolledOut)
         public let healthPolicy = Field<HealthPolicy>(
-            "spec.health", "The thresholds of the health checks, and when they raise alerts.", .omitEmpty)
+            "spec.health", "The thresholds of the health checks, and when they raise alerts.", .omitEmpty,
+            .immediate(because: "it touches no host"))
         public let backup = Field<BackupPolicy>(
-            "spec.backup", "When etcd is saved, and where the snapshots go. By default daily, to the hub.", .omitEmpty)
+            "spec.backup", "When etcd is saved, and where the snapshots go. By default daily, to the hub.", .omitEmpty,
+            .rolledOut)
         private let certificateSpec = FieldSchema(
-            "spec.certificates", "How the Kubernetes certificates on control-plane hosts are renewed.")
+            "spec.certificates", "How the Kubernetes certificates on control-plane hosts are renewed.",
+            .immediate(because: "hosts renew one at a time, while all of them are healthy"))
         public let certificateRenewal = Field<CertificateRenewalPolicy>(
             "spec.certificates.renewal",
             "Whether certificates are renewed 30 days before they expire, or only on request.", default: .automatic)
@@ -44,10 +57,12 @@ public struct EdgeCluster: TypedResource, JSONView {
             "Requests a renewal: from this time on, every host renews its certificates once.")
         public let sshAuthorizedKeys = Field<[String]>(
             "spec.sshAuthorizedKeys",
-            "The public SSH keys that can log in to the hosts as root. A key that is removed loses its access.",
-            .set, .omitEmpty)
+            "The public SSH keys that can log in to the hosts as root. A key that is removed loses its access at once.",
+            .set, .omitEmpty, .rolledOut)
         public let userDataFrom = Field<SecretName?>(
-            "spec.userDataFrom", "A Secret whose key `userData` contains cloud-init user data for every host.")
+            "spec.userDataFrom",
+            "A Secret whose key `userData` contains cloud-init user data for every host. A user or a key that is "
+                + "removed from it loses its access at once.", .rolledOut)
 
         private let status = FieldSchema("status", "The observed state of the cluster.")
         private let conditions = FieldSchema.conditions
@@ -83,11 +98,17 @@ public struct EdgeCluster: TypedResource, JSONView {
             .count(0...64), .hubToSite)
         public let latestRevision = Field<String?>(
             "status.latestRevision", "The latest revision that was created from the spec.", .hubToSite)
+        public let currentSettings = Field<ClusterSettings?>(
+            "status.settings",
+            "The site properties, SSH keys and backup policy of the current revision, or of the latest one until there "
+                + "is a current one.", .hubToSite)
         public let openUpdates = Field<[String]>(
             "status.openUpdates", "The unfinished ClusterUpdates. The site requests them by these names.", .omitEmpty,
             .hubToSite)
         public let layersWithSecrets = Field<[String]>(
-            "status.layersWithSecrets", "The layers of retained revisions that have a Secret. The site requests these.",
+            "status.layersWithSecrets",
+            "The layers of retained revisions that have a Secret, and `\(ClusterSettings.secretOwner)` if their "
+                + "settings have one. The site requests these.",
             .omitEmpty, .hubToSite)
         public let snapshotRequests = Field<SnapshotRequests>(
             "status.snapshots", "The key for the site's snapshots, and which it has to take or delete.", .extensible,
@@ -139,6 +160,9 @@ public struct EdgeCluster: TypedResource, JSONView {
             .each(.dnsLabel), .omitEmpty, .siteToHub)
         public let hostCount = Field<Int>("status.hosts", "The number of hosts in the cluster.", .siteToHub)
         public let readyHosts = Field<Int>("status.readyHosts", "The number of ready hosts.", .siteToHub)
+        public let unavailableHosts = Field<[String]>(
+            "status.unavailableHosts", "The members that count against the disruption budget of their pool.",
+            .hostNames, .siteToHub)
         public let datastoreLeader = Field<String?>(
             "status.datastoreLeader", "The host that runs the datastore's leader. Updates disrupt it last.", .siteToHub)
         public let certificates = Field<ExpiringCertificate?>(
@@ -216,6 +240,22 @@ public enum CertificateRenewalPolicy: String, CaseIterable, FieldValue {
     case automatic = "Automatic"
     /// Only when a user sets `spec.certificates.renewAfter`.
     case onRequest = "OnRequest"
+}
+
+/// A revert that a cluster's inputs do not express, such as that of an edit of a profile: `EdgeCluster.spec.revert`.
+///
+/// While the inputs resolve to the content `from`, the cluster requests the content `to` instead. Any other change of
+/// the inputs ends the revert.
+public struct Revert: NestedObject {
+    public final class Fields: Sendable {
+        public let from = Field<String>("from", "The digest of the content that is reverted.", .planDigest, .required)
+        public let to = Field<String>("to", "The digest of the revision that replaces it.", .planDigest, .required)
+    }
+
+    public static let fields = Fields()
+    public var json: JSONValue
+
+    public init(json: JSONValue) { self.json = json }
 }
 
 /// A profile that a cluster uses.

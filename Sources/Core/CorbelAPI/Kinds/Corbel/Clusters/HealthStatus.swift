@@ -67,6 +67,8 @@ public struct HealthStatus: NestedObject {
         case systemRolledBack = "SystemRolledBack"
         /// A step of a stage has failed on a host.
         case stageFailed = "StageFailed"
+        /// A component of a host's agent keeps failing.
+        case componentFailing = "ComponentFailing"
         /// The DNS name of the API endpoint cannot be updated.
         case dnsUpdateFailed = "DNSUpdateFailed"
         /// A host is short of CPU, memory or disk space.

@@ -51,3 +51,12 @@ public struct APIEndpoint: NestedObject {
     public var json: JSONValue
     public init(json: JSONValue) { self.json = json }
 }
+
+extension NetworkSpec {
+    /// The address ranges and the endpoint of the cluster, which its hosts reach without a proxy.
+    public var ownNetworks: [String] {
+        let ranges = "\(self.podCIDR),\(self.serviceCIDR)".split { $0 == "," || $0.isWhitespace }
+        let others: [String?] = [self.controlPlaneEndpoint?.host, self.overlay?.cidr]
+        return ranges.map { String($0) } + others.compactMap(\.self)
+    }
+}

@@ -48,7 +48,7 @@ public struct UpdatePolicy: NestedObject {
 }
 
 extension FieldOption {
-    fileprivate static let planDigest = pattern(
+    static let planDigest = pattern(
         "^sha256:[0-9a-f]{64}$", "a digest from `corbel plan -o json`: sha256: followed by 64 hexadecimal digits")
 }
 

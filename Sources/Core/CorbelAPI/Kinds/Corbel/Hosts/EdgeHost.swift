@@ -7,29 +7,33 @@ public struct EdgeHost: TypedResource, JSONView {
     public final class Fields: Sendable {
         private let spec = FieldSchema("spec", "The desired state of the host.")
         public let isApproved = Field<Bool>(
-            "spec.approved", "Whether the host is approved to join clusters.", default: false)
+            "spec.approved", "Whether the host is approved to join clusters.", default: false,
+            .immediate(because: "it only gives or removes access"))
         public let signingRequestDigest = Field<String?>(
             "spec.signingRequestDigest",
             "The SHA-256 digest of the approved public key in hexadecimal, or the host's pairing code without dashes.",
-            .pattern("^[0-9a-f]{\(PairingCode.length),64}$", "\(PairingCode.length) to 64 hexadecimal digits"))
+            .pattern("^[0-9a-f]{\(PairingCode.length),64}$", "\(PairingCode.length) to 64 hexadecimal digits"),
+            .immediate(because: "it only gives or removes access"))
         public let consumer = Field<Consumer?>(
-            "spec.consumerRef", "The EdgeCluster that has claimed the host.", .extensible)
+            "spec.consumerRef", "The EdgeCluster that has claimed the host.", .extensible,
+            .immediate(because: "the hub sets it from the pools of that cluster"))
         public let isInMaintenance = Field<Bool>(
             "spec.maintenance",
             "Whether the host is in maintenance and left alone: it joins no cluster, no update reaches it, and no "
                 + "spare replaces it.",
-            default: false)
+            default: false, .immediate(because: "it stops changes"))
         public let system = Field<HostSystem?>(
             "spec.system",
             "The operating system that the host installs while it is no member of a cluster. The condition UpToDate "
-                + "shows the result.")
+                + "shows the result.", .rolledOut)
         public let isRevoked = Field<Bool>(
-            "spec.revoked", "Whether the host's certificates are refused.", default: false)
+            "spec.revoked", "Whether the host's certificates are refused.", default: false,
+            .immediate(because: "it only gives or removes access"))
         public let site = Field<SiteProperties>(
             "spec.site",
             "The host's proxy, CAs, time servers, DNS and interfaces. Each property replaces that of its cluster and "
                 + "of its own user data.",
-            .omitEmpty)
+            .omitEmpty, .rolledOut)
 
         private let status = FieldSchema("status", "The observed state of the host.")
         private let conditions = FieldSchema.conditions
@@ -60,10 +64,14 @@ public struct EdgeHost: TypedResource, JSONView {
         public let move = Field<MoveState?>(
             "status.move", "The move of the host's cluster: the host tests the other hub, and then follows.",
             .extensible)
-        public let siteInputsHash = Field<String?>(
-            "status.siteInputsHash",
-            "Changes with the cluster's `spec.site` and with the proxy's Secret, so that the host notices. Set by the "
-                + "hub.")
+        public let siteStatus = Field<SiteStatus>(
+            "status.site", "How far `spec.site` has reached the host outside its cluster's updates. Set by the hub.",
+            .omitEmpty)
+        public let siteReport = Field<SiteReport?>(
+            "status.siteReport", "What the host reports about its site properties.", .extensible)
+        public let failingComponents = Field<[ComponentFailure]>(
+            "status.failingComponents", "The components of the agent that keep failing.", .extensible, .omitEmpty,
+            .count(0...ComponentFailure.limit))
         public let inventory = Field<HostInventory>(
             "status.inventory", "The resources of the host.", .extensible, .omitEmpty)
         public let publicKeyDigest = Field<String?>(

@@ -5,7 +5,7 @@
 /// (`{{ .corbel.var.x }}`) are resolved for each cluster.
 public struct ClusterProfile: TypedResource, JSONView {
     public final class Fields: Sendable {
-        private let spec = FieldSchema("spec", "The layers and variables of the profile.", .required)
+        private let spec = FieldSchema("spec", "The layers and variables of the profile.", .required, .rolledOut)
         public let sharedName = Field<String?>(
             "spec.profileName", "The name that all versions of the profile share. Defaults to the object's name.",
             .dnsLabel)

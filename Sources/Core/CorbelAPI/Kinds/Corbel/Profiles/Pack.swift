@@ -1,7 +1,7 @@
 /// One version of a layer's content: default values, and manifests that are rendered with them.
 public struct Pack: TypedResource, JSONView {
     public final class Fields: Sendable {
-        private let spec = FieldSchema("spec", "The content of the pack.", .required)
+        private let spec = FieldSchema("spec", "The content of the pack.", .required, .rolledOut)
         public let packName = Field<String>("spec.name", "The pack's name.", .dnsLabel, .required, .immutable)
         public let displayName = Field<String?>("spec.displayName", "The display name.")
         public let summary = Field<String?>("spec.description", "What the pack is for.")

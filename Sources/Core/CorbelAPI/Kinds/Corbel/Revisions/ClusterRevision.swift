@@ -35,6 +35,8 @@ public struct ClusterRevision: TypedResource, JSONView {
             "spec.profiles", "The profiles that the revision was built from.")
         public let layers = Field<[RevisionLayer]>("spec.layers", "The layers in installation order.", .required)
         public let variables = Field<[RevisionVariable]>("spec.variables", "The values of the variables.")
+        public let settings = Field<ClusterSettings>(
+            "spec.settings", "The site properties, SSH keys, user data and backup policy.", .omitEmpty)
         public let digest = Field<String>(
             "spec.digest", "The digest of the content.",
             .pattern("^sha256:[0-9a-f]{64}$", "sha256: and 64 hexadecimal digits"))

@@ -24,6 +24,18 @@ public struct SiteProperties: NestedObject {
 
     public var isEmpty: Bool { json.objectValue?.isEmpty ?? true }
 
+    /// The Secret with the proxy's credentials.
+    public var secretName: String? { self.proxy?.credentialsFrom?.name }
+
+    /// Returns the properties with credentials in the proxy's URLs instead of the name of a Secret.
+    ///
+    /// - Parameter credentials: `user:password`, percent-encoded.
+    public func with(credentials: String) -> SiteProperties {
+        var properties = self
+        properties.proxy = self.proxy?.with(credentials: credentials)
+        return properties
+    }
+
     /// Returns `base` with each property that is set here replaced as a whole, even by an empty one.
     public func laid(over base: SiteProperties) -> SiteProperties {
         var result = base

@@ -9,6 +9,8 @@ public struct PlanRecord: NestedObject {
         public let impact = Field<Impact>("impact", "The highest impact of the changes.", ifAbsent: .noOp)
         public let layers = Field<[Layer]>("layers", "The layers that change.")
         public let variables = Field<[Variable]>("variables", "The variables that change.")
+        public let settings = Field<[Change]>(
+            "settings", "The changes of site properties, SSH keys, user data and the backup policy.", .omitEmpty)
         public let hosts = Field<[Host]>("hosts", "The hosts in the order of the rollout.")
         public let warnings = Field<[Notice]>("warnings", "What users should know before they approve the update.")
         public let irreversible = Field<[String]>("irreversible", "Descriptions of the steps that cannot be undone.")

@@ -34,6 +34,7 @@ public struct HostMachine: TypedResource, JSONView {
             .count(0...10_000))
         public let stageFailure = Field<String?>(
             "status.stageFailure", "Why a stage of this boot, or the last run of `reconcile`, has failed.")
+        public let failingComponents = EdgeHost.fields.failingComponents
         public let datastore = Field<DatastoreStatus?>(
             "status.datastore", "The host's member of the datastore.", .extensible)
         public let apiServer = Field<APIServerAddress?>(

@@ -84,9 +84,11 @@ public struct HostTask: JSONView, FieldValue {
     /// The range of ``validateLimit`` in whole seconds.
     public static let validateLimitSeconds = 1...604_800
 
-    /// Whether the task installs a system on a host that is no member of a cluster. Such a task has no fencing token,
-    /// and needs no Kubernetes.
-    public var isStandalone: Bool { self.type == .repave && self.parameters.isStandalone }
+    /// Whether the task changes the system or the site properties of a host that is no member of a cluster. Such a task
+    /// has no fencing token, and needs no Kubernetes.
+    public var isStandalone: Bool {
+        (self.type == .repave || self.type == .reloadConfiguration) && self.parameters.isStandalone
+    }
 
     /// Whether the task is of an update that the hub runs while Kubernetes is down at the site.
     public var isRepair: Bool { self.parameters.isRepair }

@@ -53,6 +53,8 @@ extension HostTaskStatus {
         case healthUnknown = "HealthUnknown"
         /// A step of a stage has failed that is not optional.
         case stageFailed = "StageFailed"
+        /// The host has refused new site properties, or has undone them after their trial.
+        case sitePropertiesFailed = "SitePropertiesFailed"
         /// The host is unhealthy after the rollback too.
         case unhealthyAfterRevert = "UnhealthyAfterRevert"
 

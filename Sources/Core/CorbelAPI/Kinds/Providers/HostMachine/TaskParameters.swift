@@ -16,8 +16,10 @@ public struct TaskParameters: NestedObject {
             "Bootstrap and updates: whether to install the image even if it has failed on this host before.",
             .omitEmpty)
         public let isStandalone = Field<Bool>(
-            "standalone", "Repave: whether the host is no member of a cluster, and the task is from its EdgeHost.",
-            .omitEmpty)
+            "standalone",
+            "Repave and ReloadConfiguration: whether the host is no member of a cluster, and the task is from its "
+                + "EdgeHost.", .omitEmpty)
+        public let site = Field<String?>("site", "A standalone ReloadConfiguration: the ID of the site properties.")
         public let isRepair = Field<Bool>(
             "repair", "Updates: whether the hub has assigned the task, because Kubernetes is down at the site.",
             .omitEmpty)
