@@ -19,7 +19,7 @@ enum SharedFields {
         ClusterRevision.groupKind: below("spec", "clusterName distribution kubernetesVersion kubernetesImage profiles")
             + below("spec.os", "pack version image") + below("spec.layers", "profile layer pack version images"),
         ClusterUpdate.groupKind: below("spec", "clusterName fromRevision toRevision approval paused aborted")
-            + below("spec.plan", "impact hosts irreversible downtime")
+            + below("spec.plan", "impact hosts irreversible downtime settings.path settings.impact")
             + below("spec.plan.layers", "layer change from to impact changes.path changes.impact"),
         EtcdSnapshot.groupKind: below("spec", "clusterName hostName trigger"),
         ClusterRestore.groupKind: below("spec", "clusterName snapshotName hostName lostHosts"),

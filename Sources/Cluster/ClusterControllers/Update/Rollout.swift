@@ -44,16 +44,26 @@ struct Rollout {
     /// The maintenance window that the next host waits for; `nil` if it may go down now, or if there is none.
     var closedWindow: AwaitedWindow? {
         let remaining = hosts.filter { $0.stage.isBeforeGate }
-        guard !context.update.approval.ignoresWindows, let impact = remaining.map(\.impact).max(),
+        guard !context.update.approval.ignoresWindows, !remaining.isEmpty || changesOnlyClusterSettings,
             let cluster = scope.edgeCluster
         else { return nil }
-        return AwaitedWindow(before: impact, in: cluster, after: scope.updates, now: context.now)
+        return AwaitedWindow(
+            before: remaining.map(\.impact).max() ?? .noOp, changesSettings: changesSettings, in: cluster,
+            after: scope.updates, now: context.now)
+    }
+
+    private var changesSettings: Bool { !context.update.plan.settings.isEmpty }
+
+    /// Whether the update has yet to change settings that no host has a task for, such as the backup policy.
+    private var changesOnlyClusterSettings: Bool {
+        changesSettings && !context.update.plan.impact.touchesHosts && scope.revision?.name != context.target.name
     }
 
     /// The waits for the holds that keep the next host from going down. A repair ignores them, since the site is down.
     var holds: [Wait] {
         let remaining = hosts.filter { $0.stage.isBeforeGate || $0.stage == .awaitingQuorum }
-        guard !context.update.approval.isRepair, remaining.contains(where: \.impact.interruptsHosts) else { return [] }
+        let isHeldBack = remaining.contains { changesSettings || $0.impact.interruptsHosts }
+        guard !context.update.approval.isRepair, isHeldBack || changesOnlyClusterSettings else { return [] }
         return scope.hostMachines.compactMap { machine -> Wait? in
             guard let hold = machine.updateHold, hold.isActive(at: context.now) else { return nil }
             return Wait(

@@ -90,7 +90,7 @@ struct RolloutContext {
             if host.currentTaskStatus?.phase.isFailure == true { return false }
             let machine: Machine? = scope.find(host.name)
             let revision = host.task?.target?.revision ?? machine?.annotation(Annotation.revision)
-            return revision.map { $0 != target.name && impact(from: $0).touchesHosts } ?? false
+            return revision.map { $0 != target.name && impact(on: host, from: $0).touchesHosts } ?? false
         }
     }
 
@@ -102,12 +102,12 @@ struct RolloutContext {
     }
 
     /// Returns the impact on a host. The plan may be stale: a host that it omits, or that runs another revision by now,
-    /// gets `impact(from:)`. A host that lacks the target image is repaved, whatever the plan says.
+    /// gets `impact(on:from:)`. A host that lacks the target image is repaved, whatever the plan says.
     private func impact(on machine: HostMachine, _ planned: PlanRecord.Host?) -> Impact {
         // Once the host has a task, its running revision changes, so the task's type is the only stable source.
         if let task = machine.task, task.id == taskID { return Impact(of: task.type) }
         let isAsPlanned = planned.map { runs(machine, $0.fromRevision) } ?? false
-        let impact = isAsPlanned ? planned?.impact ?? .noOp : impact(from: machine.running?.revision)
+        let impact = isAsPlanned ? planned?.impact ?? .noOp : impact(on: machine, from: machine.running?.revision)
         return impact.touchesHosts && lacksTargetSystem(machine) ? .repave : impact
     }
 
@@ -119,10 +119,12 @@ struct RolloutContext {
 
     /// Returns the impact on an unplanned host that runs the revision `name`: the plan's highest, or more if the host
     /// needs it. For example, it may have joined with the old revision after an aborted update had changed all others.
-    private func impact(from name: String?) -> Impact {
-        let planned = update.plan.impact.touchesHosts ? update.plan.impact : .noOp
+    private func impact(on machine: HostMachine, from name: String?) -> Impact {
+        // The lowest, since the settings of a single host do not concern the others.
+        let common = update.plan.settings.isEmpty ? update.plan.impact : update.plan.hosts.map(\.impact).min() ?? .noOp
+        let planned = common.touchesHosts ? common : .noOp
         guard let name, name != target.name, let own: ClusterRevision = scope.find(name) else { return planned }
-        return max(planned, RevisionDiff(from: own, to: target).hostImpact)
+        return max(planned, RevisionDiff(from: own, to: target).impact(on: machine.hostName))
     }
 
     /// Whether the host runs the revision, or one that does not differ from it in anything that affects hosts.
@@ -133,7 +135,8 @@ struct RolloutContext {
         guard let own: ClusterRevision = scope.find(running), let planned: ClusterRevision = scope.find(name) else {
             return true
         }
-        return own.digest == planned.digest || !RevisionDiff(from: own, to: planned).hostImpact.touchesHosts
+        if own.digest == planned.digest { return true }
+        return !RevisionDiff(from: own, to: planned).impact(on: machine.hostName).touchesHosts
     }
 
     /// Whether `name` is an update of this cluster that has ended.

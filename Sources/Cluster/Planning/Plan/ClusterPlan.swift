@@ -20,8 +20,6 @@ public struct ClusterPlan: Sendable, Hashable {
     var update: ClusterUpdate?
     /// What the server reports about the system image, and about the Kubernetes image.
     var images = ImageCatalog.Images()
-    /// The changes of `spec.backup`, which take effect without an update.
-    var backupChanges: [String] = []
     /// What runs at the site; empty if the plan does not depend on it.
     var site = SiteWorkloads()
     /// What would block or endanger the plan; `nil` if that was not checked.
@@ -37,13 +35,12 @@ public struct ClusterPlan: Sendable, Hashable {
     /// The plan as in `ClusterUpdate.spec.plan`, with `namespace`, `digest`, `membership: [{pool, host, change}]`,
     /// the progress of `provisioning`, the preflight `findings`, how objects were checked (`contentCheck`), the start
     /// of the next maintenance window (`windowOpensAt`), the date `kubernetesEndOfLife`, and the `forecast` of the
-    /// requested rehearsal or else of the pending update, and the changes of `backup`.
+    /// requested rehearsal or else of the pending update.
     public var json: JSONValue {
         var json = plan.record.json
         json["namespace"] = .string(namespace)
         json["digest"] = .string(revision.digest)
         json["membership"] = .array(membership.map(\.json))
-        json["backup"] = backupChanges.isEmpty ? nil : JSONValue(backupChanges)
         json["provisioning"] = provisioning.map { .string($0) }
         json["findings"] = preflight?.json
         json["contentCheck"] = preflight?.content?.json
@@ -71,8 +68,7 @@ public struct ClusterPlan: Sendable, Hashable {
         let window = preflight?.window.map { "\nWhen:\n    \($0.text)\n" } ?? ""
         let checks = preflight?.content?.sentence.map { "\nChecks:\n    \($0)\n" } ?? ""
         let support = preflight?.endOfLife.map { "\nSupport:\n    \($0.sentence)\n" } ?? ""
-        let backup = backupChanges.isEmpty ? "" : "\nBackups, at once:\n" + backupChanges.map { "    \($0)\n" }.joined()
-        let sections = [progress, plan.text, window, members, backup, hasChanges ? support : "", checks]
+        let sections = [progress, plan.text, window, members, hasChanges ? support : "", checks]
         return sections.joined() + (findings.isEmpty ? "" : "\n" + findings)
             + (requestedForecastText ?? pendingForecastText)
     }

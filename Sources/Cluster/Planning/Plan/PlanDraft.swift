@@ -100,7 +100,6 @@ public struct PlanDraft: Sendable {
     /// Adds a plan to the report, with its preflight findings.
     private mutating func add(_ plan: ClusterPlan, from input: PlanInput, now: Timestamp) async throws {
         var plan = plan
-        plan.backupChanges = input.before.map { input.cluster.backup.changes(from: $0.backup) } ?? []
         plan.images = try await images.status(of: plan.revision)
         let content = try await contentCheck(of: plan, from: input)
         let leaving = plan.membership.filter { !$0.joins }.map(\.host)

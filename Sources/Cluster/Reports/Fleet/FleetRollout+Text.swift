@@ -56,6 +56,7 @@ extension FleetRollout {
             let packs = layer.from == layer.to ? "" : " from \(layer.from ?? "nothing") to \(layer.to ?? "nothing")"
             parts.append("layer \(layer.name)\(packs) (changes: \(layer.changes.count))")
         }
+        if !plan.settings.isEmpty { parts.append("settings (changes: \(plan.settings.count))") }
         for variable in plan.variables { parts.append("variable \(variable.name)") }
         if plan.downtime != nil { parts.append("causes downtime") }
         return parts.joined(separator: "; ")

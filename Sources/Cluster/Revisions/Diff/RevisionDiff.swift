@@ -8,14 +8,25 @@ public struct RevisionDiff: Sendable, Hashable {
     /// All layers, including unchanged ones, in installation order. Removed layers come last.
     public var layers: [PlanRecord.Layer]
     public var variables: [PlanRecord.Variable]
+    /// The changes of the settings. Those that concern a single host name it in `hosts`.
+    public var settings: [PlanRecord.Change] = []
 
     /// The changes of all layers. Their `hosts` are not set: only an ``UpdatePlan`` knows the hosts.
     public var changes: [PlanRecord.Change] { layers.flatMap { $0.changes } }
     public var changedLayers: [PlanRecord.Layer] { layers.filter { $0.change != .unchanged } }
-    public var isEmpty: Bool { changes.isEmpty && variables.isEmpty }
+    public var isEmpty: Bool { changes.isEmpty && variables.isEmpty && settings.isEmpty }
 
-    /// The highest impact of the changes on a host.
-    public var hostImpact: Impact { changes.map { $0.impact }.filter(\.touchesHosts).max() ?? .noOp }
+    /// The highest impact of the changes on any host.
+    public var hostImpact: Impact { Self.hostImpact(of: changes + settings) }
+
+    /// Returns the highest impact of the changes on one host.
+    public func impact(on host: String) -> Impact {
+        Self.hostImpact(of: changes + settings.filter { $0.hosts.isEmpty || $0.hosts.contains(host) })
+    }
+
+    private static func hostImpact(of changes: [PlanRecord.Change]) -> Impact {
+        changes.map { $0.impact }.filter(\.touchesHosts).max() ?? .noOp
+    }
 
     /// - Parameter old: The revision that the cluster runs; `nil` for a new cluster.
     public init(from old: ClusterRevision?, to new: ClusterRevision) {
@@ -24,6 +35,7 @@ public struct RevisionDiff: Sendable, Hashable {
             layers = new.layers.map { PlanRecord.Layer(creating: $0) }
             return
         }
+        settings = SettingsDiff.changes(from: old.settings, to: new.settings)
         let comparison = LayerComparison(from: old, to: new)
         let oldLayers = old.layers
         let newLayers = new.layers
@@ -45,6 +57,16 @@ public struct RevisionDiff: Sendable, Hashable {
         for variable in other.variables
         where !variables.contains(where: { $0.profile == variable.profile && $0.name == variable.name }) {
             variables.append(variable)
+        }
+        let paths = Set(settings.map { $0.path })
+        settings += other.settings.filter { !paths.contains($0.path) }
+    }
+
+    /// Takes the impact from the settings of hosts that are not among `members`.
+    mutating func disregardHosts(except members: [String]) {
+        settings = settings.map { change in
+            guard let host = change.hosts.first, !members.contains(host) else { return change }
+            return PlanRecord.Change(change.path, from: change.from, to: change.to, SettingsRule.formerHost)
         }
     }
 }

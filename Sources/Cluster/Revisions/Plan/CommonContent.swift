@@ -20,6 +20,7 @@ enum CommonContent {
                 reduced.manifests = reduced.manifests.map(withoutBulk)
                 return reduced
             }
+            if revisions.allSatisfy({ $0.settings == revision.settings }) { reduced.settings = ClusterSettings() }
             reduced.variables = revision.variables.filter { $0.secret != nil }
             return reduced
         }

@@ -6,12 +6,22 @@ enum IrreversibleSteps {
         let removed = Set(diff.layers.filter { $0.change == .removed }.map { $0.name })
         let renamed = (old.map { prunedLayers(from: $0, to: new) } ?? []).filter { !removed.contains($0) }
         return diff.layers.compactMap(sentence) + renamed.map(removal) + agentMode(diff, isNew: old == nil, to: new)
+            + retention(from: old, to: new)
+    }
+
+    private static func retention(from old: ClusterRevision?, to new: ClusterRevision) -> [String] {
+        let keep = new.settings.backup.keep
+        guard let old, keep < old.settings.backup.keep else { return [] }
+        return ["The cluster keeps only its newest \(keep) scheduled snapshots; older ones are deleted."]
     }
 
     private static func agentMode(_ diff: RevisionDiff, isNew: Bool, to new: ClusterRevision) -> [String] {
         guard new.isAgentMode else { return [] }
         var sentences: [String] = []
-        if isNew ? new.osValues["stages"] != nil : diff.changes.contains(where: { $0.ruleID.hasPrefix("os:stages") }) {
+        let changesStages = (diff.changes + diff.settings).contains {
+            $0.ruleID.hasPrefix("os:stages") || $0.ruleID.hasPrefix("user-data:")
+        }
+        if isNew ? new.osValues["stages"] != nil : changesStages {
             sentences.append(
                 "In agent mode, stages change the machine's own system: a rollback returns to the previous stages, "
                     + "but does not undo what the new ones have done, not even in /etc.")

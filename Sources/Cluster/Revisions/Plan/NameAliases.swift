@@ -52,6 +52,11 @@ public struct NameAliases: Sendable {
     func aliased(_ revision: ClusterRevision, number: Int) -> ClusterRevision {
         var renamed = revision
         renamed.clusterName = Self.clusterAlias
+        renamed.settings.hosts = revision.settings.hosts.compactMap { entry in
+            var aliased = entry
+            aliased.name = hosts[entry.name] ?? ""
+            return aliased.name.isEmpty ? nil : aliased
+        }
         var copy = ClusterRevision(
             resolved: ResolvedRevision(spec: renamed.content), namespace: Self.namespace, epoch: 1,
             sequence: number + 1)

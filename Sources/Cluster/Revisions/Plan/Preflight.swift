@@ -40,7 +40,9 @@ public struct Preflight: Sendable, Hashable {
             (content?.findings ?? []) + Self.unmetRequirements(of: target, plan, on: hosts, joining: joining)
         awaitsApproval = plan.fromRevision != nil && plan.hasChanges && !isPending
         let impact = awaitsApproval ? plan.hosts.map { $0.impact }.max() : nil
-        window = AwaitedWindow(before: impact ?? .noOp, in: cluster, after: updates, now: now)
+        window = AwaitedWindow(
+            before: impact ?? .noOp, changesSettings: awaitsApproval && !plan.diff.settings.isEmpty, in: cluster,
+            after: updates, now: now)
         let affected = plan.hosts.filter { $0.impact.touchesHosts || joining.contains($0.name) }
         guard !affected.isEmpty else {
             findings = Self.sorted((plan.hasChanges ? Self.findings(of: cluster, plan) : []) + ofContent)

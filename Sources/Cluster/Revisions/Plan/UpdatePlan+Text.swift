@@ -4,7 +4,7 @@ extension UpdatePlan {
     /// The human-readable plan, as `corbel plan` prints it: lines without colours, each ending with a line break.
     public var text: String {
         let sections =
-            [header, layerLines, variableLines, hostLines, list("Warnings", warnings.map(\.message))]
+            [header, layerLines, settingLines, variableLines, hostLines, list("Warnings", warnings.map(\.message))]
             + [list("Cannot be undone", irreversible), list("Downtime", downtime.map { [$0] } ?? [])]
         return sections.filter { !$0.isEmpty }.map { $0.joined(separator: "\n") }.joined(separator: "\n\n") + "\n"
     }
@@ -72,6 +72,10 @@ extension UpdatePlan {
         let more = paths.count > limit ? ["        and \(paths.count - limit) more fields"] : []
         return ["    \(change.path):"]
             + paths.prefix(limit).map { "        \($0): \(display(from[$0])) -> \(display(to[$0]))" } + more
+    }
+
+    private var settingLines: [String] {
+        diff.settings.isEmpty ? [] : ["Settings:"] + diff.settings.flatMap(lines)
     }
 
     private var variableLines: [String] {

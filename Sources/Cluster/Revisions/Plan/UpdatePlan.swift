@@ -48,12 +48,14 @@ public struct UpdatePlan: Sendable, Hashable {
                 for sentence in sentences where !irreversible.contains(sentence) { irreversible.append(sentence) }
             }
             return PlanRecord.Host(
-                name: host.name, pool: host.pool, role: host.role, impact: diff.hostImpact, fromRevision: origin?.name)
+                name: host.name, pool: host.pool, role: host.role, impact: diff.impact(on: host.name),
+                fromRevision: origin?.name)
         }
+        merged.disregardHosts(except: hosts.map(\.name))
         diff = merged
         self.warnings = warnings
         self.irreversible = irreversible
-        downtime = origins.start == nil ? nil : Self.downtime(hosts: hosts, impact: diff.hostImpact)
+        downtime = origins.start == nil ? nil : Self.downtime(hosts: hosts, diff: diff)
     }
 
     /// Reads a stored plan. The hosts and their impacts are kept, the diff is computed again, and warnings are dropped.
@@ -62,6 +64,7 @@ public struct UpdatePlan: Sendable, Hashable {
         fromRevision = record.fromRevision
         toRevision = to.name
         diff = RevisionDiff(from: from, to: to)
+        diff.disregardHosts(except: record.hosts.map { $0.name })
         hosts = record.hosts
         warnings = []
         irreversible = record.irreversible
@@ -75,9 +78,10 @@ public struct UpdatePlan: Sendable, Hashable {
         record.fromRevision = fromRevision
         record.toRevision = toRevision
         record.impact = impact
-        let layers = diff.changedLayers.map(withAffectedHosts)
+        let layers = diff.changedLayers.map(withAffectedHosts(in:))
         record.layers = layers.map { $0.abridged(to: PlanRecord.Layer.changesLimit / layers.count) }
         record.variables = diff.variables
+        record.settings = diff.settings.map(withAffectedHosts)
         record.hosts = hosts
         record.warnings = warnings
         record.irreversible = irreversible
@@ -86,7 +90,7 @@ public struct UpdatePlan: Sendable, Hashable {
     }
 
     /// The highest impact of all changes.
-    public var impact: Impact { diff.layers.map { $0.impact }.max() ?? .noOp }
+    public var impact: Impact { (diff.layers.map { $0.impact } + diff.settings.map { $0.impact }).max() ?? .noOp }
 
     /// Whether the revisions differ, even if no difference has an impact.
     public var hasChanges: Bool { !diff.isEmpty }
@@ -94,23 +98,27 @@ public struct UpdatePlan: Sendable, Hashable {
     /// Returns the names of the hosts that a change affects, in rollout order. Empty if the change applies to the
     /// cluster as a whole.
     public func hosts(touchedBy change: PlanRecord.Change) -> [String] {
-        change.impact.touchesHosts ? hosts.filter { $0.impact.touchesHosts }.map { $0.name } : []
+        guard change.impact.touchesHosts else { return [] }
+        return change.hosts.isEmpty ? hosts.filter { $0.impact.touchesHosts }.map { $0.name } : change.hosts
     }
 
-    private func withAffectedHosts(_ layer: PlanRecord.Layer) -> PlanRecord.Layer {
+    private func withAffectedHosts(in layer: PlanRecord.Layer) -> PlanRecord.Layer {
         var layer = layer
-        layer.changes = layer.changes.map { change in
-            var change = change
-            change.hosts = hosts(touchedBy: change)
-            return change
-        }
+        layer.changes = layer.changes.map(withAffectedHosts)
         return layer
     }
 
-    private static func downtime(hosts: [PlannedHost], impact: Impact) -> String? {
+    private func withAffectedHosts(_ change: PlanRecord.Change) -> PlanRecord.Change {
+        var change = change
+        change.hosts = hosts(touchedBy: change)
+        return change
+    }
+
+    private static func downtime(hosts: [PlannedHost], diff: RevisionDiff) -> String? {
         let controlPlane = hosts.filter { $0.role == .controlPlane }
-        guard Redundancy(voters: controlPlane.count) == .single, let host = controlPlane.first, impact.interruptsHosts
-        else { return nil }
+        guard Redundancy(voters: controlPlane.count) == .single, let host = controlPlane.first else { return nil }
+        let impact = diff.impact(on: host.name)
+        guard impact.interruptsHosts else { return nil }
         return "\(host.name) is the only control-plane host: the API server is down during its \(impact.rawValue)"
             + (hosts.count == 1 ? ", and so are all workloads" : "")
     }

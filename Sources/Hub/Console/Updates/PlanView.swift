@@ -44,7 +44,12 @@ struct PlanView {
         if isCreation { return HTML([newLayers, newVariables, hosts]) }
         let variables = ChangeBlock.all(of: plan.variables).map(Self.diff(of:))
         let card = variables.isEmpty ? HTML() : HTML.card("Variables") { HTML.stack { HTML(variables) } }
-        return HTML(plan.layers.map(Self.card(of:)) + [card, plan.impact.touchesHosts ? hosts : HTML()])
+        return HTML(plan.layers.map(Self.card(of:)) + [settings, card, plan.impact.touchesHosts ? hosts : HTML()])
+    }
+
+    private var settings: HTML {
+        let blocks = ChangeBlock.all(of: PlanRecord.Layer { $0.changes = plan.settings })
+        return plan.settings.isEmpty ? HTML() : HTML.card("Settings") { HTML(blocks.map(Self.diff(of:))) }
     }
 
     static func notice(of finding: PreflightFinding) -> HTML {

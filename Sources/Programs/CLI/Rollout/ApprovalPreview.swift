@@ -19,7 +19,8 @@ struct ApprovalPreview: Sendable {
         let hosts = update.plan.hosts.map(\.name).joined(separator: ", ")
         let title =
             "\(update.name): \(update.plan.impact.rawValue)" + (hosts.isEmpty ? "" : "; hosts in order: \(hosts)")
-        return [title] + layers + sentences("cannot be undone", plan.irreversible)
+        let settings = plan.settings.map { "  \($0.path): \($0.impact.rawValue), rule \($0.ruleID)" }
+        return [title] + layers + settings + sentences("cannot be undone", plan.irreversible)
             + sentences("downtime", [plan.downtime].compactMap(\.self))
             + sentences("when", [ignoresWindows ? nil : preflight?.window?.text].compactMap(\.self))
             + sentences("forecast", [ForecastText(update: update, after: preflight).sentence].compactMap(\.self))

@@ -24,6 +24,7 @@ enum UpdatesTab {
     }
 
     private static func changedLayers(of update: ClusterUpdate) -> String {
-        update.plan.layers.map { $0.name }.joined(separator: ", ")
+        (update.plan.layers.map { $0.name } + (update.plan.settings.isEmpty ? [] : ["settings"])).joined(
+            separator: ", ")
     }
 }
