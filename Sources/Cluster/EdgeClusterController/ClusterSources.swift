@@ -24,13 +24,15 @@ enum ClusterSources {
         watch(ImageQuarantine.groupKind) { _, _ in { cluster in !cluster.openUpdates.isEmpty } }
     }
 
-    /// Of a host's status, only its reachability, its key, its address and what a repair needs are read.
+    /// Of a host's status, only its reachability, its key, its address, its site properties and what
+    /// a repair needs are read.
     private static var hostChanges: ChangePredicate {
         .spec { host in
             let reachability = host.condition(.reachable).map { JSONValue.string($0.status.rawValue) }
             let fields = EdgeHost.fields
             let paths = [
                 fields.publicKeyDigest.path, fields.outage.path, fields.repairStatus.path, fields.address.path,
+                fields.siteStatus.path,
             ]
             return [reachability] + paths.map { host.json[path: $0] }
         }
@@ -57,7 +59,11 @@ enum ClusterSources {
         let owner = String(secret.name.prefix { $0 != "." })
         let isOwn =
             secret.name.hasPrefix(ObjectName.layerSecret("", of: owner)) || secret.name == ObjectName.origin(owner)
-        return clusters(with: .inputSecret, secret, orNamed: isOwn ? [owner] : [], in: snapshot)
+        // Most Secrets have no password, and must not cause a search through the project's hosts.
+        let hosts =
+            secret.json["data", "password"] == nil ? [] : snapshot.list(EdgeHost.self, namespace: secret.namespace)
+        let ofHosts = hosts.filter { $0.site.secretName == secret.name }.compactMap(\.consumerCluster)
+        return clusters(with: .inputSecret, secret, orNamed: ofHosts + (isOwn ? [owner] : []), in: snapshot)
     }
 
     private static func clusters(

@@ -53,7 +53,7 @@ public struct EdgeClusterReconciler: Reconciler {
         return [
             fields.certificates.key, fields.controlPlaneMembers.key, fields.health.key, fields.hostCount.key,
             fields.kubernetesVersion.key, fields.layers.key, fields.site.key, RecordedWait.statusField.key,
-            fields.healthChecks.key, fields.memberDetails.key,
+            fields.healthChecks.key, fields.memberDetails.key, fields.unavailableHosts.key,
         ]
     }()
 
@@ -101,7 +101,10 @@ public struct EdgeClusterReconciler: Reconciler {
 
     private func reconcile(cluster: EdgeCluster, in snapshot: Snapshot, now: Timestamp) -> Outcome {
         if let move = cluster.move {
-            return MovingCluster(cluster: cluster, move: move, snapshot: snapshot, resolver: resolver, now: now).outcome
+            return MovingCluster(
+                cluster: cluster, move: move, snapshot: snapshot, resolver: resolver,
+                settings: settings(of: cluster, in: snapshot), now: now
+            ).outcome
         }
         if cluster.isRestored { return RestoredCluster(cluster, in: snapshot, now: now).outcome }
         if cluster.isDeleting { return EdgeClusterDeletion(cluster, in: snapshot, now: now).outcome }
@@ -214,7 +217,8 @@ public struct EdgeClusterReconciler: Reconciler {
         let history = RevisionHistory(of: cluster, in: snapshot)
         let input = history.input(of: cluster, in: snapshot)
         status.record(layersWithSecrets: history.layersWithSecrets)
-        switch resolver.resolve(input) {
+        let settings = settings(of: cluster, in: snapshot)
+        switch history.completing(resolver.resolve(input), of: cluster, with: settings) {
         case .pending:
             // A revision is announced together with its update, which takes a resolution.
             let announced = history.latest.flatMap { $0.name == cluster.latestRevision ? $0 : nil }
@@ -222,7 +226,7 @@ public struct EdgeClusterReconciler: Reconciler {
             return announced.map { ($0, .lastValid) }
         case .invalid(let problems):
             status.record(profileProblems: problems, now: now)
-            return history.latest.map { ($0, targetStatus(of: $0, input, problems)) }
+            return history.latest.map { ($0, targetStatus(of: $0, input, settings, problems)) }
         case .resolved(let resolved):
             status.record(warnings: resolved.warnings, now: now)
             LayerSecrets.ensure(resolved, of: cluster, in: snapshot, &decision)
@@ -235,15 +239,21 @@ public struct EdgeClusterReconciler: Reconciler {
         }
     }
 
+    private func settings(of cluster: EdgeCluster, in snapshot: Snapshot) -> ResolvedSettings {
+        ResolvedSettings(
+            of: cluster, in: snapshot, fingerprintKey: resolver.fingerprintKey(of: cluster.namespace),
+            readYAML: readYAML)
+    }
+
     /// Returns the status of `latest` while the profiles are invalid. Resolving them as for a new cluster shows whether
     /// only the running revision rules `latest` out. Users can correct any other problem.
     private func targetStatus(
-        of latest: ClusterRevision, _ input: ResolutionInput, _ problems: [ProfileProblem]
+        of latest: ClusterRevision, _ input: ResolutionInput, _ settings: ResolvedSettings, _ problems: [ProfileProblem]
     ) -> UpdateRequest.TargetStatus {
         guard input.running != nil else { return .lastValid }
         var asNewCluster = input
         (asNewCluster.running, asNewCluster.newestKubernetes) = (nil, nil)
-        guard case .resolved(let resolved) = resolver.resolve(asNewCluster),
+        guard case .resolved(let resolved) = settings.added(to: resolver.resolve(asNewCluster)),
             ClusterRevision.next(for: resolved, of: input.cluster, after: latest).name == latest.name
         else { return .lastValid }
         return .incompatible(problems: problems.map(\.description).joined(separator: "; "))

@@ -144,6 +144,7 @@ struct EdgeClusterStatus {
         if isObserved { written.observedGeneration = cluster.generation }
         written.removeRestoreReport()
         written.openUpdates = updates.filter { !$0.isFinal }.map(\.name)
+        written.currentSettings = currentSettings ?? cluster.currentSettings
         written.hostsInMaintenance = hostsInMaintenance(now: now)
         written.revokedHosts = revokedHosts
         written.hostKeys = claimedHosts.reduce(into: [:]) { keys, host in
@@ -153,6 +154,17 @@ struct EdgeClusterStatus {
         let new = Set(writtenUpdates.map(\.name))
         let all = updates.filter { !new.contains($0.name) } + writtenUpdates
         return ClusterConditions(of: written, updates: all, isResolving: isResolving).written(now: now)
+    }
+
+    /// The settings of the current revision that apply outside the members' tasks.
+    private var currentSettings: ClusterSettings? {
+        guard let name = cluster.currentRevision ?? cluster.latestRevision,
+            let revision: ClusterRevision = scope.find(name)
+        else { return nil }
+        var settings = revision.settings
+        settings.hosts = []
+        settings.userData = nil
+        return settings
     }
 
     /// Returns the cluster's hosts in maintenance, each with the time at which that was first seen.

@@ -9,6 +9,7 @@ struct MovingCluster {
     let move: MoveState
     let snapshot: Snapshot
     let resolver: any RevisionResolver
+    let settings: ResolvedSettings
     let now: Timestamp
 
     private var hosts: [EdgeHost] {
@@ -41,7 +42,8 @@ struct MovingCluster {
             cluster.acceptedPools.allSatisfy({ $0.isProvisioned || known.isSuperset(of: $0.hosts + $0.spares) })
         else { return nil }
         let problem: String
-        switch resolver.resolve(history.input(of: cluster, in: snapshot)) {
+        let resolution = resolver.resolve(history.input(of: cluster, in: snapshot))
+        switch history.completing(resolution, of: cluster, with: settings) {
         case .pending: return nil
         case .invalid(let problems): problem = problems.map(\.description).joined(separator: "; ")
         case .resolved(let resolved):

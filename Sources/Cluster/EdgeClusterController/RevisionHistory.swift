@@ -4,6 +4,7 @@ import Revisions
 
 /// The revisions that a cluster's spec has resolved to so far.
 struct RevisionHistory {
+    let all: [ClusterRevision]
     let latest: ClusterRevision?
     let running: ClusterRevision?
     /// The newest Kubernetes version on any host.
@@ -12,13 +13,22 @@ struct RevisionHistory {
     let layersWithSecrets: [String]
 
     init(of cluster: EdgeCluster, in snapshot: Snapshot) {
-        let all = snapshot.list(ClusterRevision.self, namespace: cluster.namespace, with: .cluster, cluster.name)
-        layersWithSecrets = Set(all.flatMap(\.layers).filter { !$0.secretKeys.isEmpty }.map(\.name)).sorted()
+        all = snapshot.list(ClusterRevision.self, namespace: cluster.namespace, with: .cluster, cluster.name)
+        layersWithSecrets = Set(all.flatMap(\.secretKeys.keys)).sorted()
         latest = all.max { $0.precedes($1) }
         running = all.first { $0.name == cluster.currentRevision }
         let updates = snapshot.list(ClusterUpdate.self, namespace: cluster.namespace, with: .cluster, cluster.name)
         newestKubernetes = UpdateOrigins(current: cluster.currentRevision, revisions: all, updates: updates)
             .newestKubernetes(on: PlannedHost.active(of: cluster, in: cluster.acceptedPools))
+    }
+
+    /// Completes a resolution of the cluster's profiles with its settings and its revert.
+    func completing(
+        _ resolution: Resolution, of cluster: EdgeCluster, with settings: ResolvedSettings
+    ) -> Resolution {
+        let whole = settings.added(to: resolution)
+        guard case .resolved(let resolved) = whole else { return whole }
+        return resolved.reverted(in: cluster, among: all, running: running, newestKubernetes: newestKubernetes)
     }
 
     /// Returns the input of the next resolution.

@@ -60,7 +60,7 @@ public struct SnapshotReconciler: Reconciler {
         requests.recipient = recipient(of: stored, in: snapshot, &decision)
         reportMissingKeys(of: snapshots, stored, in: snapshot, &decision)
         // An import creates the origin after the cluster.
-        if let key = stored.backup.recipient ?? requests.recipient, key != requests.originRecipient,
+        if let key = stored.currentBackup.recipient ?? requests.recipient, key != requests.originRecipient,
             !stored.awaitsRestore
         {
             let origin = snapshot.get(Secret.self, namespace: stored.namespace, name: ObjectName.origin(stored.name))
@@ -83,7 +83,7 @@ public struct SnapshotReconciler: Reconciler {
         of snapshots: [EtcdSnapshot], _ cluster: EdgeCluster, in snapshot: Snapshot, _ decision: inout Decision
     ) {
         let secret = snapshot.get(Secret.self, namespace: cluster.namespace, name: ObjectName.snapshotKey(cluster.name))
-        let known = [secret?.snapshotRecipient, cluster.backup.recipient]
+        let known = [secret?.snapshotRecipient, cluster.currentBackup.recipient]
         for stored in snapshots where stored.isRestorable && stored.recipient != nil && !decision.hasWritten(stored) {
             var checked = stored
             checked.isKeyMissing = !known.contains(stored.recipient)
@@ -95,7 +95,7 @@ public struct SnapshotReconciler: Reconciler {
     ///
     /// The Secret has no owner and is never deleted, because copies of the archives may exist anywhere.
     private func recipient(of cluster: EdgeCluster, in snapshot: Snapshot, _ decision: inout Decision) -> String? {
-        guard cluster.backup.recipient == nil else { return nil }
+        guard cluster.currentBackup.recipient == nil else { return nil }
         let name = ObjectName.snapshotKey(cluster.name)
         if let secret = snapshot.get(Secret.self, namespace: cluster.namespace, name: name) {
             return secret.snapshotRecipient

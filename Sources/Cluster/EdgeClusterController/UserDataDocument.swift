@@ -14,6 +14,8 @@ public import CorbelAPI
 struct UserDataDocument {
     /// The key of the entry in both Secrets.
     static let entry = "userData"
+    /// The maximum size of the document as JSON, in bytes. One Secret has those of all retained revisions.
+    private static let sizeLimit = 64 << 10
 
     /// Whether the cluster names user data.
     let isRequested: Bool
@@ -22,6 +24,8 @@ struct UserDataDocument {
     private let cluster: EdgeCluster
     private let stored: Secret?
     private var document: JSONValue?
+    /// The document that the hub has stored last.
+    private let previous: JSONValue?
 
     init(of cluster: EdgeCluster, in snapshot: Snapshot, _ readYAML: YAMLReader) {
         self.cluster = cluster
@@ -30,6 +34,7 @@ struct UserDataDocument {
         stored = present.flatMap { secret in
             secret.ownerReferences.contains { $0.uid == cluster.uid } ? secret : nil
         }
+        previous = present?.label(WellKnown.clusterName) == cluster.name ? present?.document(Self.entry) : nil
         isRequested = cluster.userDataSecretName != nil
         guard let name = cluster.userDataSecretName else { return }
         let key = Secret.key(namespace: cluster.namespace, name: name)
@@ -53,6 +58,9 @@ struct UserDataDocument {
                 unblockedBy: "the entry `\(Self.entry)` of the Secret \(name) is corrected")
         }
     }
+
+    /// The document for the next revision. While the user's is missing or invalid, that is the previous one.
+    var lastValid: JSONValue? { document ?? previous }
 
     /// Whether hosts have to wait, because there is no valid user data yet.
     var blocksHosts: Bool { blocker != nil && stored == nil }
@@ -111,6 +119,11 @@ struct UserDataDocument {
         let problems = UserData.problems(of: document)
         guard problems.isEmpty else {
             throw ValidationError(problems.prefix(8).map(\.description).joined(separator: "; "))
+        }
+        guard document.encoded.count <= sizeLimit else {
+            throw ValidationError(
+                "\(entry): has \(document.encoded.count) bytes as JSON, but at most \(sizeLimit) are allowed; "
+                    + "put large files into the OS image")
         }
         return document
     }

@@ -65,11 +65,11 @@ import Testing
             var drill = RestoreDrill()
             drill.passedAt = world.now - Duration.seconds(daysAgo * 86_400)
             drill.failure = hasFailed ? "a: the archive is damaged" : nil
-            world.hub.change(EdgeCluster.self, "edge") { $0.backup.drillIntervalMinutes = interval }
-            world.site.change(EdgeCluster.self, "edge") {
-                $0.backup.drillIntervalMinutes = interval
-                $0.restoreDrill = drill
-            }
+            world.edit { $0.backup.drillIntervalMinutes = interval }
+            world.run(rounds: 3)
+            world.approve()
+            world.run { $0.clusterAtSite.currentBackup.drillIntervalMinutes == interval }
+            world.site.change(EdgeCluster.self, "edge") { $0.restoreDrill = drill }
         }
         #expect(health.reasons == expected)
     }

@@ -23,9 +23,18 @@ import Testing
     }
 
     /// Returns the parsed user data of a Secret.
-    private func document(_ server: TestAPIServer, _ name: String, entry: String = "userData") -> JSONValue? {
-        let encoded = server.get(Secret.self, name)?.json["data", entry]?.stringValue
+    private func document(_ server: TestAPIServer, _ name: String) -> JSONValue? {
+        let encoded = server.get(Secret.self, name)?.json["data", "userData"]?.stringValue
         return encoded.flatMap(Base64.decode).flatMap { try? JSONValue(parsing: $0) }
+    }
+
+    /// Returns the settings that a host reads for the revision that it runs.
+    private func settings(of host: String, in world: TestWorld) -> HostSettings? {
+        let secret = world.site.get(Secret.self, "edge-\(host)-bootstrap")
+        let name = world.site.get(HostMachine.self, "edge-\(host)")?.running?.revision ?? ""
+        return world.site.get(ClusterRevision.self, name).flatMap {
+            secret.flatMap(HostSettings.init(in:))?.updated(to: $0, of: host, secret: secret)
+        }
     }
 
     @Test("Every host finds the user data in its bootstrap Secret")
@@ -35,7 +44,7 @@ import Testing
         #expect(world.edgeCluster.isTrue(.userDataValid))
         let expected = try JSONValue(parsing: Array(Self.valid.utf8))
         for host in ["a", "b", "c", "w"] {
-            #expect(document(world.site, "edge-\(host)-bootstrap") == expected, "\(host)")
+            #expect(settings(of: host, in: world)?.userData == expected, "\(host)")
         }
         #expect(world.site.get(Secret.self, "hosts") == nil, "the original stays at the hub")
         #expect(world.pendingWrites(of: world.hub) == [])
@@ -72,7 +81,7 @@ import Testing
         #expect(world.edgeCluster.isTrue(.userDataValid))
     }
 
-    @Test("Changed user data reaches all hosts, and invalid user data reaches none")
+    @Test("Changed user data reaches the hosts in an approved update, and invalid user data reaches none")
     func changesReachAllHosts() throws {
         var world = world(Self.valid)
         world.run { $0.edgeCluster.phase == .running }
@@ -81,13 +90,17 @@ import Testing
         write("{", &world)
         world.run(rounds: 5)
         #expect(world.edgeCluster.condition(.userDataValid)?.status == .isFalse)
+        #expect(settings(of: "a", in: world)?.userData?["hostname"] == nil)
+        #expect(world.update?.json.encodedText.contains(#""next""#) == false, "a plan shows no user data")
+        world.approve()
+        world.run(rounds: 200) { $0.update?.phase == .completed }
         world.setHosts(["w", "v"], pool: 1)
         world.run(rounds: 30) { $0.edgeCluster.json["status", "readyHosts"]?.intValue == 5 }
-        #expect(document(world.site, "edge-v-bootstrap") == ["hostname": "next"])
-        #expect(document(world.site, "edge-a-bootstrap") == ["hostname": "next"])
+        #expect(settings(of: "v", in: world)?.userData == ["hostname": "next"])
+        #expect(settings(of: "a", in: world)?.userData == ["hostname": "next"])
     }
 
-    @Test("A key that is removed from the cluster leaves the Secrets of its hosts")
+    @Test("A key that is removed from the cluster loses its access without an approval")
     func removedKeyReachesHosts() {
         let key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI" + String(repeating: "A", count: 43)
         var world = TestWorld(controlPlane: ["a"]) { $0.sshAuthorizedKeys = [key] }
@@ -95,8 +108,7 @@ import Testing
         for keys in [[key], []] {
             world.edit { $0.sshAuthorizedKeys = keys }
             world.run(rounds: 5)
-            let settings = document(world.site, "edge-a-bootstrap", entry: "value")
-            #expect(settings?["sshAuthorizedKeys"] == JSONValue(keys))
+            #expect(settings(of: "a", in: world)?.access?.sshAuthorizedKeys == keys)
         }
         world.edit { $0.sshAuthorizedKeys = ["github:someone"] }
         #expect(ClusterValidation.problems(of: world.edgeCluster).map(\.field) == ["spec.sshAuthorizedKeys[0]"])

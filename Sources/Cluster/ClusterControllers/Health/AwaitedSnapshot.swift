@@ -12,7 +12,7 @@ struct AwaitedSnapshot {
 
     /// Returns `nil` if there is none, or the schedule is off.
     init?(_ scope: ClusterScope) {
-        guard let cluster = scope.edgeCluster, cluster.isAtSite, let interval = cluster.backup.interval else {
+        guard let cluster = scope.edgeCluster, cluster.isAtSite, let interval = cluster.currentBackup.interval else {
             return nil
         }
         let all = scope.snapshot.list(EtcdSnapshot.self, namespace: scope.namespace, with: .cluster, scope.name)

@@ -2,11 +2,11 @@ import CorbelAPI
 
 extension EdgeCluster {
     /// The time from which the next restore drill is overdue; `nil` if drills are off, or none has passed yet.
-    var drillDeadline: Timestamp? { self.backup.drillInterval.flatMap { self.restoreDrill?.deadline(every: $0) } }
+    var drillDeadline: Timestamp? { currentBackup.drillInterval.flatMap { self.restoreDrill?.deadline(every: $0) } }
 
     /// Returns the finding about a restore drill that has failed or is overdue.
     func drillFindings(now: Timestamp) -> [HealthStatus.Finding] {
-        guard self.backup.drillInterval != nil, let drill = self.restoreDrill else { return [] }
+        guard currentBackup.drillInterval != nil, let drill = self.restoreDrill else { return [] }
         if let failure = drill.failure {
             let message = "the snapshot \(drill.snapshotName) has failed its restore drill on \(failure)"
             return [HealthStatus.Finding(level: .yellow, reason: .restoreDrillFailed, message: message)]

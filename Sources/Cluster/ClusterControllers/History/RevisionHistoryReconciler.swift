@@ -73,11 +73,11 @@ public struct RevisionHistoryReconciler: Reconciler {
     ) {
         let names = Set(deleted.map(\.name))
         let remaining = snapshot.list(ClusterRevision.self, namespace: cluster.namespace, with: .cluster, cluster.name)
-            .filter { !names.contains($0.name) }.flatMap(\.layers)
-        for layer in Set(deleted.flatMap(\.layers).map(\.name)).sorted() {
+            .filter { !names.contains($0.name) }.map(\.secretKeys)
+        for layer in Set(deleted.flatMap(\.layers).map(\.name) + deleted.flatMap(\.secretKeys.keys)).sorted() {
             let name = ObjectName.layerSecret(layer, of: cluster.name)
             guard let stored = snapshot.get(Secret.self, namespace: cluster.namespace, name: name) else { continue }
-            let listed = Set(remaining.filter { $0.name == layer }.flatMap(\.secretKeys))
+            let listed = Set(remaining.flatMap { $0[layer] ?? [] })
             var pruned = stored
             pruned.encodedData = stored.encodedData.filter { listed.contains($0.key) }
             if listed.isEmpty { decision.delete(stored) } else { decision.update(pruned, from: stored) }

@@ -3,9 +3,9 @@ import CorbelAPI
 
 /// The content of a bootstrap Secret.
 ///
-///     value      the host's settings as JSON; Cluster API's contract prescribes this key
-///     join       for a joining host, the credentials that the site's leader publishes for its role
-///     userData   the user's cloud-init data as JSON
+///     value       the host's ``HostSettings`` as JSON; Cluster API's contract prescribes this key
+///     join        for a joining host, the credentials that the site's leader publishes for its role
+///     value-…     the secret values that the host needs of the settings of its revisions, such as the user data
 struct BootstrapContent {
     private let config: HostConfig
     private let scope: ClusterScope
@@ -40,9 +40,28 @@ struct BootstrapContent {
     }
 
     private var revision: ClusterRevision? { scope.find(config.revision) }
-    private var userDataName: String? { scope.edgeCluster?.userDataSecretName }
-    private var userData: Secret? {
-        userDataName.flatMap { _ in scope.find(EdgeCluster.userDataDocumentName(scope.name)) }
+    /// The access that the cluster's spec gives; `nil` while its user data is on the way to the site.
+    private var access: HostSettings.Access? {
+        guard let cluster = scope.edgeCluster else { return nil }
+        var access = HostSettings.Access { $0.sshAuthorizedKeys = cluster.sshAuthorizedKeys }
+        guard cluster.userDataSecretName != nil else { return access }
+        let secret: Secret? = scope.find(EdgeCluster.userDataDocumentName(scope.name))
+        guard let document = secret?.document("userData") else { return nil }
+        access.userData = document
+        return access
+    }
+
+    /// The entries for the revisions that the host runs, or may get a task for.
+    private var secretValues: [String: String] {
+        guard let secret: Secret = scope.find(ClusterSettings.secretName(of: scope.name)) else { return [:] }
+        let own = scope.hostMachine(ofHost: host)
+        let single: [String?] = [
+            own?.running?.revision, own?.task?.target?.revision, scope.revision?.name ?? config.revision,
+            scope.edgeCluster?.latestRevision,
+        ]
+        let names = Set(single.compactMap(\.self) + (scope.edgeCluster?.openUpdates ?? []))
+        let keys = names.flatMap { name in (scope.find(name) as ClusterRevision?)?.settings.secretKeys(of: host) ?? [] }
+        return secret.encodedData.filter { keys.contains($0.key) }
     }
 
     /// The missing input, or `nil` if the Secret can be created.
@@ -59,7 +78,7 @@ struct BootstrapContent {
                 on: Secret.key(namespace: scope.namespace, name: ObjectName.joinSecret(scope.name)),
                 unblockedBy: "the agent of the control-plane host that leads the site publishes it")
         }
-        guard let name = userDataName, userData == nil else { return nil }
+        guard let name = scope.edgeCluster?.userDataSecretName, access == nil else { return nil }
         let document = EdgeCluster.userDataDocumentName(scope.name)
         return Wait(
             .userDataMissing, "the Secret \(document), which the hub creates from \(name), is missing",
@@ -74,45 +93,43 @@ struct BootstrapContent {
             secret.setController(config)
             secret.type = clusterSecretType
         }
-        var data = ["value": Base64.encode(settings.encoded)]
-        if config.mode == .join { data["join"] = joinMaterial }
-        data["userData"] = userData?.encodedData["userData"]
-        secret.encodedData = data
+        secret.encodedData = secretValues
+        secret.encodedData["value"] = Base64.encode(settings.json.encoded)
+        if config.mode == .join { secret.encodedData["join"] = joinMaterial }
         return secret
     }
 
-    /// Returns the Secret with the current user data and SSH keys. The other settings stay as they were when the host
+    /// Returns the Secret with the current access and secret values. The other settings stay as they were when the host
     /// joined.
     ///
     /// - Parameter needsJoinMaterial: Whether the host also gets fresh join material.
     func refreshing(_ present: Secret, needsJoinMaterial: Bool) -> Secret {
         var secret = present
         if needsJoinMaterial, config.mode == .join { secret.encodedData["join"] = joinMaterial }
-        guard scope.edgeCluster != nil, var stored = Self.settings(in: present) else { return secret }
-        stored["sshAuthorizedKeys"] = settings["sshAuthorizedKeys"]
-        secret.encodedData["value"] = Base64.encode(stored.encoded)
+        guard let cluster = scope.edgeCluster, var stored = HostSettings(in: present) else { return secret }
         // User data that is on its way to the site has not been removed.
-        if userData != nil || userDataName == nil { secret.encodedData["userData"] = userData?.encodedData["userData"] }
+        stored.access = access ?? stored.access
+        stored.access?.sshAuthorizedKeys = cluster.sshAuthorizedKeys
+        let join = secret.encodedData["join"]
+        secret.encodedData = secretValues
+        secret.encodedData["value"] = Base64.encode(stored.json.encoded)
+        secret.encodedData["join"] = join
         return secret
     }
 
-    /// Returns the settings in a bootstrap Secret, or `nil` if it has none.
-    static func settings(in secret: Secret) -> JSONValue? {
-        secret.encodedData["value"].flatMap(Base64.decode).flatMap { try? JSONValue(parsing: $0) }
-    }
-
-    private var settings: JSONValue {
+    private var settings: HostSettings {
         let pool = machine.flatMap(scope.pool(of:))
-        var settings: JSONValue = [
-            "cluster": .string(scope.name), "host": .string(host), "mode": .string(config.mode.rawValue),
-            "role": .string(config.role.rawValue), "revision": .string(config.revision),
-            "labels": JSONValue(pool?.labels ?? [:]),
-            "sshAuthorizedKeys": JSONValue(scope.edgeCluster?.sshAuthorizedKeys ?? [String]()),
-        ]
-        settings["taints"] = taints(of: pool).map { .array($0) }
-        if scope.edgeCluster?.isFIPS == true { settings["fips"] = true }
-        settings["network"] = scope.edgeCluster?.network?.json
-        settings["controlPlaneEndpoint"] = scope.cluster?.controlPlaneEndpoint?.json
+        var settings = HostSettings()
+        settings.cluster = scope.name
+        settings.host = host
+        settings.mode = config.mode
+        settings.role = config.role
+        settings.revision = config.revision
+        settings.labels = pool?.labels ?? [:]
+        settings.taints = taints(of: pool)
+        settings.isFIPS = scope.edgeCluster?.isFIPS == true
+        settings.network = scope.edgeCluster?.network
+        settings.access = access
         return settings
     }
 

@@ -87,12 +87,14 @@ public struct ProvisioningSecret: Sendable {
                 "hostCA": .string(hub.hostCA), "revisionKey": .string(hub.revisionKey),
             ]
         }
-        var properties = cluster.siteProperties
+        let settings = cluster.currentSettings ?? ClusterSettings()
+        var properties = settings.site.properties
         // Whoever may look at the machine at its provider can read its user data.
         properties.proxy?.credentialsFrom = nil
         if !properties.isEmpty { corbel["site"] = properties.json }
         var document: JSONValue = ["corbel": corbel]
-        if !cluster.sshAuthorizedKeys.isEmpty { document["ssh_authorized_keys"] = JSONValue(cluster.sshAuthorizedKeys) }
+        let keys = settings.sshAuthorizedKeys.filter(cluster.sshAuthorizedKeys.contains)
+        if !keys.isEmpty { document["ssh_authorized_keys"] = JSONValue(keys) }
         return "#cloud-config\n\(document.encodedText)\n"
     }
 }

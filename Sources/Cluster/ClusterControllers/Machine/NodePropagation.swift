@@ -23,7 +23,7 @@ struct NodePropagation {
     /// Returns `nil` for a machine whose pool or bootstrap Secret is missing.
     init?(to machine: Machine, in scope: ClusterScope) {
         let secret: Secret? = scope.find(ObjectName.bootstrapSecret(machine.name))
-        guard let pool = scope.pool(of: machine), let joined = secret.flatMap(BootstrapContent.settings(in:)) else {
+        guard let pool = scope.pool(of: machine), let joined = secret.flatMap(HostSettings.init(in:))?.json else {
             return nil
         }
         self.pool = pool

@@ -29,7 +29,7 @@ public struct SnapshotPlan: Sendable {
         let lost = snapshots.filter {
             $0.phase == .taken && $0.takenBy == machine.hostName && !archives.contains($0.name)
         }
-        let expired = SnapshotRetention.expired(snapshots, under: cluster.backup)
+        let expired = SnapshotRetention.expired(snapshots, under: cluster.currentBackup)
         let deleted = Set(requests.deleted + (lost + expired).map(\.name))
         deletions = deleted.sorted()
 
@@ -48,7 +48,7 @@ public struct SnapshotPlan: Sendable {
     /// The periods of each cluster start at another time, so that a fleet does not upload at once. The epoch keeps a
     /// restored cluster from using a name again, and the UID one that was deleted and created again.
     private static func scheduledName(of cluster: EdgeCluster, at now: Timestamp) -> String? {
-        guard let interval = cluster.backup.interval?.components.seconds else { return nil }
+        guard let interval = cluster.currentBackup.interval?.components.seconds else { return nil }
         let offset = Int64(StableHash.of("\(cluster.namespace)/\(cluster.name)".utf8) % UInt64(interval))
         let period = (now.microseconds / 1_000_000 + offset) / interval
         let suffix = String(StableHash.of(cluster.uid.utf8) % 0x10000, radix: 16)

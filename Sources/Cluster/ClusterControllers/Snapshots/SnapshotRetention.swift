@@ -14,8 +14,12 @@ public enum SnapshotRetention {
     /// A cluster that has started again, empty or from a snapshot, lacks the data of its predecessor. So the snapshots
     /// of a deleted cluster never expire, nor the last ones before a restore or a force-detach.
     ///
-    /// - Parameter snapshots: The snapshots with the cluster's name, the newest first.
-    public static func expired(_ snapshots: [EtcdSnapshot], of cluster: EdgeCluster) -> [EtcdSnapshot] {
+    /// - Parameters:
+    ///   - snapshots: The snapshots with the cluster's name, the newest first.
+    ///   - policy: `nil` for the one that is in effect.
+    public static func expired(
+        _ snapshots: [EtcdSnapshot], of cluster: EdgeCluster, under policy: BackupPolicy? = nil
+    ) -> [EtcdSnapshot] {
         let created = cluster.creationTimestamp ?? Timestamp(seconds: 0)
         let own = snapshots.filter { ($0.creationTimestamp ?? created) >= created }
         let current = own.first { $0.phase != .pending }?.siteID
@@ -24,7 +28,7 @@ public enum SnapshotRetention {
         for series in Dictionary(grouping: earlier, by: { $0.siteID }).values {
             last.formUnion(series.prefix(series.prefix { !$0.isRestorable }.count + 1).map(\.name))
         }
-        return expired(own, under: cluster.backup).filter { !last.contains($0.name) }
+        return expired(own, under: policy ?? cluster.currentBackup).filter { !last.contains($0.name) }
     }
 
     /// - Parameter snapshots: The snapshots of one site, the newest first.

@@ -156,8 +156,6 @@ extension Mutation {
     fileprivate func createsRevision(needing secret: String) -> Bool {
         guard case .create(let object) = self, object.hasKind(ClusterRevision.groupKind) else { return false }
         let revision = ClusterRevision(object)
-        let layers = revision.layers.filter { !$0.secretKeys.isEmpty }
-        return revision.variables.contains { $0.secret?.name == secret }
-            || layers.contains { ObjectName.layerSecret($0.name, of: revision.clusterName) == secret }
+        return revision.variables.contains { $0.secret?.name == secret } || revision.secretNames.contains(secret)
     }
 }

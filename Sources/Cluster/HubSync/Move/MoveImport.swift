@@ -74,6 +74,7 @@ struct MoveImport {
         // A host that is offline stays in `status.hostKeys`, and so can get a certificate from its site.
         wanted.publicKeyDigest = host.publicKeyDigest
         wanted.address = wanted.address ?? host.address
+        wanted.siteStatus = host.siteStatus
         wanted.move = nil
         decision.update(wanted, from: present)
         decision.updateStatus(wanted, from: present)

@@ -65,10 +65,15 @@ public struct MovedObjects: Sendable {
     var firstUID: String { cluster.assignedHub?.clusterUID ?? cluster.uid }
 
     private var sharedSecretNames: [String] {
-        let proxies: [String] = hosts.compactMap { $0.site.proxy?.credentialsFrom?.name }
+        let proxies: [String] = hosts.compactMap { $0.site.secretName }
         let buckets: [String] = snapshots.compactMap { $0.bucket?.credentialsFrom?.name }
-        return Set([cluster.referencedSecretNames, proxies, buckets, [ObjectName.snapshotKey(cluster.name)]].joined())
-            .sorted()
+        return Set(
+            [
+                cluster.referencedSecretNames, cluster.siteSecretNames, proxies, buckets,
+                [ObjectName.snapshotKey(cluster.name)],
+            ].joined()
+        )
+        .sorted()
     }
 
     private func secret(_ name: String) -> Secret? { source.get(Secret.self, namespace: cluster.namespace, name: name) }

@@ -95,6 +95,8 @@ extension RestoredCluster {
             if site.has(\.claimedPools) { adopted.claimedPools = site.claimedPools }
             adopted.latestRevision = site.latestRevision ?? cluster.latestRevision
         }
+        // An older backup policy could delete snapshots before the hub has derived the current one.
+        adopted.currentSettings = site.currentSettings.map(cluster.keepingSnapshots(of:)) ?? cluster.currentSettings
         adopted.use(approvals: adopted.namedApprovals)
         // The site's value counts the generations of the lost hub.
         adopted.membersGeneration = 0
@@ -114,5 +116,15 @@ extension RestoredCluster {
         var status = UpdateStatus(update)
         status.supersede(because: "the site is past it", now: now)
         decision.updateStatus(status.written(waits: [], author: EdgeCluster.hubWaitAuthor, now: now), from: update)
+    }
+}
+
+extension EdgeCluster {
+    /// Returns the cluster's settings, with a retention that keeps at least as much as the one that its site reports.
+    fileprivate func keepingSnapshots(of reported: ClusterSettings) -> ClusterSettings {
+        var settings = self.currentSettings ?? ClusterSettings()
+        settings.backup = currentBackup
+        if reported.backup.keep > settings.backup.keep { settings.backup.keep = reported.backup.keep }
+        return settings
     }
 }

@@ -13,7 +13,7 @@ public struct ChangedClusters: Sendable {
     }
 
     /// The kinds from which revisions are resolved.
-    private static let inputKinds: Set<GroupKind> = [ClusterProfile.groupKind, Pack.groupKind, Secret.groupKind]
+    private static let inputKinds: Set<GroupKind> = [ClusterProfile.groupKind, Pack.groupKind, Secret.groupKind, EdgeHost.groupKind]
 
     private let client: any ResourceClient
     private let planning: any PlanningService

@@ -196,6 +196,7 @@ public struct PlanDraft: Sendable {
             let packs = input.packs.filter { packNames.contains($0.packName) }
             return [(input.cluster.key, input.cluster.apiVersion)] + profiles.map { ($0.key, $0.apiVersion) }
                 + packs.map { ($0.key, $0.apiVersion) } + input.secrets.map { ($0.key, $0.apiVersion) }
+                + input.settingsObjects.map { ($0.key, $0.apiVersion) }
         }
         let versions = Dictionary(written + read) { first, _ in first }
         let before = Dictionary(report.objects.map { ($0.object.key, $0.before) }) { first, _ in first }

@@ -9,7 +9,7 @@ extension PlanInput {
     var lacksObjects: Bool {
         let lacksProfile = cluster.profiles.contains { $0.profile(among: profiles) == nil }
         return lacksProfile || !request.input.missingPacks.isEmpty
-            || cluster.variableSecretNames.contains { projectSecrets[$0] == nil }
+            || (cluster.variableSecretNames + settingsSecretNames).contains { projectSecrets[$0] == nil }
     }
 
     /// The errors in the Secrets with the cluster's user data, its DNS key and the key of its bucket.

@@ -1,4 +1,5 @@
 import CorbelAPI
+import EdgeClusterController
 import Reports
 import Revisions
 
@@ -59,13 +60,35 @@ struct PlanInput: Sendable {
         return warnings + [warning]
     }
 
+    private var hostsWithSettings: [EdgeHost] {
+        edgeHosts.filter { $0.consumerCluster == cluster.name && ResolvedSettings.reads($0) }
+    }
+
+    /// The users' Secrets that the settings of the next revision come from.
+    var settingsSecretNames: [String] {
+        let proxies: [String?] = [cluster.siteProperties.secretName] + hostsWithSettings.map { $0.site.secretName }
+        return Set((proxies + [cluster.userDataSecretName]).compactMap(\.self)).sorted()
+    }
+
+    /// The EdgeHosts and the Secrets that the settings come from.
+    var settingsObjects: [Unstructured] {
+        let secrets = settingsSecretNames.compactMap { projectSecrets[$0] }
+        return hostsWithSettings.map { Unstructured($0) } + secrets.map { Unstructured($0) }
+    }
+
     /// What the hub needs to resolve the cluster.
     var request: PlanRequest {
         let input = ResolutionInput(
             of: cluster, profiles: profiles, packs: packs, running: current,
             newestKubernetes: origins.newestKubernetes(on: hosts)
         ) { projectSecrets[$0] }
-        var objects = input.objects
+        var objects = input.objects + settingsObjects
+        // The last valid user data applies only once the user's Secret is gone, since an invalid one fails the plan.
+        if let name = cluster.userDataSecretName, projectSecrets[name] == nil,
+            let document = projectSecrets[EdgeCluster.userDataDocumentName(cluster.name)]
+        {
+            objects.append(Unstructured(document))
+        }
         let missing = input.missingPacks
         for registry in registries where missing.contains(where: { $0.registry == registry.name }) {
             objects.append(Unstructured(registry))
@@ -78,7 +101,12 @@ struct PlanInput: Sendable {
         let problems: [String]
         do {
             switch try await planning.resolve(request) {
-            case .resolved(let resolved): return resolved
+            case .resolved(let resolved):
+                let reverted = resolved.reverted(
+                    in: cluster, among: ownRevisions, running: current,
+                    newestKubernetes: origins.newestKubernetes(on: hosts))
+                if case .resolved(let content) = reverted { return content }
+                problems = reverted.problems.map(\.description)
             case .invalid(let found): problems = found
             }
         } catch let error as StatusError where error.reason == .serviceUnavailable && error.connectionFailure == nil {

@@ -46,11 +46,12 @@ struct PlanSnapshot: Sendable {
             found += try await client.list(kind, ListOptions(namespace: namespace)).items
         }
         let credentials = found.filter { $0.hasKind(PackRegistry.groupKind) }.compactMap { PackRegistry($0).secretName }
-        let inputs = cluster.referencedSecretNames + credentials + [ObjectName.origin(cluster.name)]
-        let secrets = cluster.copiedSecretNames.union(inputs).sorted()
-        let hosts = Set(cluster.members + cluster.pools.flatMap { $0.hosts + $0.spares }).sorted()
+        let names = Set(cluster.members + cluster.pools.flatMap { $0.hosts + $0.spares }).sorted()
+        let hosts = try await client.find(EdgeHost.self, namespace: namespace, names: names)
+        let inputs = cluster.referencedSecretNames + credentials + hosts.compactMap { $0.site.secretName }
+        let secrets = cluster.copiedSecretNames.union(inputs + [ObjectName.origin(cluster.name)]).sorted()
         found += try await client.find(Secret.self, namespace: namespace, names: secrets).map { Unstructured($0) }
-        found += try await client.find(EdgeHost.self, namespace: namespace, names: hosts).map { Unstructured($0) }
+        found += hosts.map { Unstructured($0) }
         for object in found { live[object.key] = object }
         overlay(applied)
     }
@@ -64,7 +65,7 @@ struct PlanSnapshot: Sendable {
         }
     }
 
-    /// Reads only some clusters of a profile's namespace and no hosts, and overlays the profile.
+    /// Reads only some clusters of a profile's namespace, with their hosts, and overlays the profile.
     init(
         _ client: any ResourceClient, planning: any PlanningService, clusters: [String], with profile: ClusterProfile
     ) async throws {
@@ -76,6 +77,9 @@ struct PlanSnapshot: Sendable {
         }
         for cluster in try await client.find(EdgeCluster.self, namespace: profile.namespace, names: clusters) {
             live[cluster.key] = Unstructured(cluster)
+            for host in try await client.find(EdgeHost.self, namespace: profile.namespace, names: cluster.members) {
+                live[host.key] = Unstructured(host)
+            }
         }
         objects = live
         objects[profile.key] = Unstructured(profile)
@@ -108,7 +112,8 @@ struct PlanSnapshot: Sendable {
         // Some hosts may run the target revision of an update that did not complete.
         let started = updates.filter { $0.phase != .completed && $0.startedAt != nil }
         let known = [before?.currentRevision, before?.latestRevision].compactMap(\.self)
-        let revisions = Set(known + started.map(\.toRevision) + names).sorted()
+        let reverted = updates.flatMap(\.revisions).filter { cluster.revert?.mayLead(to: $0) == true }
+        let revisions = Set(known + started.map(\.toRevision) + reverted + names).sorted()
         return PlanInput(
             before: before, cluster: cluster, profiles: list(ClusterProfile.self, in: namespace),
             packs: list(Pack.self, in: namespace), registries: list(PackRegistry.self, in: namespace),

@@ -3,15 +3,18 @@ import Reports
 public import ResourceClient
 public import Revisions
 
-/// Reverts an update by restoring the profiles and variables of its `fromRevision` in the cluster's spec.
+/// Reverts an update, so that the cluster requests the content of its `fromRevision` again.
+///
+/// The cluster's spec gets back what that revision records of it: the versions of profiles, variables, site properties
+/// and the backup policy. If the change was elsewhere, such as in a profile, a Secret or an EdgeHost, `spec.revert`
+/// keeps it from this cluster, and leaves it in place for the others.
 public struct RevertRequest: Sendable {
     /// The plan input, with the reverted spec.
     private let input: PlanInput
     /// The merge patch of the EdgeCluster.
     private let patch: JSONValue
-    private let target: ClusterRevision
 
-    /// The cluster with the previous profiles and variables.
+    /// The cluster with the reverted spec.
     public var cluster: EdgeCluster { input.cluster }
     public var clusterKey: ObjectKey { input.cluster.key }
 
@@ -33,8 +36,13 @@ public struct RevertRequest: Sendable {
             client, planning: planning, cluster: cluster, original: cluster, applied: [])
         let updates = found.name == name ? [found] : try await selection.ofCluster(cluster.name)
         let update = try Self.updateToRevert(among: updates, of: cluster)
-        let input = try await snapshot.input(for: cluster, withRevisions: [update.fromRevision])
-        try self.init(of: update, input)
+        var input = try await snapshot.input(for: cluster, withRevisions: [update.fromRevision])
+        // The previous proxy may have a Secret that the spec no longer names.
+        let names = input.revisions.compactMap { $0.settings.site.properties.secretName }
+        for secret in try await client.find(Secret.self, namespace: namespace, names: names) {
+            input.projectSecrets[secret.name] = secret
+        }
+        try await self.init(of: update, input)
     }
 
     /// Returns the newest update that has started or that leads to the cluster's `latestRevision`.
@@ -50,50 +58,62 @@ public struct RevertRequest: Sendable {
     }
 
     /// - Throws: `UserFacingError` if an update may be in progress, or if the previous revision was deleted.
-    private init(of update: ClusterUpdate, _ input: PlanInput) throws {
+    private init(of update: ClusterUpdate, _ input: PlanInput) async throws {
         if let running = input.ownUpdates.first(where: \.mayBeUnderWay) { throw Self.error(while: running) }
         guard let target = input.revisions.first(where: { $0.name == update.fromRevision }) else {
             throw UserFacingError("the previous revision, \(update.fromRevision), no longer exists")
         }
-        self.target = target
         var reverted = input
-        reverted.cluster.profiles = target.profiles.map { profile in
-            ProfileReference {
-                $0.name = profile.name
-                $0.version = profile.version
-                // A revision does not record the cluster's own values, which may be secret.
-                $0.overrides = input.cluster.profiles.first { $0.name == profile.name }?.overrides ?? []
+        reverted.cluster = Self.restoring(target, in: input.cluster)
+        let digest: String
+        do {
+            digest = try await reverted.plan(readsLayers: false).revision.digest
+        } catch is UserFacingError {
+            // The previous versions of the profiles may be gone, or may have been edited.
+            reverted.cluster.profiles = input.cluster.profiles
+            reverted.cluster.variables = input.cluster.variables
+            digest = try await reverted.plan(readsLayers: false).revision.digest
+        }
+        if digest != target.digest {
+            reverted.cluster.revert = Revert {
+                $0.from = digest
+                $0.to = target.digest
             }
         }
-        let values = target.variables.compactMap { variable in variable.value.map { (variable.name, $0) } }
-        reverted.cluster.variables = Dictionary(values) { $1 }
         patch = Self.patch(from: input.cluster, to: reverted.cluster)
         self.input = reverted
     }
 
+    /// Returns the cluster with what a revision records of its spec. Removed SSH keys stay removed.
+    private static func restoring(_ target: ClusterRevision, in cluster: EdgeCluster) -> EdgeCluster {
+        var restored = cluster
+        restored.revert = nil
+        restored.profiles = target.profiles.map { profile in
+            ProfileReference {
+                $0.name = profile.name
+                $0.version = profile.version
+                // A revision has only the effect of the cluster's own values, which may be secret.
+                $0.overrides = cluster.profiles.first { $0.name == profile.name }?.overrides ?? []
+            }
+        }
+        let values = target.variables.compactMap { variable in variable.value.map { (variable.name, $0) } }
+        restored.variables = Dictionary(values) { $1 }
+        restored.siteProperties = target.settings.site.properties
+        restored.backup = target.settings.backup
+        return restored
+    }
+
     /// Returns the plan of the revert.
     ///
-    /// - Throws: `UserFacingError` if the old profiles and variables no longer yield the old revision.
-    public func plan() async throws -> ClusterPlan {
-        let plan = try await input.plan()
-        guard plan.revision.digest == target.digest else {
-            let diff = RevisionDiff(from: target, to: plan.revision)
-            let layers = diff.changedLayers.map(\.name).joined(separator: ", ")
-            throw UserFacingError(
-                "cannot revert to \(target.name), because these layers would still differ: \(layers)",
-                hint: "a revert restores only the versions of profiles, and variables. Use `corbel apply` to undo "
-                    + "edits of a profile, of a sensitive variable, or of the cluster's values in "
-                    + "spec.profiles[].layers")
-        }
-        return plan
-    }
+    /// - Throws: `UserFacingError` if hosts cannot return to the revision, as after a minor upgrade of Kubernetes.
+    public func plan() async throws -> ClusterPlan { try await input.plan() }
 
     /// Whether the hub creates an update for the revert. It does not if the reverted update never started.
     public func needsUpdate(_ plan: ClusterPlan) -> Bool {
         input.revisions.first { $0.name == plan.plan.fromRevision }?.digest != plan.revision.digest
     }
 
-    /// Restores the previous profiles and variables in the cluster's spec.
+    /// Writes the reverted spec.
     public func apply(with client: any ResourceClient) async throws {
         _ = try await client.amendSpec(of: clusterKey, by: "corbel-revert") { _ in patch }
     }
@@ -125,10 +145,16 @@ public struct RevertRequest: Sendable {
     }
 
     private static func patch(from old: EdgeCluster, to new: EdgeCluster) -> JSONValue {
-        EdgeCluster.mergePatch { patch in
-            patch.profiles = new.profiles
-            // In a merge patch, null removes a variable.
-            patch.variables = old.variables.mapValues { _ in JSONValue.null }.merging(new.variables) { $1 }
+        ["spec": difference(from: old.spec, to: new.spec)]
+    }
+
+    /// Returns the merge patch (RFC 7386) that turns one tree into the other.
+    private static func difference(from old: JSONValue, to new: JSONValue) -> JSONValue {
+        guard let before = old.objectValue, let after = new.objectValue else { return new }
+        var patch = JSONObject()
+        for key in Set(before.keys + after.keys) where before[key] != after[key] {
+            patch[key] = after[key].map { difference(from: before[key] ?? .null, to: $0) } ?? .null
         }
+        return .object(patch)
     }
 }

@@ -4,7 +4,7 @@ public import Revisions
 /// A cluster to resolve, with all objects that it depends on, whether they are stored or not.
 public struct PlanRequest: Sendable {
     public var cluster: EdgeCluster
-    /// Profiles, packs, PackRegistries, Secrets, and the revision that the cluster runs.
+    /// Profiles, packs, PackRegistries, Secrets, EdgeHosts, and the revision that the cluster runs.
     public var objects: [Unstructured]
     public var newestKubernetes: SemanticVersion?
 

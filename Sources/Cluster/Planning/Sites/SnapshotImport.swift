@@ -81,6 +81,7 @@ public struct SnapshotImport: Sendable {
         }
         func copy(_ name: String) -> [Secret] { secret(name, saved.find(Secret.self, name: name)?.encodedData) }
         ownedSecrets = revision.layers.flatMap { copy(ObjectName.layerSecret($0.name, of: name)) }
+        ownedSecrets += copy(ClusterSettings.secretName(of: name))
         ownedSecrets += secret(ObjectName.origin(name), SavedCluster.origin(of: original, identity: identity))
         sharedSecrets = cluster.siteSecretNames.flatMap(copy)
         if let userData = cluster.userDataSecretName {
@@ -88,7 +89,7 @@ public struct SnapshotImport: Sendable {
             let document = saved.find(Secret.self, name: EdgeCluster.userDataDocumentName(name))
             sharedSecrets += secret(userData, document?.encodedData)
         }
-        guard original.backup.recipient == nil else { return }
+        guard original.currentBackup.recipient == nil else { return }
         // The key that the user has kept then also opens the next snapshots.
         let recipient = identity.recipient.description
         sharedSecrets.append(Secret(snapshotKeyOf: cluster, identity: identity.secretText, recipient: recipient))

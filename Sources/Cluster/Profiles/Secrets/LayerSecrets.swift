@@ -1,5 +1,4 @@
 import CorbelAPI
-import Digests
 import Revisions
 
 /// Moves the secret values of a layer's objects into the entries of its Secret, and leaves placeholders.
@@ -8,7 +7,7 @@ struct LayerSecrets {
     private static let sizeLimit = 500_000
 
     private let layer: LayerSource
-    private let fingerprintKey: [UInt8]
+    private let fingerprints: Fingerprints
     private let cluster: EdgeCluster
     private var stored: [String: String] = [:]
     /// The places in the current source that cannot have a secret value.
@@ -21,8 +20,9 @@ struct LayerSecrets {
 
     init(of layer: LayerSource, input: ResolutionInput) {
         self.layer = layer
-        let origin = ClusterOrigin(of: input.cluster) { name in input.secrets.first { $0.name == name } }
-        fingerprintKey = origin.fingerprintKey ?? input.fingerprintKey
+        fingerprints = Fingerprints(of: input.cluster, hubKey: input.fingerprintKey) { name in
+            input.secrets.first { $0.name == name }
+        }
         cluster = input.cluster
         // A layer that is renamed keeps what its charts have generated.
         let former = input.running?.layers.first { $0.pack != nil && $0.pack == layer.layer.pack?.name }?.name
@@ -33,10 +33,7 @@ struct LayerSecrets {
         }
     }
 
-    /// Returns the key of a value. It is the same in all clusters of a project, so that they share their blobs.
-    func key(for text: String) -> String {
-        "value-" + SHA256Digest.hmac(of: Array(text.utf8), key: fingerprintKey).prefix(12).hexadecimal
-    }
+    func key(for text: String) -> String { fingerprints.key(for: text) }
 
     /// Replaces all secret values of the objects. That is incomplete if it adds a problem or requests a run.
     mutating func conceal(_ source: inout ObjectSource, charts: inout ChartRendering) {
@@ -58,8 +55,7 @@ struct LayerSecrets {
                 guard let text = source.objects[index].json[at: path]?.stringValue, !text.hasPlaceholder else {
                     continue
                 }
-                let keyed = SHA256Digest.hmac(of: Array(text.utf8), key: fingerprintKey)
-                source.objects[index].json[at: path] = .string(keyed.hexadecimal)
+                source.objects[index].json[at: path] = .string(fingerprints.digest(of: text))
             }
             for path in sensitive[index] { conceal(at: path, of: index, in: &source) }
         }

@@ -32,6 +32,8 @@ public struct ProfileProblem: Error, Sendable, Hashable {
         case invalidVariable = "InvalidVariable"
         case immutableVariable = "ImmutableVariable"
         case sensitiveValue = "SensitiveValue"
+        case secretMissing = "SecretMissing"
+        case revertImpossible = "RevertImpossible"
         case imageMissing = "ImageMissing"
         case imageNotPinned = "ImageNotPinned"
         case kubernetesNotInImage = "KubernetesNotInImage"
@@ -81,7 +83,7 @@ public struct ProfileProblem: Error, Sendable, Hashable {
         switch reason {
         case .missingVariable, .layerMissing, .packMissing, .imageMissing: .required
         case .duplicateLayer, .duplicatePack: .duplicate
-        case .profileNotFound, .packNotFound: .notFound
+        case .profileNotFound, .packNotFound, .secretMissing: .notFound
         case .immutableVariable, .networkPackChanged, .storagePackChanged, .distributionChanged, .kubernetesDowngrade,
             .kubernetesMinorSkipped, .layerNotAllowed, .sensitiveValue:
             .forbidden

@@ -13,6 +13,9 @@ public protocol RevisionResolver: Sendable {
     /// change.
     func progress(of cluster: ObjectKey) -> String?
 
+    /// Returns the hub's key for the ``Fingerprints`` of a project.
+    func fingerprintKey(of project: String) -> [UInt8]
+
     /// Releases what is kept for a cluster that no longer exists.
     func forget(_ cluster: ObjectKey)
 }
@@ -21,6 +24,8 @@ public protocol RevisionResolver: Sendable {
 extension RevisionResolver {
     public func embedded(_ revision: ClusterRevision) -> ClusterRevision? { revision }
     public func progress(of cluster: ObjectKey) -> String? { nil }
+    public func fingerprintKey(of project: String) -> [UInt8] { [] }
+
     public func forget(_ cluster: ObjectKey) {}
 }
 

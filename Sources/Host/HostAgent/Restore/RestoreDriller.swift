@@ -38,7 +38,7 @@ struct RestoreDriller: Sendable {
     /// Runs the drill that is due, if it is this host's.
     func pass(at site: any ResourceClient) async throws {
         for cluster in try await site.list(EdgeCluster.self, namespace: namespace) {
-            guard let interval = cluster.backup.drillInterval,
+            guard let interval = cluster.currentBackup.drillInterval,
                 cluster.restoreDrill?.isDue(every: interval, now: effects.time.now) ?? true
             else { continue }
             let all = try await site.list(EtcdSnapshot.self, namespace: namespace).newestFirst(of: cluster.name)

@@ -81,7 +81,7 @@ struct SnapshotKeeper: Sendable {
     }
 
     private func destination(of cluster: EdgeCluster, at site: any ResourceClient) async throws -> SnapshotDestination {
-        var destination = SnapshotDestination(clusterName: cluster.name, bucket: cluster.backup.bucket)
+        var destination = SnapshotDestination(clusterName: cluster.name, bucket: cluster.currentBackup.bucket)
         if let name = destination.bucket?.credentialsFrom?.name {
             destination.secret = try await site.find(Secret.self, namespace: cluster.namespace, name: name)
         }

@@ -58,8 +58,10 @@ struct LastCopyAdmission: AdmissionPlugin {
         let keep = cluster.backup.keep
         guard keep > 0, keep < old.backup.keep else { return }
         let all = try await snapshots(of: cluster.name, in: cluster.namespace)
-        let due = Set(SnapshotRetention.expired(all, of: old).map(\.name))
-        let lost = SnapshotRetention.expired(all, of: cluster).map(\.name).filter { !due.contains($0) }
+        let due = Set(SnapshotRetention.expired(all, of: old, under: old.backup).map(\.name))
+        let lost = SnapshotRetention.expired(all, of: cluster, under: cluster.backup).map(\.name).filter {
+            !due.contains($0)
+        }
         guard let newest = lost.first, !Self.confirms(request.object, newest) else { return }
         let detail =
             "would delete the snapshots \(lost.abridged); to confirm that, "
@@ -79,7 +81,7 @@ struct LastCopyAdmission: AdmissionPlugin {
             let opened = try await snapshots(of: name, in: namespace).filter { $0.recipient == recipient }.map(\.name)
             if !opened.isEmpty { return "the Secret has the key of the snapshots \(opened.abridged)" }
             // The site may have snapshots that it has not reported yet.
-            let isInUse = cluster.map { $0.backup.recipient == nil } ?? false
+            let isInUse = cluster.map { $0.backup.recipient == nil || $0.currentBackup.recipient == nil } ?? false
             return isInUse ? "the cluster \(name) encrypts its snapshots to the key in the Secret" : nil
         }
         guard let cluster, !cluster.isDeleting, !cluster.isMoving, !cluster.awaitsRestore,
@@ -88,9 +90,7 @@ struct LastCopyAdmission: AdmissionPlugin {
         if secret.name == ObjectName.origin(name) { return "the revisions of \(name) depend on the Secret" }
         let options = ListOptions(namespace: namespace, ofCluster: name)
         let user = try await client.list(ClusterRevision.groupKind, options).items.first { revision in
-            ClusterRevision(revision).layers.contains {
-                !$0.secretKeys.isEmpty && ObjectName.layerSecret($0.name, of: name) == secret.name
-            }
+            ClusterRevision(revision).secretNames.contains(secret.name)
         }
         return user.map { "the Secret has the passwords and other secret values of the revision \($0.name)" }
     }

@@ -102,7 +102,7 @@ struct HubControllers: Sendable {
         return (identity.secretText, identity.recipient.description)
     }
 
-    private static func readYAML(_ text: String) throws(YAMLSyntaxError) -> JSONValue {
+    static func readYAML(_ text: String) throws(YAMLSyntaxError) -> JSONValue {
         do {
             return try JSONValue(yaml: text)
         } catch {

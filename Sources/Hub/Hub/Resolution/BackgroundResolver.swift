@@ -68,6 +68,8 @@ final class BackgroundResolver: RevisionResolver {
 
     // MARK: Reconciles
 
+    func fingerprintKey(of project: String) -> [UInt8] { resolver.fingerprintKey(of: project) }
+
     func resolve(_ input: ResolutionInput) -> Resolution {
         let job = Job(cluster: input.cluster.key, kind: .resolve(hasRunningRevision: input.running != nil))
         let mayWait = input.running != nil && isStarting && clusters.withLock { $0.count >= Self.startLimit }

@@ -1,7 +1,9 @@
 import ContentStore
+import ControlLoop
 import ControllerRuntime
 import CorbelAPI
 import Digests
+import EdgeClusterController
 import Effects
 import Helm
 import HostRegistration
@@ -63,7 +65,12 @@ struct HubResolver: PlanningService {
 
     func resolve(_ request: PlanRequest) async throws -> PlanResolution {
         let registries = Self.registries(of: request)
-        switch try await outcome(of: request.input, importingFrom: registries, onImport: { _ in }).resolution {
+        let ofProfiles = try await outcome(of: request.input, importingFrom: registries, onImport: { _ in }).resolution
+        let settings = ResolvedSettings(
+            of: request.cluster, in: Snapshot(request.objects),
+            fingerprintKey: fingerprintKey(of: request.cluster.namespace),
+            readYAML: HubControllers.readYAML)
+        switch settings.added(to: ofProfiles) {
         case .resolved(let resolved):
             return .resolved(ResolvedRevision(spec: resolved.spec, warnings: resolved.warnings))
         case .invalid(let problems): return .invalid(problems.map(\.description))

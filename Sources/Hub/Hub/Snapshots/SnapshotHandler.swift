@@ -109,7 +109,7 @@ struct SnapshotHandler: RequestHandler {
         _ bytes: [UInt8], at offset: Int64, of snapshot: EtcdSnapshot, _ cluster: EdgeCluster
     ) async throws -> Int64? {
         guard snapshot.phase == .taken, let blob = snapshot.blob else { return nil }
-        guard cluster.backup.bucket == nil, !snapshot.isDeleting else {
+        guard cluster.currentBackup.bucket == nil, !snapshot.isDeleting else {
             throw StatusError(
                 .conflict, "\(snapshot.name) is being deleted, or belongs in the bucket of spec.backup.s3")
         }
@@ -138,7 +138,7 @@ extension EtcdSnapshot {
         guard self.digest == nil || (1...Self.sizeLimit).contains(self.bytes ?? 0) else {
             throw StatusError(.requestEntityTooLarge, "status.bytes: an archive has 1 to \(Self.sizeLimit) bytes")
         }
-        guard self.bucket == nil || self.bucket == cluster.backup.bucket else {
+        guard self.bucket == nil || self.bucket == cluster.currentBackup.bucket else {
             throw StatusError(.conflict, "status.s3: is not the bucket in spec.backup.s3 of \(cluster.name)")
         }
         var accepted = stored ?? EtcdSnapshot(namespace: namespace, name: name)

@@ -106,8 +106,8 @@ public struct Rehearsal: Sendable {
         for reference in revisions.flatMap(\.variables).compactMap(\.secret) {
             keys[reference.name, default: []].append(reference.key)
         }
-        for layer in revisions.flatMap(\.layers) where !layer.secretKeys.isEmpty {
-            keys[ObjectName.layerSecret(layer.name, of: cluster), default: []] += layer.secretKeys
+        for (owner, own) in revisions.flatMap(\.secretKeys) {
+            keys[ObjectName.layerSecret(owner, of: cluster), default: []] += own
         }
         return keys.sorted { $0.key < $1.key }.map { name, keys in
             var secret = Secret(namespace: SimulatedWorld.namespace, name: name)

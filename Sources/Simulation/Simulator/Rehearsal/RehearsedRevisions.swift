@@ -14,8 +14,8 @@ struct RehearsedRevisions: RevisionResolver {
         revision.clusterName = input.cluster.name
         var resolved = ResolvedRevision(spec: revision.content)
         // Secret values take no part in a rehearsal.
-        for layer in revision.layers {
-            for key in layer.secretKeys { resolved.layerSecrets[layer.name, default: [:]][key] = "rehearsed" }
+        for (owner, keys) in revision.secretKeys {
+            for key in keys { resolved.layerSecrets[owner, default: [:]][key] = "rehearsed" }
         }
         return .resolved(resolved)
     }

@@ -34,7 +34,7 @@ struct BackupsTab {
     }
 
     private var policy: HTML {
-        let policy = cluster.backup
+        let policy = cluster.currentBackup
         let schedule = policy.interval.map { "Every \(HumanDuration.text($0)), keeping the newest \(policy.keep)" }
         let key = policy.recipient ?? "The hub's, in the Secret \(ObjectName.snapshotKey(cluster.name))"
         let drill = policy.drillInterval.map { "Every \(HumanDuration.text($0))" } ?? "Off"

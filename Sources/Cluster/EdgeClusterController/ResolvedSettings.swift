@@ -1,0 +1,88 @@
+import ClusterControllers
+public import ControlLoop
+public import CorbelAPI
+public import Revisions
+
+/// The settings of a cluster's next revision, from its spec, its EdgeHosts and the Secrets that they name.
+public struct ResolvedSettings: Sendable {
+    private var settings = ClusterSettings()
+    /// The secret values, by their keys in `settings`.
+    private var entries: [String: String] = [:]
+    private var problems: [ProfileProblem] = []
+    private let fingerprints: Fingerprints
+
+    /// - Parameters:
+    ///   - snapshot: The cluster's EdgeHosts and Secrets.
+    ///   - fingerprintKey: The hub's key for the cluster's project.
+    public init(of cluster: EdgeCluster, in snapshot: Snapshot, fingerprintKey: [UInt8], readYAML: YAMLReader) {
+        let find = { (name: String) in snapshot.get(Secret.self, namespace: cluster.namespace, name: name) }
+        fingerprints = Fingerprints(of: cluster, hubKey: fingerprintKey, find: find)
+        let shared = site(cluster.siteProperties, at: "spec.site", find)
+        settings.site = shared
+        settings.sshAuthorizedKeys = cluster.sshAuthorizedKeys.sorted()
+        settings.backup = cluster.backup
+        let members = snapshot.list(EdgeHost.self, namespace: cluster.namespace, with: .cluster, cluster.name)
+        for host in members.filter(Self.reads).sorted(by: { $0.name < $1.name }) { add(host, find) }
+        addUserData(UserDataDocument(of: cluster, in: snapshot, readYAML))
+    }
+
+    /// Whether an EdgeHost may contribute to the settings of its cluster.
+    public static func reads(_ host: EdgeHost) -> Bool {
+        host.siteStatus.isMember && !(host.site.isEmpty && host.siteStatus.applied.properties.isEmpty)
+    }
+
+    /// Returns a resolution of the profiles with the settings, or with their problems.
+    public func added(to resolution: Resolution) -> Resolution {
+        switch resolution {
+        case .pending: return resolution
+        case .invalid(let others): return .invalid(others + problems)
+        case .resolved(var resolved):
+            guard problems.isEmpty else { return .invalid(problems) }
+            guard settings != ClusterSettings() else { return resolution }
+            resolved.spec[ClusterRevision.fields.settings.key] = settings.json
+            resolved.layerSecrets[ClusterSettings.secretOwner] = entries
+            return .resolved(resolved)
+        }
+    }
+
+    private mutating func add(_ host: EdgeHost, _ find: (String) -> Secret?) {
+        var entry = ClusterSettings.Host()
+        entry.name = host.name
+        entry.joinedWith = host.siteStatus.applied
+        entry.site = site(host.site, at: "edgehost/\(host.name) spec.site", find)
+        if entry.site != entry.joinedWith { settings.hosts.append(entry) }
+    }
+
+    private mutating func site(
+        _ properties: SiteProperties, at path: String, _ find: (String) -> Secret?
+    ) -> SiteSettings {
+        guard let (site, credentials) = fingerprints.recording(properties, find: find) else {
+            let message = "the Secret must exist, and have the keys username and password"
+            problems.append(
+                ProfileProblem(
+                    .secretMissing, value: properties.secretName.map { .string($0) },
+                    field: "\(path).proxy.credentialsFrom", message))
+            return SiteSettings()
+        }
+        if let key = site.credentials { entries[key] = credentials }
+        return site
+    }
+
+    private mutating func addUserData(_ userData: UserDataDocument) {
+        guard userData.isRequested else { return }
+        guard let document = userData.lastValid else {
+            let message = userData.blocker?.message ?? ""
+            return problems.append(ProfileProblem(.secretMissing, field: "spec.userDataFrom", message))
+        }
+        var reference = ClusterSettings.UserData()
+        reference.key = fingerprints.key(for: document.encodedText)
+        for (name, value) in document.objectValue ?? [:] where name != "stages" {
+            reference.parts[name] = fingerprints.key(for: value.encodedText)
+        }
+        for (name, steps) in document["stages"]?.objectValue ?? [:] {
+            reference.parts["stages.\(name)"] = fingerprints.key(for: steps.encodedText)
+        }
+        entries[reference.key] = document.encodedText
+        settings.userData = reference
+    }
+}
