@@ -13,7 +13,10 @@ public struct SnapshotReconciler: Reconciler {
     public let name = "etcd-snapshots"
     public var primary: GroupKind { EdgeCluster.groupKind }
     public var predicate: ChangePredicate {
-        .spec { [EdgeCluster($0).snapshotRequests.json, EdgeCluster($0).owner.encodedField] }
+        .spec { object in
+            let cluster = EdgeCluster(object)
+            return [cluster.snapshotRequests.json, cluster.owner.encodedField, cluster.currentBackup.json]
+        }
     }
     public var predicateForOthers: ChangePredicate { predicate }
 
@@ -49,7 +52,7 @@ public struct SnapshotReconciler: Reconciler {
             guard stored == nil || (stored?.isAtSite == false && deleted.phase == .pending) else { continue }
             decision.removeFinalizer(EtcdSnapshot.finalizer, from: deleted)
         }
-        guard let stored, !stored.isDeleting, !stored.isRestored, !stored.isMoving else { return decision.outcome }
+        guard let stored, !stored.isDeleting, stored.hubMayAct else { return decision.outcome }
 
         let restores = snapshot.list(ClusterRestore.self, namespace: key.namespace).filter { !$0.isFinal }
         for expired in SnapshotRetention.expired(snapshots, of: stored)

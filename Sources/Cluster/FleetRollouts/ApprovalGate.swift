@@ -17,7 +17,8 @@ public struct ApprovalGate: Sendable {
     public func blocker(
         of update: ClusterUpdate, in cluster: EdgeCluster, allowsDowntime: Bool, _ snapshot: Snapshot, now: Timestamp
     ) -> String? {
-        if cluster.isRestored || update.isRestored { return "its site has not reported to the restored hub" }
+        if let blocker = cluster.hubBlocker { return blocker }
+        if update.isRestored { return "its site has not reported to the restored hub" }
         if cluster.isSiteUnreachable { return "its site is unreachable" }
         if cluster.isPaused || update.isPaused { return "it is paused" }
         if let problem = cluster.healthProblem { return problem }
@@ -25,6 +26,7 @@ public struct ApprovalGate: Sendable {
             snapshot[ClusterRevision.key(namespace: update.namespace, name: update.toRevision)] != nil
         else { return "it does not lead to the cluster's latest revision" }
         if let quarantine = snapshot.quarantine(of: update) { return quarantine.message }
+        if update.plan.warnings.contains(.revertEnded) { return Notice.revertEnded.message }
         if let downtime = update.plan.downtime, !allowsDowntime { return "it causes downtime: \(downtime)" }
         if awaitsForecast(update) { return Self.notRehearsed }
         return requiresForecasts ? forecastBlocker(of: update, in: cluster, snapshot, now: now) : nil

@@ -86,7 +86,7 @@ public struct RevisionHistoryReconciler: Reconciler {
 
     /// Whether the cluster is paused, pivoting, moving, being deleted, or being restored from a backup.
     private func isSuspended(_ edgeCluster: EdgeCluster, _ scope: ClusterScope) -> Bool {
-        if edgeCluster.isPaused || edgeCluster.isRestored || edgeCluster.isMoving { return true }
+        if edgeCluster.isPaused || !edgeCluster.hubMayAct { return true }
         switch store {
         case .originals: return edgeCluster.isDeleting || scope.cluster?.isPaused == true
         // Copies belong to the importer until their Cluster is unpaused. Deleting a copy does not end its cluster.

@@ -58,3 +58,17 @@ extension Resource {
     /// Whether the object comes from a backup and may be outdated. To the cluster controllers, this is a pause.
     public var isRestored: Bool { annotation(Annotation.restored) != nil }
 }
+
+extension EdgeCluster {
+    /// Why this hub must change nothing of the cluster, its hosts or its machines; `nil` if it may.
+    ///
+    /// What the hub knows of a restored cluster may be outdated, and another hub may manage a moving one. Only the code
+    /// that ends these two states tells them apart.
+    public var hubBlocker: String? {
+        if isMoving { return "the cluster is moving between hubs, or has left this one" }
+        return isRestored ? "the hub was restored from a backup, and the cluster's site has not reported since" : nil
+    }
+
+    /// Whether this hub may change the cluster, its hosts and its machines. See ``hubBlocker``.
+    public var hubMayAct: Bool { hubBlocker == nil }
+}

@@ -56,7 +56,7 @@ public struct LinkExchange: Sendable, Hashable {
         }
         for key in site.missingCopies {
             let lost: EdgeCluster? = hub.get(EdgeCluster.self, namespace: key.namespace, name: key.name)
-            if let lost, lost.owner == .site, !lost.isRestored, !lost.isMoving {
+            if let lost, lost.owner == .site, lost.hubMayAct {
                 down.create(LinkMirror.recreatedCopy(lost))
             }
         }

@@ -42,7 +42,7 @@ public struct PivotReconciler: Reconciler {
 
     public func reconcile(_ key: ObjectKey, in snapshot: Snapshot, now: Timestamp) -> Outcome {
         guard let edgeCluster: EdgeCluster = snapshot.get(EdgeCluster.self, namespace: key.namespace, name: key.name),
-            !edgeCluster.isRestored, !edgeCluster.isMoving
+            edgeCluster.hubMayAct
         else { return .done }
         let scope = ClusterScope(snapshot, namespace: key.namespace, name: key.name)
         var decision = Decision()

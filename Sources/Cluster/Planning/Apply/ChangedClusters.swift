@@ -13,7 +13,9 @@ public struct ChangedClusters: Sendable {
     }
 
     /// The kinds from which revisions are resolved.
-    private static let inputKinds: Set<GroupKind> = [ClusterProfile.groupKind, Pack.groupKind, Secret.groupKind, EdgeHost.groupKind]
+    private static let inputKinds: Set<GroupKind> = [
+        ClusterProfile.groupKind, Pack.groupKind, Secret.groupKind, EdgeHost.groupKind,
+    ]
 
     private let client: any ResourceClient
     private let planning: any PlanningService
@@ -22,8 +24,8 @@ public struct ChangedClusters: Sendable {
 
     /// Records the revisions of the clusters that `manifests` may affect. Call it before the apply.
     ///
-    /// Skips paused and restored clusters, for which the hub creates no revisions, and the clusters in `manifests`,
-    /// for which the caller waits separately.
+    /// Skips paused, restored and moving clusters, for which the hub creates no revisions, and the clusters in
+    /// `manifests`, for which the caller waits separately.
     public init(before manifests: [Manifest], _ client: any ResourceClient, planning: any PlanningService) async throws
     {
         self.client = client
@@ -36,7 +38,7 @@ public struct ChangedClusters: Sendable {
                 var revisions: [ObjectKey: String] = [:]
                 for namespace in namespaces.sorted() {
                     for cluster in try await client.list(EdgeCluster.self, namespace: namespace)
-                    where cluster.currentRevision != nil && !cluster.isPaused && !cluster.isRestored
+                    where cluster.currentRevision != nil && !cluster.isPaused && cluster.hubMayAct
                         && !written.contains(cluster.key)
                     {
                         revisions[cluster.key] = cluster.latestRevision
