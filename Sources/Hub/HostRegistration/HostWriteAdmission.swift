@@ -19,7 +19,7 @@ public struct HostWriteAdmission: AdmissionPlugin {
     private static let protectedPaths = [
         EdgeHost.fields.registrationToken.path, EdgeHost.fields.certificateExpiry.path,
         EdgeHost.fields.publicKeyDigest.path, EdgeHost.fields.lastHeartbeatTime.path, FieldSchema.conditions.path,
-        EdgeHost.fields.assignedTask.path, EdgeHost.fields.observedRetries.path, EdgeHost.fields.siteInputsHash.path,
+        EdgeHost.fields.assignedTask.path, EdgeHost.fields.observedRetries.path, EdgeHost.fields.siteStatus.path,
         EdgeHost.fields.restoreRequest.path, EdgeHost.fields.isFenced.path, EdgeHost.fields.move.path,
     ]
 
@@ -35,7 +35,10 @@ public struct HostWriteAdmission: AdmissionPlugin {
         if isEdgeHost {
             for path in Self.protectedPaths { object.json[path: path] = request.old?.json[path: path] }
         }
-        let size = object.json["status"]?.encoded.count ?? 0
+        var written = object.json
+        // The host's site properties may have large CAs, and only the hub writes them.
+        if isEdgeHost { written[path: EdgeHost.fields.siteStatus.path] = nil }
+        let size = written["status"]?.encoded.count ?? 0
         let limit = isEdgeHost ? Self.edgeHostStatusLimit : Self.statusLimit
         guard size <= limit || Self.siteKinds.contains(object.groupKind) else {
             throw StatusError(

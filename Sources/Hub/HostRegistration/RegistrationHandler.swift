@@ -86,7 +86,7 @@ public struct RegistrationHandler: RequestHandler {
             case "hosts": return try await register(body)
             case "renew": return try await renew(body, request.user)
             case "heartbeat": return try await heartbeat(request.user)
-            case "site": return try await exchangeSiteProperties(body, request.user)
+            case "site": return try await siteAssignment(for: request.user)
             case "response": return try await receiveResponse(body, request.user)
             default: throw StatusError(.notFound, "the server could not find the requested resource")
             }

@@ -18,7 +18,7 @@ public struct HostInstructions: Sendable, Hashable {
     /// Creates the instructions of an EdgeHost, without requests.
     public init(_ host: EdgeHost) {
         resourceVersion = host.resourceVersion
-        task = host.isInMaintenance ? nil : host.assignedTask
+        task = host.isInMaintenance ? nil : host.siteStatus.task ?? host.assignedTask
         restore = host.restoreRequest
         isFenced = host.isFenced
         move = host.move

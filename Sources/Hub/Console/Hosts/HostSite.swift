@@ -14,8 +14,9 @@ enum HostSite {
         - {name: eno1, addresses: [192.0.2.11/24], gateway: 192.0.2.1}
         """
     private static let trial =
-        "The host tries new properties, and returns to the previous ones unless it reaches the hub within 90 seconds. "
-        + "It may be off the network meanwhile, so change the interfaces of one control-plane host at a time."
+        "The host tries new properties, and returns to the previous ones unless it reaches the hub within 90 seconds."
+    private static let update =
+        "The host is a member of a cluster, so a change becomes an update of that cluster, which needs an approval."
 
     static func page(_ context: PageContext) async throws -> any Page {
         let frame = try await HostFrame(context)
@@ -38,9 +39,11 @@ enum HostSite {
             "site", "Site properties, as YAML", value: text, rows: 16,
             hint: "`proxy`, `caCertificates`, `ntpServers`, `nameservers`, `searchDomains` and `interfaces`.",
             placeholder: example, path: "spec.site")
+        let isMember = frame.host.siteStatus.isMember
         return frame.form("Edit site properties") {
-            HTML.notice(trial)
-            form.render(submit: "Save and try", cancel: frame.path(of: "site"), editing: frame.host) {
+            HTML.notice(isMember ? "\(update) \(trial)" : trial)
+            form.render(submit: isMember ? "Save" : "Save and try", cancel: frame.path(of: "site"), editing: frame.host)
+            {
                 HTML.card { field }
             }
         }
@@ -53,7 +56,10 @@ enum HostSite {
         let unknown = SiteProperties.fieldSchema.prune(site, at: "spec.site").unknownFields
         try FormError.require(none: unknown.map { FieldError(.notSupported, $0.path, "unknown key") })
         let write = try context.form.edit(host) { $0.site = SiteProperties(json: site) }
-        let notice = "The host gets the properties as soon as it is connected."
+        let notice =
+            host.siteStatus.isMember
+            ? "Saved. Approve the update of the host's cluster to apply the properties."
+            : "The host gets the properties as soon as it is connected."
         return Submission([write], then: .redirect(ConsolePath.host(host, page: "site"), notice: notice))
     }
 
@@ -71,7 +77,7 @@ enum HostSite {
 
     private static func result(_ frame: HostFrame) -> HTML {
         guard let condition = frame.host.condition(.siteApplied) else { return HTML() }
-        if condition.status == .isTrue, !condition.message.isEmpty {
+        if frame.host.siteReport?.local.isEmpty == false, condition.reason == .drifted {
             return .notice(condition.message, .attention, title: "Changed at the site")
         }
         guard condition.status != .isTrue else { return .notice("The host has applied its properties.", .success) }

@@ -9,6 +9,7 @@ import CorbelAPI
 import EdgeClusterController
 import Effects
 import FleetRollouts
+import HubSync
 import Logging
 import PKI
 import Planning
@@ -85,7 +86,7 @@ struct HubControllers: Sendable {
         return Reconcilers.hub(resolver: resolver, gate: gate, readYAML: Self.readYAML)
             + Reconcilers.bootstrap(term: term) + ProfileProtectionReconciler.all
             + [
-                HostSystemReconciler(), HostSiteReconciler(),
+                HostSystemReconciler(), HostSiteReconciler(fingerprintKey: resolver.fingerprintKey(of:)),
                 SnapshotReconciler(generateKey: Self.snapshotKey, sealOrigin: sealOrigin),
                 AlertReconciler(),
             ]

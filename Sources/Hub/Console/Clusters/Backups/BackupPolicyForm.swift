@@ -57,6 +57,8 @@ enum BackupPolicyForm {
         }
         let write = try form.edit(cluster) { $0.backup = policy }
         let back = ConsolePath.cluster(cluster, page: "backups")
-        return Submission([write], then: .redirect(back, notice: "The backup policy is saved."))
+        return Submission(
+            [write],
+            then: .redirect(back, notice: "The backup policy is saved. It applies once you approve its update."))
     }
 }
